@@ -14,24 +14,22 @@ enum TokenKind {
     case whole
 }
 
-/// Turns text into the terms of the index: one implementation for messages and for queries. The
-/// rules, with an example and what they cannot do, are in docs/formats/search-tokens.md; a change
-/// that gives any text other terms is a new `version`.
+/// Turns text into the terms of the index, by one implementation for messages and queries. A change
+/// that gives any text other terms needs a new `version`.
 ///
 /// ASCII words are folded in one loop. From the first other byte of a token on, the text goes
-/// scalar by scalar through the tables: a scalar is mapped (NFKC_Casefold, decomposed), and what
-/// comes out is stripped, composed and gathered into the open token. Nothing is allocated but the
-/// buffer of `init`, and no text makes the work more than linear: of a word the first 1,020 bytes
-/// or so are looked at, of a character 16 marks.
+/// scalar by scalar through the tables: a scalar is mapped (NFKC_Casefold, decomposed), and the
+/// result is stripped, composed and added to the open token. Only `init` allocates, and the work is
+/// linear in the text: of a word about the first 1,020 bytes are read, of a character 16 marks.
+///
+/// Rules: docs/formats/search-tokens.md.
 package struct Tokenizer: ~Copyable {
     /// The number of these rules.
-    package static let version: UInt16 = 1
+    package static let version: UInt16 = 2
     /// The version of Unicode of the tables: 15_00_00 is 15.0.0.
     package static let unicodeVersion = UnicodeClasses.version
     /// The longest token in bytes. A longer one is its beginning, "~" and 16 hexadecimal digits.
     package static let tokenBytesMax = 64
-    /// The tokens of one text; what follows them is not indexed.
-    package static let tokensMax = 4096
 
     static let marksMax = 16
     static let bufferBytes = 1024
@@ -44,7 +42,6 @@ package struct Tokenizer: ~Copyable {
     let buffer: UnsafeMutablePointer<UInt8>
     var token = OpenToken()
     private var position: UInt32 = 0
-    private var count = 0
 
     /// A tokenizer for any number of texts, one after the other.
     package init() {
@@ -73,11 +70,10 @@ package struct Tokenizer: ~Copyable {
     @inline(__always)
     mutating func scan(_ text: UnsafeRawBufferPointer, _ sink: Sink) {
         position = 0
-        count = 0
         token = OpenToken()
         let ascii = ScalarTables.ascii
         var offset = 0
-        while offset < text.count, count < Self.tokensMax {
+        while offset < text.count {
             var folded = ascii[Int(text[offset])]
             if folded < Self.wordBytes.lowerBound {
                 offset &+= 1
@@ -107,8 +103,6 @@ package struct Tokenizer: ~Copyable {
     mutating func emit(
         _ kind: TokenKind, _ range: Range<Int>, _ start: Int, _ end: Int, _ sink: Sink
     ) {
-        guard count < Self.tokensMax else { return }
-        count &+= 1
         var bytes = UnsafeRawBufferPointer(start: buffer + range.lowerBound, count: range.count)
         if range.count > Self.tokenBytesMax { bytes = cut(bytes) }
         if kind == .whole {

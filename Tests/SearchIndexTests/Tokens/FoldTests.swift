@@ -87,7 +87,7 @@ struct FoldTests {
         "strips the marks of Latin, Greek, Cyrillic, Arabic and Hebrew and keeps all others",
         arguments: [
             ("Éclair naïve Ångström", "eclair naive angstrom"), ("Straße ǅ ﬁn", "strasse dz fin"),
-            ("Ødegård Łódź", "ødegard łodz"), ("Ὀδυσσεύς", "οδυσσευσ"), ("Всё ещё Ґ", "все еще ґ"),
+            ("Ødegård Łódź", "odegard lodz"), ("Ὀδυσσεύς", "οδυσσευσ"), ("Всё ещё Ґ", "все еще г"),
             ("Мой и\u{306} \u{418}\u{323}\u{306} й", "мой й й й"),
             ("مُحَمَّد أنا كـتاب", "محمد انا كتاب"), ("שָׁלוֹם", "שלום"), ("हिन्दी", "हिन्दी"),
             ("가 \u{1100}\u{1161} ｶﾞ か\u{3099} ﾊﾟ", "가 가 ガ が パ"), ("ไทย", "ไทย"), ("ＡＢＣ１２", "abc12"),
@@ -98,4 +98,18 @@ struct FoldTests {
         let scalars = folded(text).joined(separator: " ").unicodeScalars
         #expect(Array(scalars) == Array(expected.unicodeScalars))
     }
+
+    @Test(
+        "takes letters and digits that a keyboard lacks for those that people type instead",
+        arguments: [
+            ("đường Đà Nẵng", "duong da nang"), ("Łódź ŁÓDŹ", "lodz lodz"),
+            ("İstanbul ISTANBUL ıstanbul istanbul", "istanbul istanbul istanbul istanbul"),
+            ("Ærø œuvre Þór ĦAL-ĦAŻNA ŧ", "aero oeuvre thor hal hazna t"),
+            ("Əliyev ŋ ɛ ɔ Ɖ ɓ ƙ", "eliyev n e o d b k"),
+            ("Hawaiʻi Qurʾān oʻzbek", "hawaii quran ozbek"),
+            ("Қазақстан Өнер һәм Ұлы", "казакстан онер хам улы"),
+            ("کتاب فارسی", "كتاب فارسي"), ("مدرسة على ہے", "مدرسه علي هے"),
+            ("۲۰۲۶ ٢٠٢٦ २०२६ ๒๐๒๖", "2026 2026 2026 2026"),
+        ])
+    func typed(text: String, expected: String) { scripts(text: text, expected: expected) }
 }

@@ -152,12 +152,11 @@ struct TokenizerTests {
         #expect(tokens(String(repeating: "가", count: 22)).last?.kind == .last)
     }
 
-    @Test("stops after 4,096 tokens")
+    @Test("gives all tokens of a text, however many")
     func manyTokens() {
-        let text = String(repeating: "a ", count: 5000)
-        #expect(tokens(text).count == Tokenizer.tokensMax)
-        #expect(tokens(String(repeating: "字", count: 5000)).count == Tokenizer.tokensMax)
-        #expect(tokens(String(repeating: "é ", count: 5000)).count == Tokenizer.tokensMax)
+        #expect(tokens(String(repeating: "a ", count: 8_192)).count == 8_192)
+        #expect(tokens(String(repeating: "字", count: 5_461)).count == 5_461)
+        #expect(tokens(String(repeating: "é ", count: 5_461)).count == 5_461)
     }
 
     @Test("starts every text anew")
