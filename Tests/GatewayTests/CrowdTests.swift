@@ -57,36 +57,43 @@ struct CrowdTests {
     func slowBody() async throws {
         try await withGateway(configure: { $0.bodyGrace = .milliseconds(200) }) { gateway in
             let connection = try await gateway.connect()
+            let start = ContinuousClock.now
             connection.send("POST /v1/sessions HTTP/1.1\r\nHost: a\r\nContent-Length: 100\r\n\r\n")
             for _ in 0..<10 {
                 connection.send(" ")
                 try await gateway.pass(milliseconds: 50)
             }
             #expect(await !connection.hasRead(1))
+            // Idle connections end after a minute anyway.
+            #expect(ContinuousClock.now - start < .seconds(30))
             connection.close()
         }
     }
 
     @Test("frames of one who has asked for too much wait, and those of others don't")
     func rest() async throws {
-        try await withGateway { gateway in
+        try await withGateway(configure: { $0.restMsMax = 3_600_000 }) { gateway in
             let eager = try await gateway.session("eager")
+            let greedy = try await gateway.session("greedy")
             let other = try await gateway.session("other")
-            gateway.node.change { $0.rests[FakeNode.user("eager")] = 900 }
-            func ask(_ connection: TestConnection, _ id: String) {
-                connection.say(#"{"id":"\#(id)","activity":{"active":true}}"#)
+            gateway.node.change {
+                $0.rests[FakeNode.user("eager")] = 300
+                $0.rests[FakeNode.user("greedy")] = 3_600_000
             }
-            ask(eager, "first")
-            _ = try await eager.text(containing: "first")
+            func ask(_ connection: TestConnection, _ id: String) async throws {
+                connection.say(#"{"id":"\#(id)","activity":{"active":true}}"#)
+                _ = try await connection.text(containing: id)
+            }
+            try await ask(greedy, "first")
+            greedy.say(#"{"id":"last","search":{"q":"x"}}"#)
+            try await ask(other, "second")
+
             let start = ContinuousClock.now
-            ask(eager, "second")
-            ask(other, "third")
-            _ = try await other.text(containing: "third")
-            let others = ContinuousClock.now - start
-            _ = try await eager.text(containing: "second")
-            let own = ContinuousClock.now - start
-            #expect(own >= .milliseconds(800) && others < own)
-            for connection in [eager, other] { connection.close() }
+            try await ask(eager, "third")
+            try await ask(eager, "fourth")
+            #expect(ContinuousClock.now - start >= .milliseconds(300))
+            #expect(gateway.node.seen { $0.searches.isEmpty })
+            for connection in [eager, greedy, other] { connection.close() }
         }
     }
 
