@@ -154,6 +154,8 @@ def compare(site: Site, flood: list[str], rounds: int, seconds: int) -> dict[str
         try:
             time.sleep(WARM_UP_SECONDS)
             busy = load(site, seconds)
+            if process.poll() is not None:
+                sys.exit(f"the flood ended by itself; is wrk installed? {' '.join(flood)}")
         finally:
             process.kill()
             process.wait()
