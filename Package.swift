@@ -133,16 +133,15 @@ let package = Package(
         // Rank 3
         library(
             "ShardStore",
-            ["Bytes", "Platform", "RecordLog", "RaftCore", "Replication", "LSMTree"]),
-        library("ChatEngine", ["Bytes", "ChatModel", "LSMTree"]),
+            ["Bytes", "Platform", "ChatModel", "RecordLog", "RaftCore", "Replication", "LSMTree"]),
+        library("ChatEngine", ["Bytes", "ChatModel", "Secrets", "LSMTree"]),
         library("Session", ["Bytes", "ChatModel", "FanOut"]),
         // Rank 4
         library(
-            "ChatNode",
+            "ChatSearch",
             [
-                "Bytes", "Platform", "RaftCore", "ChatModel", "Secrets", "RecordLog",
-                "SortedTable", "BlobStore", "LSMTree", "Replication", "SearchIndex", "Presence",
-                "FanOut", "ShardStore", "ChatEngine", "Session",
+                "Bytes", "Platform", "RaftCore", "ChatModel", "LSMTree", "Replication",
+                "SearchIndex", "ShardStore", "ChatEngine",
             ]),
         library(
             "Gateway",
@@ -159,14 +158,12 @@ let package = Package(
             ]),
         // Rank 5
         library(
-            "MagpieServer",
+            "ChatNode",
             [
-                "Bytes", "Platform", "ChatModel", "RecordLog", "LSMTree", "ChatNode", "Replication",
-                "Session", "Secrets", "Gateway", "PeerLink", "ACME", "CZlib", configuration, yams,
-                logging,
-                lifecycle, nioCore, nioPosix, nioSSL, signals,
-            ],
-            resources: webClient.map { .embedInCode("Web/" + $0) }),
+                "Bytes", "Platform", "RaftCore", "ChatModel", "Secrets", "RecordLog",
+                "SortedTable", "BlobStore", "LSMTree", "Replication", "SearchIndex", "Presence",
+                "FanOut", "ShardStore", "ChatEngine", "ChatSearch", "Session",
+            ]),
         library(
             "MagpieClient",
             [
@@ -174,6 +171,17 @@ let package = Package(
                 nioPosix, nioHTTP1, nioSSL,
             ]),
         // Rank 6
+        library(
+            "MagpieServer",
+            [
+                "Bytes", "Platform", "ChatModel", "RecordLog", "LSMTree", "Replication",
+                "ShardStore", "ChatSearch", "ChatNode", "Session", "Secrets", "Gateway",
+                "PeerLink", "ACME", "CZlib", configuration, yams, logging, lifecycle, nioCore,
+                nioPosix, nioSSL,
+                signals,
+            ],
+            resources: webClient.map { .embedInCode("Web/" + $0) }),
+        // Rank 7
         tool(
             "magpie", ["Bytes", "MagpieServer", argumentParser, asyncHTTPClient, logging],
             path: "Sources/magpie"),
@@ -196,8 +204,8 @@ let package = Package(
         tool(
             "MagpieTorture",
             [
-                "Bytes", "Platform", "RaftCore", "RecordLog", "LSMTree", "Replication",
-                "ShardStore", argumentParser,
+                "Bytes", "Platform", "ChatModel", "RaftCore", "RecordLog", "LSMTree",
+                "Replication", "ShardStore", argumentParser,
             ], path: "Tools/MagpieTorture"),
         tool("Tidy", [], path: "Tools/Tidy"),
         tool(
@@ -214,7 +222,7 @@ let package = Package(
             "Simulation",
             [
                 "Bytes", "Platform", "RaftCore", "ChatModel", "Secrets", "FanOut", "LSMTree",
-                "Replication", "ShardStore", "ChatEngine", "Session", "ChatNode",
+                "Replication", "ShardStore", "ChatEngine", "ChatSearch", "Session", "ChatNode",
             ], path: "Tests/Simulation"),
         library(
             "Fuzz",
@@ -257,10 +265,11 @@ let package = Package(
         tests(
             "ShardStore",
             [
-                "Bytes", "Platform", "RaftCore", "RecordLog", "SortedTable", "Replication",
-                "LSMTree", "Simulation", "Fuzz",
+                "Bytes", "Platform", "ChatModel", "RaftCore", "RecordLog", "SortedTable",
+                "Replication", "LSMTree", "Simulation", "Fuzz",
             ],
             copies: ["Golden"]),
+        tests("ChatSearch", ["ChatModel", "Replication"]),
         tests(
             "ChatEngine", ["Bytes", "Platform", "ChatModel", "LSMTree", "Simulation"],
             copies: ["Golden"]),
@@ -269,7 +278,8 @@ let package = Package(
             "ChatNode",
             [
                 "Bytes", "Platform", "RaftCore", "ChatModel", "ChatEngine", "Secrets", "FanOut",
-                "LSMTree", "Replication", "SearchIndex", "Session", "ShardStore", "Simulation",
+                "ChatSearch", "LSMTree", "Replication", "SearchIndex", "Session", "ShardStore",
+                "Simulation",
             ], copies: ["Golden"]),
         tests(
             "Gateway",

@@ -1,45 +1,11 @@
 import Bytes
 
-/// The bytes of a blob volume: a file header, then records.
+/// The bytes of a blob volume: a file header, then records, whose pages have checksums of their
+/// own. So a range of a blob is read and checked without the rest.
 ///
-///     file header, 64 bytes, written twice: at 0 and at 64
-///     offset  size  field
-///     0       8     "MAGPIEBV"
-///     8       4     version: 1
-///     12      4     kind: 1 shared by many blobs, 2 a single large one
-///     16      8     id of the volume
-///     24      8     salt: random, seeds every checksum below
-///     32      24    zeros
-///     56      8     XXH3-64 of bytes 0…55, seed: the id
+/// A random salt seeds all checksums, so that nobody can upload bytes that pass for a record.
 ///
-///     record, at a multiple of 64, the first at 128
-///     0       4     "MBLR"
-///     4       1     kind: 1 a blob, 2 a mark (length 0, hash 0)
-///     5       3     zeros
-///     8       8     length: bytes of the blob
-///     16      8     mark: all bytes of the volume below were durable when this was written
-///     24      32    hash: names the blob; SHA-256 of its bytes by the owner's word
-///     56      8     XXH3-64 of bytes 0…55, seed: Checksum.seed(file: salt, offset: of the record)
-///     64      …     pages
-///     …       …     zeros up to the next multiple of 64
-///
-///     page: up to 65,536 bytes of the blob (only the last page has fewer), then
-///             8     XXH3-64 of those bytes, seed: Checksum.seed(file: salt, offset: of the page)
-///
-/// Integers are little endian. **Valid** is a record whose header is right and which lies inside
-/// the file; its pages are checked when they are read, so a range is read without the rest.
-///
-/// The salt keeps uploaders from making bytes that pass for records.
-///
-/// **Torn or rotten**: as in the record log. A place that holds no valid record is rot when a valid
-/// one behind has a mark beyond it, and the end of the volume otherwise. A volume of kind 2 gets
-/// its name only when all of it is durable: what is unreadable there is rot.
-///
-/// **Example**: the blob `68 69` as first record of a volume takes bytes 128…255: its header, the
-/// page `68 69` at 192 with its checksum at 194…201, zeros from 202.
-///
-/// **Weaknesses**: rot in the last blobs before a mark looks like a torn tail; XXH3 finds
-/// accidents, not forgers; the hash is not checked here.
+/// Layout: docs/formats/blob-volume.md.
 enum BlobFormat {
     static let fileMagic: UInt64 = 0x5642_4549_5047_414D
     static let recordMagic: UInt32 = 0x524C_424D

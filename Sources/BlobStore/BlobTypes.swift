@@ -83,7 +83,7 @@ package struct BlobDamage: Equatable, Sendable, CustomStringConvertible {
 }
 
 /// Why the store could not do what it was asked.
-package enum BlobError: Error, Equatable, Sendable, CustomStringConvertible {
+package enum BlobError: DiskErrorCarrier, Equatable, Sendable, CustomStringConvertible {
     /// No such blob, or none that can be read any more.
     case missing(BlobHash)
     /// The range is not inside the blob of this many bytes.
@@ -98,6 +98,9 @@ package enum BlobError: Error, Equatable, Sendable, CustomStringConvertible {
     case dead
     /// The upload was finished or abandoned before.
     case finished
+
+    /// The disk's error, when it is one.
+    package var diskError: DiskError? { if case .disk(let error) = self { error } else { nil } }
 
     /// One line for people.
     package var description: String {

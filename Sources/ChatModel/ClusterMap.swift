@@ -1,14 +1,13 @@
 package import Bytes
 
-/// The nodes of a cluster, as the meta shard keeps them. Which node holds and leads which shard
-/// follows from it by a rule that all nodes share, so one number says which rule input a request
-/// went by.
+/// The nodes of a cluster, as the meta shard keeps them. All nodes derive from it, by the same
+/// rule, which node holds and leads which shard. A request names the epoch of the map that it was
+/// routed by.
 ///
-///     v epoch | v count | for each node: v number | prefixed peer address | prefixed URL
-///                       | u8 1: it leaves, 0
+/// A node that is leaving holds and leads nothing by the rule. It remains a peer until the last
+/// group has removed it, because the groups need its vote for that.
 ///
-/// Numbers ascend and are not 0. A node that leaves holds and leads nothing by the rule, but it is
-/// a peer until the last group has parted from it: the groups need its vote for that.
+/// Layout: docs/formats/commands.md.
 package struct ClusterMap: Equatable, Sendable {
     /// One node.
     package struct Node: Equatable, Sendable {

@@ -15,17 +15,14 @@ package enum Command: Equatable, Sendable {
     case createDirect(conversation: ConversationID, by: UserID, peer: UserID)
     /// Founds a group. Partition: the group.
     case createGroup(NewGroup)
-    /// A message; for a direct conversation that may be new, `peer` names the other user.
-    case send(conversation: ConversationID, peer: UserID?, by: Author, content: MessageContent)
-    /// New content for one's own message.
-    case edit(
-        conversation: ConversationID, by: Author, target: EntrySequence, content: MessageContent)
-    /// Erases a message for all: one's own, or as admin of a group.
-    case erase(conversation: ConversationID, by: Author, target: EntrySequence)
+    /// A change to messages; where it may found a direct conversation, `peer` names the other user.
+    case message(in: ConversationID, peer: UserID?, by: Author, MessageChange)
     /// Adds members or changes one's role (`role` given), or removes one (`role` nil).
     case changeMembers(conversation: ConversationID, by: UserID, users: [UserID], role: Role?)
     /// Changes a group's title.
     case setTitle(conversation: ConversationID, by: UserID, title: String)
+    /// Lets those who join a group from now on read what is said from now on, or not.
+    case setHistory(conversation: ConversationID, by: UserID, isOpen: Bool)
     /// Moves a member's cumulative marks; merged by max, clamped to the head.
     case mark(
         conversation: ConversationID, user: UserID, delivered: EntrySequence, read: EntrySequence)
@@ -36,6 +33,9 @@ package enum Command: Equatable, Sendable {
     case clearWork(conversation: ConversationID, work: WorkKind, change: UInt64)
     /// Records an upload. Partition: the blob.
     case registerBlob(BlobRecord)
+    /// Ends the link that the uploader was given, since a message that showed the upload is erased.
+    /// Partition: the blob.
+    case retireBlob(BlobID)
     /// Last seen times of users that went offline. Partition: the user.
     case setLastSeen(user: UserID, atMs: Milliseconds)
     /// Replaces the cluster's map by the one with the next epoch. The meta shard's.
@@ -51,12 +51,13 @@ package enum Command: Equatable, Sendable {
             .updateProfile(let user, _), .touchFeed(let user, _), .setLastSeen(let user, _):
             user.slot
         case .createGroup(let group): group.conversation.slot
-        case .createDirect(let conversation, _, _), .send(let conversation, _, _, _),
-            .edit(let conversation, _, _, _), .erase(let conversation, _, _),
+        case .createDirect(let conversation, _, _), .message(let conversation, _, _, _),
             .changeMembers(let conversation, _, _, _), .setTitle(let conversation, _, _),
-            .mark(let conversation, _, _, _), .clearWork(let conversation, _, _):
+            .setHistory(let conversation, _, _), .mark(let conversation, _, _, _),
+            .clearWork(let conversation, _, _):
             conversation.slot
         case .registerBlob(let blob): blob.blob.slot
+        case .retireBlob(let blob): blob.slot
         // It goes to the meta shard, which owns no slots.
         case .setMap, .setKey: Slot(rawValue: 0)
         }

@@ -2,19 +2,10 @@ package import Bytes
 
 /// Bytes of a ``Command`` in the replicated log, and of a ``CommandBatch``.
 ///
-/// ```text
-/// command: kind u8 (1…19; 0 never valid), version u8 (1), fields of the kind
-/// batch:   level u8 (1…), stampMs u64 LE, count varint, commands (length varint, bytes) each
-/// ```
+/// A later release adds fields under a higher version and still reads the lower ones. Versions
+/// above its own are refused: replicas that interpreted an entry differently would diverge.
 ///
-/// Fields stand in the order of the case's labels; identifiers are 16 bytes, integers varints,
-/// texts and byte strings a varint length and the bytes, lists a varint count and the items,
-/// optional fields a byte 0 or 1 before the value. `docs/formats/commands.md` has the table.
-///
-/// A command is valid when every field is and no byte is left over. A later release adds fields
-/// under a higher version and still reads the lower ones; bytes of a version above its own are
-/// refused, because replicas that guess would part ways. Known weakness: no checksum of its own;
-/// the log record around it has one.
+/// Layout: docs/formats/commands.md.
 package enum CommandCodec {
     static let version: UInt8 = 1
 
@@ -45,6 +36,7 @@ package enum CommandCodec {
             writer.write(ids: group.members)
             writer.write(text: group.title)
         case .registerBlob(let blob): write(blob, to: &writer)
+        case .retireBlob(let blob): writer.write(id: blob)
         case .setMap(let map): map.write(to: &writer)
         case .setKey(let key): key.write(to: &writer)
         case .setLastSeen(let user, let atMs):
@@ -53,7 +45,7 @@ package enum CommandCodec {
         case .touchFeed(let user, let touch):
             writer.write(id: user)
             write(touch, to: &writer)
-        case .send, .edit, .erase, .changeMembers, .setTitle, .mark, .clearWork:
+        case .message, .changeMembers, .setTitle, .setHistory, .mark, .clearWork:
             writeInConversation(command, to: &writer)
         }
         return writer.bytes
@@ -75,9 +67,9 @@ package enum CommandCodec {
         case .updateProfile: 4
         case .createDirect: 5
         case .createGroup: 6
-        case .send: 7
-        case .edit: 8
-        case .erase: 9
+        case .message(_, _, _, .send): 7
+        case .message(_, _, _, .edit): 8
+        case .message(_, _, _, .erase): 9
         case .changeMembers: 10
         case .setTitle: 11
         case .mark: 12
@@ -88,26 +80,25 @@ package enum CommandCodec {
         case .setMap: 17
         case .setKey: 18
         case .useDevice: 19
+        case .setHistory: 20
+        case .retireBlob: 21
         }
     }
 
     private static func writeInConversation(_ command: Command, to writer: inout ByteWriter) {
         switch command {
-        case .send(let conversation, let peer, let by, let content):
+        case .message(let conversation, let peer, let by, let change):
             writer.write(id: conversation)
-            writer.write(flag: peer != nil)
-            if let peer { writer.write(id: peer) }
+            if case .send = change {
+                writer.write(flag: peer != nil)
+                if let peer { writer.write(id: peer) }
+            }
             write(by, to: &writer)
-            EntryCodec.write(content, to: &writer)
-        case .edit(let conversation, let by, let target, let content):
-            writer.write(id: conversation)
-            write(by, to: &writer)
-            writer.write(varint: target)
-            EntryCodec.write(content, to: &writer)
-        case .erase(let conversation, let by, let target):
-            writer.write(id: conversation)
-            write(by, to: &writer)
-            writer.write(varint: target)
+            switch change {
+            case .send: break
+            case .edit(let target, _), .erase(let target): writer.write(varint: target)
+            }
+            if let content = change.content { EntryCodec.write(content, to: &writer) }
         case .changeMembers(let conversation, let by, let users, let role):
             writer.write(id: conversation)
             writer.write(id: by)
@@ -117,6 +108,10 @@ package enum CommandCodec {
             writer.write(id: conversation)
             writer.write(id: by)
             writer.write(text: title)
+        case .setHistory(let conversation, let by, let isOpen):
+            writer.write(id: conversation)
+            writer.write(id: by)
+            writer.write(flag: isOpen)
         case .mark(let conversation, let user, let delivered, let read):
             writer.write(id: conversation)
             writer.write(id: user)
@@ -160,6 +155,7 @@ package enum CommandCodec {
         case 17: return .setMap(try ClusterMap(from: &reader))
         case 18: return .setKey(try ClusterKey(from: &reader))
         case 19: return .useDevice(user: try reader.readID(), device: try reader.readID())
+        case 21: return .retireBlob(try reader.readID())
         default: return try readInConversation(kind, &reader)
         }
     }
@@ -167,22 +163,24 @@ package enum CommandCodec {
     private static func readInConversation(
         _ kind: UInt8, _ reader: inout ByteReader
     ) throws(DecodeError) -> Command {
-        guard (7...14).contains(kind) else { throw .invalid(offset: 0, what: "command kind") }
+        guard (7...14).contains(kind) || kind == 20 else {
+            throw .invalid(offset: 0, what: "command kind")
+        }
         let conversation = try reader.readID(ConversationID.self)
         switch kind {
         case 7:
             let peer: UserID? = try reader.readFlag() ? try reader.readID() : nil
-            return .send(
-                conversation: conversation, peer: peer, by: try readAuthor(&reader),
-                content: try EntryCodec.readContent(&reader))
+            return .message(
+                in: conversation, peer: peer, by: try readAuthor(&reader),
+                .send(try EntryCodec.readContent(&reader)))
         case 8:
-            return .edit(
-                conversation: conversation, by: try readAuthor(&reader),
-                target: try reader.readVarint(), content: try EntryCodec.readContent(&reader))
+            return .message(
+                in: conversation, peer: nil, by: try readAuthor(&reader),
+                .edit(try reader.readVarint(), try EntryCodec.readContent(&reader)))
         case 9:
-            return .erase(
-                conversation: conversation, by: try readAuthor(&reader),
-                target: try reader.readVarint())
+            return .message(
+                in: conversation, peer: nil, by: try readAuthor(&reader),
+                .erase(try reader.readVarint()))
         case 10:
             let by = try reader.readID(UserID.self)
             let users = try reader.readIDs(UserID.self)
@@ -198,6 +196,9 @@ package enum CommandCodec {
             return .mark(
                 conversation: conversation, user: try reader.readID(),
                 delivered: try reader.readVarint(), read: try reader.readVarint())
+        case 20:
+            return .setHistory(
+                conversation: conversation, by: try reader.readID(), isOpen: try reader.readFlag())
         default:
             let start = reader.offset
             guard let work = WorkKind(rawValue: try reader.readByte()) else {

@@ -29,12 +29,11 @@ package struct Entry: Equatable, Sendable {
         self.body = body
     }
 
-    /// An edit without what it says and of which message, so that no client changes one that it
-    /// still has; other entries as they are.
+    /// The entry without what it tells of an earlier message, and of which, so that no client
+    /// changes one that it still has.
     package var withoutContent: Entry {
-        guard case .edit = body else { return self }
         var entry = self
-        entry.body = .edit(target: 0, content: MessageContent(text: ""))
+        entry.body = body.withoutContent ?? body
         return entry
     }
 }
@@ -49,8 +48,26 @@ package enum EntryBody: Equatable, Sendable {
     case erase(target: EntrySequence)
     /// A member came, went or changed role.
     case membership(user: UserID, change: MembershipChange, role: Role)
-    /// New settings; nil keeps, empty clears.
-    case settings(title: String?)
+    /// New settings; nil keeps, empty clears. Whoever joins an open history may read back to where
+    /// it was opened.
+    case settings(title: String?, isHistoryOpen: Bool? = nil)
+
+    /// The earlier message that it changes, if any.
+    package var target: EntrySequence? {
+        switch self {
+        case .edit(let target, _), .erase(let target): target
+        case .message, .membership, .settings: nil
+        }
+    }
+
+    /// The same without what it tells of an earlier message, for those who may not read that; nil
+    /// when it tells nothing.
+    package var withoutContent: EntryBody? {
+        switch self {
+        case .edit: .edit(target: 0, content: MessageContent(text: ""))
+        case .message, .erase, .membership, .settings: nil
+        }
+    }
 }
 
 /// What a sender wrote.
@@ -84,7 +101,7 @@ package struct Message: Equatable, Sendable {
     package var editedAtMs: Milliseconds?
     /// True for a tombstone.
     package var isErased: Bool
-    /// The seq of the last entry that changed it; its own seq when none did.
+    /// The seq of the last entry that changed what it says; its own seq when none did.
     package var revision: EntrySequence
 
     /// A message with all its parts.

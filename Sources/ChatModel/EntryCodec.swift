@@ -1,31 +1,9 @@
 package import Bytes
 
-/// The stored value of a row of the `entries` keyspace. The conversation and the seq stand in the
-/// row's key, so the value does not repeat them.
+/// The value of a row in the `entries` keyspace. The key has the conversation and the seq, so the
+/// value does not repeat them.
 ///
-/// ```text
-/// offset  size  field
-/// 0       1     version, 1
-/// 1       1     kind: 1 message, 2 edit, 3 erase, 4 membership, 5 settings; 0 never valid
-/// 2       1…10  m, varint
-/// …       1…10  atMs, varint
-/// …       16    from
-/// …       1     1 when a cid follows, else 0
-/// …       16    cid, when announced
-/// …             body by kind:
-///   message     state bits (1 edited, 2 erased), revision varint, editedAtMs and edits varints
-///               when edited (see ``StoredEntry/edits``), content
-///   edit        target varint, previous varint (see ``StoredEntry/previous``), content
-///   erase       target varint
-///   membership  user 16, change u8, role u8
-///   settings    flag, then title text when set
-/// content: text, bits (1 replyTo, 2 mentions, 4 media), replyTo varint, mentions (count, 16 each),
-///          media (count, each: blob 16, name text, type text, size varint, bits 1 width 2 height,
-///          width varint, height varint)
-/// ```
-///
-/// A value is valid when every field is, no unknown bit is set and no byte is left over. Texts are
-/// a varint length and UTF-8. Known weakness: no checksum of its own; the table's block has one.
+/// Layout: docs/formats/rows.md.
 package enum EntryCodec {
     static let version: UInt8 = 1
 
@@ -62,8 +40,9 @@ package enum EntryCodec {
             writer.write(id: user)
             writer.write(change.rawValue)
             writer.write(role.rawValue)
-        case .settings(let title):
+        case .settings(let title, let isHistoryOpen):
             writer.write(optionalText: title)
+            if let isHistoryOpen { writer.write(UInt8(isHistoryOpen ? 2 : 1)) }
         }
         return writer.bytes
     }
@@ -101,6 +80,16 @@ package enum EntryCodec {
             _ = try readHeader(&reader)
             return try reader.readVarint()
         }
+    }
+
+    /// Whether a row's value is a message of a user, without reading the rest.
+    package static func isMessage(
+        _ value: UnsafeRawBufferPointer, from user: UserID
+    ) throws(DecodeError) -> Bool {
+        var reader = ByteReader(value)
+        guard try readHeader(&reader) == 1 else { return false }
+        _ = (try reader.readVarint(), try reader.readVarint())
+        return try reader.readID(UserID.self) == user
     }
 
     private static func readHeader(_ reader: inout ByteReader) throws(DecodeError) -> UInt8 {
@@ -151,7 +140,12 @@ package enum EntryCodec {
             }
             return .membership(user: user, change: change, role: try reader.readRole())
         case 5:
-            return .settings(title: try reader.readOptionalText())
+            let title = try reader.readOptionalText()
+            guard reader.remaining > 0 else { return .settings(title: title) }
+            let start = reader.offset
+            let history = try reader.readByte()
+            guard (1...2).contains(history) else { throw .invalid(offset: start, what: "history") }
+            return .settings(title: title, isHistoryOpen: history == 2)
         default:
             throw .invalid(offset: 1, what: "entry kind")
         }

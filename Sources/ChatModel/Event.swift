@@ -17,6 +17,8 @@ package enum Event: Sendable {
     case deviceRevoked(user: UserID, device: DeviceID)
     /// A user does not want to be seen any more.
     case hidden(user: UserID)
+    /// A user has another name or picture.
+    case profile(user: UserID)
     /// The cluster has another map.
     case map(ClusterMap)
     /// The cluster signs with another key.
@@ -25,35 +27,70 @@ package enum Event: Sendable {
 
 /// Who hears of an entry: an immutable list that all its events share by reference.
 package final class Audience: Sendable {
+    /// What a member may read.
+    package struct Reach: Sendable {
+        /// Everything from here on.
+        package let first: EntrySequence
+        /// And parts of the time before.
+        package let earlier: Stretches
+
+        /// All of it.
+        package static let all = Reach(first: 1, earlier: Stretches())
+
+        /// - Parameter earlier: parts before `first`; one that touches it moves it.
+        package init(first: EntrySequence, earlier: Stretches) {
+            guard let last = earlier.ranges.last, last.upperBound + 1 == first else {
+                (self.first, self.earlier) = (first, earlier)
+                return
+            }
+            self.first = last.lowerBound
+            self.earlier = Stretches(stored: earlier.ranges.dropLast()) ?? Stretches()
+        }
+    }
+
     /// Ascending, without repeats.
     package let members: [UserID]
     /// The first entry that each member may read; empty when all may read from the first one on.
     private let floors: [EntrySequence]
     private let lastFloor: EntrySequence
+    /// Those who were away and have come back.
+    private let earlier: [UserID: Stretches]
 
     /// An audience.
     ///
-    /// - Parameter floors: the first entry that each may read; empty: all may read everything.
+    /// - Parameter reaches: what each may read; empty: all may read everything.
     /// - Precondition: `members` ascend strictly.
-    package init(ascending members: [UserID], floors: [EntrySequence] = []) {
+    package init(ascending members: [UserID], reaches: [Reach] = []) {
         assert(zip(members, members.dropFirst()).allSatisfy(<), "an audience must ascend")
-        assert(floors.isEmpty || floors.count == members.count, "each member has a floor")
+        assert(reaches.isEmpty || reaches.count == members.count, "each member has a reach")
         self.members = members
-        lastFloor = floors.max() ?? 1
-        self.floors = lastFloor > 1 ? floors : []
-    }
-
-    /// Those who may read an entry, and those who came later.
-    package func split(at seq: EntrySequence) -> (readers: [UserID], newcomers: [UserID]) {
-        guard lastFloor > seq else { return (members, []) }
-        var (readers, newcomers): ([UserID], [UserID]) = ([], [])
-        for (user, floor) in zip(members, floors) {
-            if floor <= seq { readers.append(user) } else { newcomers.append(user) }
+        lastFloor = reaches.lazy.map(\.first).max() ?? 1
+        floors = lastFloor > 1 ? reaches.map(\.first) : []
+        var earlier: [UserID: Stretches] = [:]
+        for (user, reach) in zip(members, reaches) where !reach.earlier.ranges.isEmpty {
+            earlier[user] = reach.earlier
         }
-        return (readers, newcomers)
+        self.earlier = earlier
     }
 
-    private func floor(at index: Int) -> EntrySequence { floors.isEmpty ? 1 : floors[index] }
+    /// Those who may read an entry, and those who may not.
+    package func split(at seq: EntrySequence) -> (readers: [UserID], others: [UserID]) {
+        guard lastFloor > seq else { return (members, []) }
+        var (readers, others): ([UserID], [UserID]) = ([], [])
+        for (user, floor) in zip(members, floors) {
+            if floor <= seq || earlier[user]?.contains(seq) ?? false {
+                readers.append(user)
+            } else {
+                others.append(user)
+            }
+        }
+        return (readers, others)
+    }
+
+    private func reach(at index: Int) -> Reach {
+        guard !floors.isEmpty else { return .all }
+        return Reach(first: floors[index], earlier: earlier[members[index]] ?? Stretches())
+    }
 
     /// Whether `user` hears; by binary search.
     package func contains(_ user: UserID) -> Bool {
@@ -61,39 +98,39 @@ package final class Audience: Sendable {
         return index < members.count && members[index] == user
     }
 
-    /// The audience with others added, who may read from `floor` on.
-    package func adding(_ users: [UserID], floor: EntrySequence = 1) -> Audience {
-        let sorted = users.sorted()
+    /// The audience with others added.
+    package func adding(_ users: [(user: UserID, reach: Reach)]) -> Audience {
+        let sorted = users.sorted { $0.user < $1.user }
         var merged: [UserID] = []
-        var floors: [EntrySequence] = []
+        var reaches: [Reach] = []
         merged.reserveCapacity(members.count + sorted.count)
-        floors.reserveCapacity(members.count + sorted.count)
+        reaches.reserveCapacity(members.count + sorted.count)
         var index = 0
         func takeOver(while isBefore: (UserID) -> Bool) {
             while index < members.count, isBefore(members[index]) {
                 merged.append(members[index])
-                floors.append(self.floor(at: index))
+                reaches.append(reach(at: index))
                 index += 1
             }
         }
-        for user in sorted where merged.last != user {
+        for (user, reach) in sorted where merged.last != user {
             takeOver { $0 < user }
             if index < members.count, members[index] == user { index += 1 }
             merged.append(user)
-            floors.append(floor)
+            reaches.append(reach)
         }
         takeOver { _ in true }
-        return Audience(ascending: merged, floors: floors)
+        return Audience(ascending: merged, reaches: reaches)
     }
 
     /// The audience without `user`.
     package func removing(_ user: UserID) -> Audience {
         let index = position(of: user)
         guard index < members.count, members[index] == user else { return self }
-        var (rest, floors) = (members, floors)
+        var (rest, reaches) = (members, members.indices.map(reach))
         rest.remove(at: index)
-        if !floors.isEmpty { floors.remove(at: index) }
-        return Audience(ascending: rest, floors: floors)
+        reaches.remove(at: index)
+        return Audience(ascending: rest, reaches: reaches)
     }
 
     private func position(of user: UserID) -> Int {

@@ -15,10 +15,7 @@ package struct ClientFrame: Equatable, Sendable {
 /// What a client says over its socket.
 package enum ClientFrameBody: Equatable, Sendable {
     case auth(AuthProof, resume: Resume?)
-    case send(SendTarget, cid: ClientMessageID, content: MessageContent)
-    case edit(
-        ConversationID, target: EntrySequence, cid: ClientMessageID, content: MessageContent)
-    case erase(ConversationID, target: EntrySequence, cid: ClientMessageID)
+    case message(MessageRequest)
     case mark([MarkRequest])
     case typing(ConversationID)
     case pull(ConversationID, PageAnchor, limit: Int?)
@@ -43,12 +40,17 @@ package struct Resume: Equatable, Sendable {
     package var feed: FeedPosition
     /// Contiguous seq per open conversation, at most ``Limits/haveMax``, in the client's order.
     package var have: [HaveMark]
+    /// Server time up to which it knows others' names and pictures; nil: it has none.
+    package var usersMs: Milliseconds?
 
     /// A position.
-    package init(epoch: UInt64, feed: FeedPosition, have: [HaveMark]) {
+    package init(
+        epoch: UInt64, feed: FeedPosition, have: [HaveMark], usersMs: Milliseconds? = nil
+    ) {
         self.epoch = epoch
         self.feed = feed
         self.have = have
+        self.usersMs = usersMs
     }
 }
 
@@ -64,13 +66,6 @@ package struct HaveMark: Equatable, Sendable {
         self.conversation = conversation
         self.seq = seq
     }
-}
-
-/// Where a message goes.
-package enum SendTarget: Equatable, Sendable {
-    case conversation(ConversationID)
-    /// The direct conversation with this user, created if new.
-    case user(UserID)
 }
 
 /// One mark to move.
@@ -109,6 +104,7 @@ package enum ServerFrame: Equatable, Sendable {
     case done
     case error(ServiceError)
     case closing(CloseCode, waitMs: Milliseconds)
+    case user(UserView)
 }
 
 /// The first frame on a socket.

@@ -1,4 +1,4 @@
-/// Every limit a client can meet, in one place; the defaults are PROTOCOL.md's.
+/// Every limit a client can meet, in one place.
 package struct Limits: Equatable, Sendable {
     /// Most bytes of a message's text.
     package var textBytes = 16_384
@@ -16,8 +16,8 @@ package struct Limits: Equatable, Sendable {
     package var mentionsPerMessage = 256
     /// Most edits of one message: erasing it empties them all.
     package var editsPerMessage: UInt64 = 1_000
-    /// Most bytes of a title or display name.
-    package var nameBytes = 256
+    /// Most bytes of a title, a display name or a file's name: 255 characters of any writing.
+    package var nameBytes = 1_024
     /// Entries of a page.
     package var pageMax = 200
     /// Entries of a page when none is asked for.

@@ -105,11 +105,13 @@ package struct SearchView: Equatable, Sendable {
     package var isIndexing: Bool
     /// True: encrypted conversations are among those asked for; they cannot be searched here.
     package var isSealedNotSearched: Bool
+    /// Parts of the query that look like an operator and are none: they were searched for as words.
+    package var notUnderstood: [String]
 
     /// An answer.
     package init(
         hits: [SearchHitView], cursor: String?, atLeast: Int, isPartial: Bool, isIndexing: Bool,
-        isSealedNotSearched: Bool
+        isSealedNotSearched: Bool, notUnderstood: [String] = []
     ) {
         self.hits = hits
         self.cursor = cursor
@@ -117,5 +119,6 @@ package struct SearchView: Equatable, Sendable {
         self.isPartial = isPartial
         self.isIndexing = isIndexing
         self.isSealedNotSearched = isSealedNotSearched
+        self.notUnderstood = notUnderstood
     }
 }

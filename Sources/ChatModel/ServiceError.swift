@@ -1,4 +1,4 @@
-/// The codes of PROTOCOL.md, the same over HTTP and WebSocket.
+/// What went wrong, under the same names over HTTP and WebSocket.
 package enum ErrorCode: String, Sendable, CaseIterable {
     case invalidArgument = "invalid_argument"
     case unauthenticated
@@ -56,3 +56,6 @@ package struct ServiceError: Error, Equatable, Sendable {
         self.retryAfterMs = retryAfterMs
     }
 }
+
+/// What became of a request to the node.
+package typealias Answer<Value> = @Sendable (Result<Value, ServiceError>) -> Void

@@ -77,9 +77,9 @@ package struct ChangedView: Equatable, Sendable {
     package var head: EntrySequence
     /// Messages up to the head.
     package var m: MessageNumber
-    /// The first seq the asker may read.
+    /// The first seq of the asker's present membership, or of their last.
     package var floor: EntrySequence
-    /// m(head) − m(read mark).
+    /// Messages above the read mark that are others' and still there.
     package var unread: UInt64
     /// The asker's own mark.
     package var delivered: EntrySequence
@@ -127,11 +127,13 @@ package struct ConversationView: Equatable, Sendable {
     package var state: ChangedView
     /// Stamp of the newest entry.
     package var lastAtMs: Milliseconds
+    /// Whoever joins may read what was said since this was switched on.
+    package var isHistoryOpen: Bool
 
     /// A view.
     package init(
         kind: ConversationKind, title: String, memberCount: UInt64, members: [MemberView],
-        role: Role, state: ChangedView, lastAtMs: Milliseconds
+        role: Role, state: ChangedView, lastAtMs: Milliseconds, isHistoryOpen: Bool = false
     ) {
         self.kind = kind
         self.title = title
@@ -140,6 +142,7 @@ package struct ConversationView: Equatable, Sendable {
         self.role = role
         self.state = state
         self.lastAtMs = lastAtMs
+        self.isHistoryOpen = isHistoryOpen
     }
 }
 
@@ -253,9 +256,15 @@ package struct BlobView: Equatable, Sendable {
     package var type: String
     /// SHA-256 of the content; shown to the uploader only.
     package var contentHash: [UInt8]
+    /// What the message that shows it calls it.
+    package var name: String?
 
     /// A view.
-    package init(blob: BlobID, url: String, size: UInt64, type: String, contentHash: [UInt8]) {
+    package init(
+        blob: BlobID, url: String, size: UInt64, type: String, contentHash: [UInt8],
+        name: String? = nil
+    ) {
+        self.name = name
         self.blob = blob
         self.url = url
         self.size = size
@@ -306,6 +315,23 @@ package struct NodeView: Equatable, Sendable {
 
 /// Makes the capability URLs under which media is delivered.
 package protocol MediaLinks: Sendable {
-    /// A URL, relative to the server, that lets its holder read the blob for a while.
-    func url(for blob: BlobID) -> String
+    /// A URL, relative to the server, that lets its holder read the blob for a while, as long as
+    /// it is shown there.
+    func url(for blob: BlobID, in place: MediaPlace) -> String
+}
+
+/// What shows a blob.
+package enum MediaPlace: Equatable, Sendable {
+    /// A message.
+    case message(ConversationID, EntrySequence)
+    /// Somebody's profile, as their picture.
+    case profile(UserID)
+
+    /// The slot of what decides.
+    package var slot: Slot {
+        switch self {
+        case .message(let conversation, _): conversation.slot
+        case .profile(let user): user.slot
+        }
+    }
 }

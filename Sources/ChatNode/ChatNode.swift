@@ -1,11 +1,10 @@
 import BlobStore
 import ChatEngine
 package import ChatModel
+import ChatSearch
 import FanOut
 import LSMTree
 import Platform
-import RaftCore
-import RecordLog
 import Replication
 import Secrets
 package import Session
@@ -14,34 +13,32 @@ import Synchronization
 
 /// One node without a network: it owns the data directory and answers ``NodePort``.
 ///
-/// Lanes, and what flows between them:
-///
-///     callers ── proposals ──▶ consensus ── turns ──▶ log (append + one sync)
-///     peers ◀──── messages ───▶    ▲  │                  │
-///                                  │  └── decided ──▶ apply ── events ──▶ event loops
-///                                  └──── completions ────┘  └── dirty marks ──▶ feeds
-///     callers ── questions ──▶ consensus (is this up to date?) ──▶ read lanes
-///     apply ── what entries touched ──▶ search (the index) ◀── what is there? ── searches
+///     callers ── changes ──▶ store ── in the log's order ──▶ machine ── events ──▶ event loops
+///                                                               └── dirty marks ──▶ feeds
+///     callers ── questions ──▶ store (is what is here up to date?) ──▶ read lanes
+///     machine ── what entries touched ──▶ search (the index) ◀── what is there? ── searches
 ///     passwords ──▶ hash lanes
 ///
-/// Every node of a cluster of three holds a replica of every shard, so every node answers from its
-/// own rows and tells its own sockets what it applied: between nodes an event travels once, as the
-/// log entry that it is.
+/// Every node of a cluster holds a replica of every shard, so every node answers from its own rows
+/// and tells its own sockets what it applied: between nodes an event travels once, as the log entry
+/// that it is.
 ///
-/// Every queue between them is bounded (``NodeLimits``). Production and the simulator run this very
-/// code; only the seams differ.
+/// Every queue between lanes is bounded (``NodeLimits``). Production and the simulator run this
+/// very code; only the seams differ.
 package final class ChatNode: NodePort {
     /// What the node says about itself; fixed while it is open.
     package let facts: NodeFacts
     /// Signs media URLs with the node's key.
     package let links: any MediaLinks
     /// What the node counts.
-    package let meters: NodeMeters
+    package let meters = NodeMeters()
     let configuration: NodeConfiguration
     let seams: NodeSeams
-    /// Rows and log; for checkers, which look while nothing runs.
+    /// Rows and log.
     package let store: ShardStore
+    let machine: ChatMachine
     let blobs: BlobStore
+    let formation: Formation
     let signingKey: SigningKey
     let signer: SignedLinks
     let mint: TokenMint
@@ -55,49 +52,32 @@ package final class ChatNode: NodePort {
     let hashers: FairLanes
     let blobLanes: LanePool
     let searchers: FairLanes
-    let answerLane: any Lane
-    let apply: InputBox<ApplyLoop.Input>
-    /// Bytes of commands that wait for the consensus lane.
-    private let waitingBytes = Atomic<Int>(0)
     private let directory: DataDirectory
     private let lanes: NodeLanes
-    let consensusBox: InputBox<ConsensusLoop.Input>
     let shards: ShardMap
-    let cluster: ClusterLinks
-    let leadership = Leadership()
     /// The newest pages of conversations in use.
     let tails = TailCache()
-    let reports: SharedReports
     let disk: DiskWatch
     /// What the apply lane tells the search index.
     let touches: SearchTouches
     let searchFigures = SearchFigures()
     let indexer: SearchIndexer
-    private let snapshots = Mutex<(source: SnapshotSource, fetcher: SnapshotFetcher)?>(nil)
     /// Ends the node's work for good: it takes nothing more, and the process is told to end.
     let fail: @Sendable (NodeFailure) -> Void
     let hooks: Hooks
     private let feeds = Mutex<FeedWorker?>(nil)
 
-    /// Everything a node's lanes run on.
+    /// The node's lanes beside those of the store and its pools.
     struct NodeLanes: Sendable {
-        let consensus: any Lane
-        let apply: any Lane
         let feeds: any Lane
         let timer: any Lane
         let answers: any Lane
-        let exports: any Lane
-        let rebuild: any Lane
         let disk: any Lane
 
         init(_ scheduler: any Scheduler) {
-            consensus = scheduler.hotLane("consensus")
-            apply = scheduler.hotLane("apply")
             feeds = scheduler.lane("feeds")
             timer = scheduler.lane("timer")
             answers = scheduler.lane("answers")
-            exports = scheduler.lane("exports")
-            rebuild = scheduler.lane("rebuild")
             disk = scheduler.lane("disk")
         }
     }
@@ -137,14 +117,8 @@ package final class ChatNode: NodePort {
         let directory = try DataDirectory(
             configuration.directory, number: configuration.cluster?.node ?? 1, seams: seams)
         let shards = ShardMap(dataShards: configuration.dataShards)
-        let lanes = NodeLanes(seams.scheduler)
-        let consensusBox = InputBox<ConsensusLoop.Input>(
-            limit: NodeLimits.proposalsMax, lane: lanes.consensus)
-        let apply = InputBox<ApplyLoop.Input>(
-            limit: NodeLimits.applyInputsMax, lane: lanes.apply)
-        let meters = NodeMeters()
         let hasPeers = configuration.cluster.map { $0.nodes.count > 1 } ?? false
-        let fail: @Sendable (NodeFailure) -> Void = { failure in
+        let fail: @Sendable (NodeFailure) -> Void = { [meters] failure in
             if hasPeers, failure.isDamage { NodeOpening.markForRebuild(directory, seams) }
             let wasStopping = meters.isStopping.exchange(true, ordering: .relaxed)
             if !wasStopping { hooks.failed(failure) }
@@ -153,8 +127,8 @@ package final class ChatNode: NodePort {
         do {
             let opening = NodeOpening(
                 directory: directory, configuration: configuration, seams: seams, shards: shards,
-                consensusBox: consensusBox, apply: apply, hooks: hooks, fail: fail)
-            (store, blobs, cluster) = try opening.open()
+                hooks: hooks, fail: fail)
+            (store, blobs, formation) = try opening.open()
             disk = try opening.watch(store, blobs, searchFigures)
             indexer = opening.indexer(store, touches, searchFigures, disk)
         } catch {
@@ -165,16 +139,10 @@ package final class ChatNode: NodePort {
         self.seams = seams
         self.directory = directory
         self.shards = shards
-        reports = SharedReports()
-        self.lanes = lanes
-        self.consensusBox = consensusBox
-        self.apply = apply
-        answerLane = lanes.answers
-        self.meters = meters
         self.fail = fail
         self.hooks = hooks
-        let formation = cluster.formation
-        names = Names(formation)
+        lanes = NodeLanes(seams.scheduler)
+        names = Names(secret: formation.names, key: formation.key)
         signingKey = SigningKey(formation.key)
         signer = SignedLinks(key: signingKey, clock: seams.clock)
         links = signer
@@ -182,8 +150,10 @@ package final class ChatNode: NodePort {
         nobody = PasswordHash.credential(
             password: "", salt: [UInt8](repeating: 0, count: PasswordHash.saltBytes),
             cost: configuration.passwordCost)
-        let limits = configuration.limits
         quotas = Quotas(configuration, clock: seams.clock)
+        machine = ChatMachine(
+            store: store, shards: shards, tails: tails, touches: touches,
+            configuration: configuration, clock: seams.clock, meters: meters, shares: quotas.work)
         readers = FairLanes(
             name: "read", count: configuration.readLanes, limit: NodeLimits.questionsMax,
             scheduler: seams.scheduler)
@@ -193,153 +163,93 @@ package final class ChatNode: NodePort {
         blobLanes = LanePool(
             name: "blob", count: 2, limit: NodeLimits.blobJobsMax, scheduler: seams.scheduler)
         searchers = FairLanes(
-            name: "search-read", count: configuration.readLanes, limit: NodeLimits.searchesMax,
+            name: "search-read", count: configuration.readLanes, limit: SearchLimits.searchesMax,
             scheduler: seams.scheduler)
         facts = NodeFacts(
             id: UserID(bytes: directory.superblock.node)?.description ?? "",
-            epoch: formation.epoch, limits: limits, publicURL: configuration.publicURL)
-        try start(hooks)
+            epoch: formation.epoch, limits: configuration.limits,
+            publicURL: configuration.publicURL)
+        try start()
     }
+
+    /// What is known of the other nodes.
+    var cluster: ClusterLinks { store.cluster }
 
     // MARK: Starting
 
-    private func start(_ hooks: Hooks) throws {
+    private func start() throws {
         let worker = FeedWorker(node: self, lane: lanes.feeds)
         feeds.withLock { $0 = worker }
-        startSnapshots()
-        let loop = ApplyLoop(
-            store: store, shards: shards, leadership: leadership, tails: tails,
-            touches: touches, node: cluster.node, limits: configuration.limits,
-            newest: configuration.newestLevel, clock: seams.clock, meters: meters,
-            shares: quotas.work, outlets: outlets(worker))
-        let consensus = ConsensusLoop(
-            replicator: store.replicator, clock: seams.clock, shards: shards, cluster: cluster,
-            outlets: consensusOutlets(hooks, worker))
+        machine.node = self
         indexer.start()
-        apply.open { loop.take($0) }
-        consensusBox.open { consensus.take($0) }
         readMap()
+        try store.start(machine, firstExport: seams.random.word() >> 8, events: events(worker))
         readKey()
-        try cluster.attach(configuration.cluster?.name ?? "") { [consensusBox, meters] event in
-            if case .frame(_, let bytes) = event, !meters.takesPeerFrame(bytes: bytes.count) {
-                return
-            }
-            consensusBox.putCompletion(.peer(event))
-        }
-        consensusBox.putCompletion(.tick)
-        startTimers(loop)
-        awaitReadiness(hooks, worker)
+        startTimers()
+        awaitReadiness(worker)
     }
 
     /// The node serves once its rows hold everything that was acknowledged before it started.
-    private func awaitReadiness(_ hooks: Hooks, _ worker: FeedWorker) {
-        let barrier = ReadBarrier(shards: shards.all) { [weak self] error in
+    private func awaitReadiness(_ worker: FeedWorker) {
+        let isAsked = store.confirm(shards.all) { [weak self] error in
             guard let self, !meters.isStopping.load(ordering: .relaxed) else { return }
             guard error == nil else {
                 hooks.incident("not ready: \(whatIsAwaited ?? "nothing")")
-                return awaitReadiness(hooks, worker)
+                return awaitReadiness(worker)
             }
             meters.isCaughtUp.store(true, ordering: .releasing)
             worker.start()
             hooks.ready()
         }
-        consensusBox.putCompletion(.read(barrier))
-    }
-
-    private func outlets(_ worker: FeedWorker) -> ApplyLoop.Outlets {
-        ApplyLoop.Outlets(
-            applied: { [consensusBox] in consensusBox.putCompletion(.applied($0)) },
-            hasWork: { worker.note($0) },
-            writeLastSeen: { [weak self] in self?.writeLastSeen($0) },
-            checkPresence: { [weak self] in self?.checkPresence($0) },
-            recheckWatch: { [weak self] in self?.recheckWatch($0, $1, $2) },
-            checkWatch: { [weak self] in self?.checkWatch($0, $1) },
-            failed: fail,
-            installed: { [consensusBox, apply] position in
-                apply.putCompletion(.resume(position.shard))
-                consensusBox.putCompletion(.snapshotInstalled(position))
-            },
-            tellPresence: { [cluster] in cluster.tellAll(.presence($0)) },
-            tellMarks: { [cluster] in cluster.tellAll(.stateMarks($0)) },
-            verified: { [reports] in reports.set(verified: $0) },
-            mapChanged: { [weak self] in self?.take($0) },
-            readMeta: { [weak self] in
-                self?.readMap()
-                self?.readKey()
-            },
-            keyChanged: { [weak self] in self?.take($0) },
-            reached: { [cluster] in cluster.reached($0) })
-    }
-
-    private func consensusOutlets(
-        _ hooks: Hooks, _ worker: FeedWorker
-    ) -> ConsensusLoop.Outlets {
-        ConsensusLoop.Outlets(
-            release: { [store] in store.release($0) },
-            took: { [weak self] in _ = self?.waitingBytes.subtract($0, ordering: .relaxed) },
-            tookFrame: { [meters] in meters.tookPeerFrame(bytes: $0) },
-            decided: { [apply] in
-                let bytes = $0.reduce(0) { $0 + $1.entry.payload.count }
-                apply.putCompletion(.decided($0), isHandedOver: BriefWork.fits(bytes))
-            },
-            failed: fail,
-            led: { [leadership] shard, isLed in
-                if leadership.note(shard, isLed: isLed), isLed { worker.noteLeadership() }
-            },
-            fetch: { [weak self] shard, node, index in
-                self?.snapshots.withLock { $0 }?.fetcher.want(shard, from: node, upTo: index)
-            },
-            frame: { [weak self] node, frame in self?.take(frame, from: node) },
-            peers: { event in
-                switch event {
-                case .connected(let hello): hooks.incident("node \(hello.node) is connected")
-                case .disconnected(let node, _): hooks.incident("node \(node) is gone")
-                default: break
-                }
-            },
-            notice: hooks.incident,
-            turned: { [meters] in meters.logTurn(microseconds: $0) },
-            left: { [weak self] in self?.finishLeaving($0) },
-            inTouch: { [weak self] in self?.note(isInTouch: $0) },
-            reports: { [reports] in reports.set($0) })
-    }
-
-    private func startSnapshots() {
-        let source = SnapshotSource(
-            shards: shards, clock: seams.clock, lane: lanes.exports,
-            firstExport: seams.random.word() >> 8,
-            pin: { [apply] shard, answer in apply.putCompletion(.pin(shard, answer: answer)) },
-            send: { [cluster] in _ = cluster.send($0, to: $1) }, failed: fail)
-        let fetcher = SnapshotFetcher(
-            store: store, shards: shards, clock: seams.clock, lane: lanes.rebuild,
-            ask: { [cluster] in _ = cluster.send(.snapshotAsk($0), to: $1) },
-            install: { [apply] in apply.putCompletion(.install($0, $1, answer: $2)) },
-            notice: hooks.incident, failed: fail)
-        snapshots.withLock { $0 = (source, fetcher) }
-    }
-
-    /// Frames of other nodes that are not the consensus lane's.
-    private func take(_ frame: PeerFrame, from node: NodeNumber) {
-        switch frame {
-        case .snapshotAsk(let cursor):
-            snapshots.withLock { $0 }?.source.ask(cursor, from: node)
-        case .snapshotChunk, .snapshotRefused:
-            snapshots.withLock { $0 }?.fetcher.take(frame, from: node)
-        case .presence(let notes): _ = apply.put(.presenceNotes(node, notes))
-        case .typing(let conversation, let user): showTyping(conversation, user)
-        case .stateMarks(let marks): _ = apply.put(.compare(node, marks))
-        case .map(let map): take(map)
-        default: break
+        if isAsked { return }
+        lanes.timer.submit(after: .milliseconds(100)) { [weak self] in self?.awaitReadiness(worker)
         }
     }
 
-    /// The consensus lane ticks every 50 ms, the apply lane every second.
-    private func startTimers(_ loop: ApplyLoop) {
-        repeatedly(every: configuration.tick) { [consensusBox] in
-            consensusBox.putCompletion(.tick)
+    private func events(_ worker: FeedWorker) -> ShardStore.Events {
+        var events = ShardStore.Events()
+        events.notice = hooks.incident
+        events.led = { _, isLed in if isLed { worker.noteLeadership() } }
+        events.frame = { [weak self] in self?.take($1, from: $0) }
+        events.map = { [weak self] in self?.take($0) }
+        events.left = { [weak self] in self?.finishLeaving($0) }
+        events.inTouch = { [weak self] in self?.note(isInTouch: $0) }
+        return events
+    }
+
+    /// A conversation has changed, of which feeds are to hear.
+    func hasWork(_ conversation: ConversationID) {
+        feeds.withLock { $0 }?.note(conversation)
+    }
+
+    /// The meta shard's rows came another way than through the log.
+    func readMeta() {
+        readMap()
+        readKey()
+    }
+
+    /// Takes what another node says beside its store.
+    private func take(_ frame: [UInt8], from node: NodeNumber) {
+        do {
+            switch try NodeFrame.decode(frame) {
+            case .formationAsk:
+                _ = cluster.send(NodeFrame.formation(formation).encoded(), to: node)
+            case .formation: break
+            case .presence(let notes):
+                _ = store.run { [machine] in machine.take(notes, from: node) }
+            case .typing(let conversation, let user): showTyping(conversation, user)
+            }
+        } catch {
+            hooks.incident("node \(node) sent a frame that cannot be read: \(error)")
         }
-        repeatedly(every: .seconds(1)) { [apply] in apply.putCompletion(.tick) }
+    }
+
+    private func startTimers() {
+        repeatedly(every: .seconds(1)) { [store, machine] in
+            store.runCompletion { machine.tick() }
+        }
         repeatedly(every: .seconds(600)) { [weak self] in self?.moveStampsOn() }
+        repeatedly(every: .seconds(5)) { [weak self] in self?.followClock() }
         repeatedly(every: .seconds(5)) { [weak self] in self?.markBlobs() }
         lookAfterDisk()
         if !cluster.isAlone {
@@ -382,7 +292,20 @@ package final class ChatNode: NodePort {
     /// that what expires can leave the disk.
     private func moveStampsOn() {
         for shard in shards.all where shard != ShardMap.meta {
-            consensusBox.putCompletion(.beat(shard))
+            store.beat(shard)
+        }
+    }
+
+    /// Tells shards that are ahead of the clock of it: nobody is to see wrong times any longer.
+    private func followClock() {
+        guard cluster.level >= .discreet else { return }
+        let nowMs = seams.clock.wallMilliseconds()
+        let queries = ChatQueries(store.tree.snapshot())
+        for shard in shards.all where shard != ShardMap.meta {
+            // What cannot be read is told by those who need it.
+            if (try? queries.isAhead(UInt16(shard), of: nowMs)) == true {
+                store.beat(shard)
+            }
         }
     }
 
@@ -400,19 +323,10 @@ package final class ChatNode: NodePort {
         }
     }
 
-    // MARK: Proposing and stopping
+    // MARK: Errors and the end
 
-    /// Queues a proposal; false when the queue is full or the node cannot take more.
-    func enqueue(_ proposal: Proposal) -> Bool {
-        if meters.isStopping.load(ordering: .relaxed) || !meters.admits() { return false }
-        let bytes = proposal.command.count
-        let waiting = waitingBytes.add(bytes, ordering: .relaxed).newValue
-        if waiting <= NodeLimits.proposalBytesMax, consensusBox.put(.proposal(proposal)) {
-            return true
-        }
-        waitingBytes.subtract(bytes, ordering: .relaxed)
-        return false
-    }
+    /// Runs a short `job` off the caller's thread.
+    func later(_ job: @escaping @Sendable () -> Void) { lanes.answers.submit(job) }
 
     /// Notes an error that is no client's fault, and answers the number under which it is logged.
     func report(_ error: any Error) -> UInt64 {
@@ -427,27 +341,17 @@ package final class ChatNode: NodePort {
         meters.isStopping.store(true, ordering: .relaxed)
         lanes.timer.stop()
         lanes.disk.stop()
-        cluster.detach()
         feeds.withLock { $0 }?.stop()
-        let (source, fetcher) = snapshots.withLock { ($0?.source, $0?.fetcher) }
-        source?.stop()
-        fetcher?.stop()
         hashers.stop()
         readers.stop()
         searchers.stop()
         blobLanes.stop()
-        consensusBox.putCompletion(.stop)
-        consensusBox.close()
-        lanes.consensus.stop()
-        apply.close()
-        lanes.apply.stop()
+        store.stop()
         lanes.answers.stop()
+        // Before the tree's last cut: the next start finds an index that lacks nothing.
         indexer.stop()
         store.close()
         feeds.withLock { $0 = nil }
-        snapshots.withLock { $0 = nil }
-        consensusBox.empty()
-        apply.empty()
         directory.release()
     }
 }

@@ -2,6 +2,7 @@ package import ChatModel
 package import Platform
 import Replication
 package import Secrets
+package import ShardStore
 
 /// What a node is told at start. Everything else is derived.
 package struct NodeConfiguration: Sendable {
@@ -92,27 +93,12 @@ package struct NodeSeams: Sendable {
 /// Every limit of a node's own queues and tables, in one place. When one is full the caller is
 /// told `unavailable` with a time to come back.
 enum NodeLimits {
-    /// Commands that wait for the consensus lane.
-    static let proposalsMax = 32_768
     /// A day.
     static let dayMs: Milliseconds = 24 * 3_600_000
-    /// Bytes of those commands.
-    static let proposalBytesMax = 64 << 20
-    /// Bytes of frames of other nodes that wait for the consensus lane; more is dropped, as by a
-    /// network that loses frames.
-    static let peerBytesMax = 64 << 20
-    /// What a frame counts beside its bytes.
-    static let peerFrameOverhead = 256
-    /// Bytes of a shard's log entries that are proposed and not yet applied.
-    static let unappliedBytesMax = 8 << 20
-    /// Inputs that wait for the apply lane, completions apart.
-    static let applyInputsMax = 65_536
     /// Questions that wait for a read lane, and changes that wait behind another of their user.
     static let questionsMax = 16_384
     /// Sign-ins and registrations that wait for a hash lane.
     static let hashesMax = 4_096
-    /// Bytes of commands in one log entry.
-    static let entryBytesMax = 512 << 10
     /// Pieces of blobs that wait to be written or read.
     static let blobJobsMax = 2_048
     /// Tickets that are out.
@@ -123,53 +109,17 @@ enum NodeLimits {
     static let dirtyConversationsMax = 65_536
     /// Feed touches proposed and not yet applied.
     static let touchesInFlightMax = 4_096
-    /// From an erasure until older tables are merged: well above the 10 minutes of a cut.
-    static let erasedMsMax: Milliseconds = 6 * 3_600_000
-    /// Longer than what was applied waits for a cut to put it into tables.
-    static let erasedSettleMs: Milliseconds = 1_200_000
-    /// States of shards that are pinned for other nodes, those being pinned included.
-    static let exportsMax = 4
-    /// Such a state is let go of when nobody has asked for it for so long.
-    static let exportIdleMs: Milliseconds = 60_000
-    /// And so long after its last rows were sent: they may be asked for again.
-    static let exportGraceMs: Milliseconds = 15_000
-    /// So long a first question is taken for a repeated one, and answered from the same state.
-    static let exportFreshMs: Milliseconds = 10_000
-    /// How often it is looked for states whose time is over.
-    static let exportCheck = Duration.seconds(10)
+    /// Changed names that a client hears of when it comes back; so many of each shard are looked
+    /// at.
+    static let profilesMax = 200
+    /// By so much clocks of nodes may differ there.
+    static let profileSlackMs: Milliseconds = 600_000
+    /// Seconds for which a node that leaves serves at least, so that balancers notice.
+    static let leavingSecondsMin = 5
+    /// And at most, for clients that do not go.
+    static let leavingSecondsMax = 20
     /// Last seen times written in one go.
     static let lastSeenRowsMax = 4_096
     /// Users asked about in one presence question or watch.
     static let presenceUsersMax = 512
-    /// When an overloaded node wants to be asked again.
-    static let retryMs: Milliseconds = 500
-    /// Searches that wait for the indexer or for a search lane.
-    static let searchesMax = 1_024
-    /// Items of touched entries that wait for the indexer.
-    static let searchTouchesMax = 65_536
-    /// The indexer looks so long after the first entry that touched something, unless it is asked.
-    static let searchDelay = Duration.milliseconds(100)
-    /// Changes that a shard's index holds in memory while it cannot make them durable; above it the
-    /// index is made anew.
-    static let searchHeldEventsMax = 8_192
-    /// So many changes are prepared for searches once and for all; fewer again with what follows.
-    static let searchStageEvents = 128
-    /// Bytes of those changes.
-    static let searchTailBytesMax = 8 << 20
-    /// Rows that the indexer looks at in one turn.
-    static let searchTurnRows = 1_024
-    /// Rows that it looks at before it answers one who asks; what is left is said to be missing.
-    static let searchCatchUpRows = 8_192
-    /// Rows that a rebuild of an index reads in one turn.
-    static let searchScanRows = 512
-    /// The least that a rebuild rests between two turns: 1 ms.
-    static let searchRestNs: UInt64 = 1_000_000
-    /// From an error of an index to the next try.
-    static let searchPauseNsMin: UInt64 = 1_000_000_000
-    /// And at most.
-    static let searchPauseNsMax: UInt64 = 300_000_000_000
-    /// Postings and documents that one search may look at.
-    static let searchWorkMax = 20_000_000
-    /// How long one search may look for more.
-    static let searchNsMax: UInt64 = 2_000_000_000
 }

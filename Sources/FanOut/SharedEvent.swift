@@ -48,6 +48,8 @@ package enum EventBody: Equatable, Sendable {
     case typing(ConversationID, UserID)
     /// A watched user came, went or was seen.
     case presence(PresenceView)
+    /// Somebody who shares a conversation with the receiver has another name or picture.
+    case user(UserView)
     /// A user's feed moved: no frame, but the session learns what its socket must have heard.
     case feed(FeedEvent)
     /// A device was signed out for good.
@@ -65,6 +67,7 @@ package enum EventBody: Equatable, Sendable {
         case .mark(let conversation, let mark): .mark(conversation, mark)
         case .typing(let conversation, let user): .typing(conversation, user)
         case .presence(let view): .presence(view)
+        case .user(let view): .user(view)
         case .feed, .deviceRevoked, .accountDisabled, .closed: nil
         }
     }
@@ -73,7 +76,7 @@ package enum EventBody: Equatable, Sendable {
     package var isEphemeral: Bool {
         switch self {
         case .typing, .presence: true
-        case .entry, .head, .mark, .feed, .deviceRevoked, .accountDisabled, .closed: false
+        case .entry, .head, .mark, .user, .feed, .deviceRevoked, .accountDisabled, .closed: false
         }
     }
 }

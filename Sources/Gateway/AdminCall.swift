@@ -15,7 +15,7 @@ package enum AdminCall: Equatable, Sendable {
     /// Sign with another key from now on: everybody signs in again.
     case newKey
     /// Make an account; the answer has its first password.
-    case addUser(name: String)
+    case addUser(name: String, displayName: String?)
     /// A link, under this URL, with which the first account can be made although registration is
     /// closed.
     case firstAccount(base: String)
@@ -40,7 +40,7 @@ extension AdminCall: CustomStringConvertible {
         case .addNode(let number, let peer, _): "add node \(number) at \(peer)"
         case .replaceNode(let number, let peer, _): "replace node \(number) by \(peer)"
         case .removeNode(let number): "remove node \(number)"
-        case .addUser(let name): "add user \(name)"
+        case .addUser(let name, _): "add user \(name)"
         case .newKey: "make a new key"
         case .firstAccount: "make a link for the first account"
         }

@@ -67,12 +67,13 @@ final class Audit: Sendable {
     /// Whether a change is worth a line: not what people write, nor what they have read.
     static func concerns(_ change: ChangeRequest) -> Bool {
         switch change {
-        case .erase, .changeMember, .createGroup: true
-        case .send, .edit, .mark, .createDirect, .setTitle: false
+        case .changeMember, .createGroup, .setHistory: true
+        case .message(let message): if case .erase = message.change { true } else { false }
+        case .mark, .createDirect, .setTitle: false
         }
     }
 
-    /// Notes a change of members or an erasure, and nothing for other changes.
+    /// Notes a change of members or of their rights, or an erasure, and nothing for other changes.
     func note(
         _ change: ChangeRequest, by identity: Identity, from address: String,
         _ result: Result<CommandResult, ServiceError>
@@ -80,9 +81,11 @@ final class Audit: Sendable {
         let what: String
         var details: Logger.Metadata
         switch change {
-        case .erase(let conversation, let target, _):
+        case .message(let message):
+            guard case .erase(let target) = message.change, let place = message.conversation
+            else { return }
             what = "message erased"
-            details = ["conversation": "\(conversation)", "seq": "\(target)"]
+            details = ["conversation": "\(place)", "seq": "\(target)"]
         case .changeMember(let conversation, let user, let role):
             what = role == nil ? "member removed" : "member changed"
             details = ["conversation": "\(conversation)", "member": "\(user)"]
@@ -93,7 +96,10 @@ final class Audit: Sendable {
             if case .success(.conversation(let id, _)) = result {
                 details["conversation"] = "\(id)"
             }
-        case .send, .edit, .mark, .createDirect, .setTitle:
+        case .setHistory(let conversation, let isOpen):
+            what = isOpen ? "history opened to newcomers" : "history closed to newcomers"
+            details = ["conversation": "\(conversation)"]
+        case .mark, .createDirect, .setTitle:
             return
         }
         var refusal: ServiceError?

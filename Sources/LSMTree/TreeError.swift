@@ -2,7 +2,7 @@ package import Platform
 import SortedTable
 
 /// Why the tree could not read or keep rows.
-package enum TreeError: Error, Equatable, Sendable, CustomStringConvertible {
+package enum TreeError: DiskErrorCarrier, Equatable, Sendable, CustomStringConvertible {
     /// The disk failed.
     case disk(DiskError)
     /// Bytes are not what the format says: rot, or a foreign file.
@@ -22,6 +22,9 @@ package enum TreeError: Error, Equatable, Sendable, CustomStringConvertible {
     package var shortage: DiskError.Shortage? {
         if case .disk(let error) = self { error.shortage } else { nil }
     }
+
+    /// The disk's error, when it is one.
+    package var diskError: DiskError? { if case .disk(let error) = self { error } else { nil } }
 
     /// One line for people.
     package var description: String {

@@ -1,15 +1,10 @@
-/// Rows that become visible, and durable, together.
+/// Rows that become visible, and durable, together. A later row of a batch wins over an earlier
+/// one.
 ///
-/// One flat buffer, no object per row. Row by row, in the order they were added:
+/// The batch is one flat buffer, without an object per row. All replicas that apply the same
+/// commands write the same bytes, so their hashes can be compared.
 ///
-///     u8       kind: 1 delete, 2 put, 3 range delete
-///     u8       keyspace
-///     varint   length of the key, then the key (range delete: the lower bound)
-///     varint   length of the value, then the value (put);
-///              length of the upper bound, then the bound (range delete); absent for delete
-///
-/// The bytes are the same on every replica that applies the same commands, so their hash can be
-/// compared between replicas. A later row of a batch wins over an earlier one.
+/// Layout: docs/formats/cut-state.md.
 package struct WriteBatch: Sendable {
     private(set) var bytes: [UInt8] = []
     /// Rows in the batch.

@@ -14,14 +14,14 @@ package struct APIClient: Sendable {
     }
 
     /// Registers a user and signs them in.
-    package func register(_ body: AccountBody) async throws -> SignedInAnswer {
+    package func register(_ body: Registration) async throws -> SignedInAnswer {
         let bytes = try await call(
             "POST", "/v1/accounts", body: HTTPBodyEncoder.account(body, encoding))
         return try HTTPAnswerDecoder.signedIn(bytes, encoding)
     }
 
     /// Signs in.
-    package func signIn(_ body: SessionBody) async throws -> SignedInAnswer {
+    package func signIn(_ body: SignInRequest) async throws -> SignedInAnswer {
         let bytes = try await call(
             "POST", "/v1/sessions", body: HTTPBodyEncoder.session(body, encoding))
         return try HTTPAnswerDecoder.signedIn(bytes, encoding)
@@ -35,11 +35,11 @@ package struct APIClient: Sendable {
 
     /// Opens a conversation, or finds the one that is there.
     package func createConversation(
-        _ body: ConversationBody, token: String
+        _ change: ChangeRequest, token: String
     ) async throws -> ConversationView {
         let bytes = try await call(
             "POST", "/v1/conversations", token: token,
-            body: HTTPBodyEncoder.conversation(body, encoding))
+            body: HTTPBodyEncoder.conversation(change, encoding))
         return try HTTPAnswerDecoder.conversation(bytes, encoding)
     }
 
@@ -98,11 +98,12 @@ package struct APIClient: Sendable {
 
     /// Sends a message over HTTP.
     package func send(
-        _ body: SendBody, to conversation: ConversationID, token: String
+        _ content: MessageContent, cid: ClientMessageID, to conversation: ConversationID,
+        token: String
     ) async throws -> Sent {
         let bytes = try await call(
             "POST", "/v1/conversations/\(conversation)/entries", token: token,
-            body: HTTPBodyEncoder.send(body, encoding))
+            body: HTTPBodyEncoder.send(content, cid: cid, encoding))
         return try HTTPAnswerDecoder.sent(bytes, encoding)
     }
 

@@ -64,7 +64,7 @@ public final class ChatClient: Sendable {
     ) async throws(ChatError) -> ChatClient {
         try await enter(url, authority) { api in
             try await api.register(
-                AccountBody(
+                Registration(
                     username: username, password: password, displayName: displayName,
                     deviceName: "", invite: invite))
         }
@@ -76,7 +76,7 @@ public final class ChatClient: Sendable {
     ) async throws(ChatError) -> ChatClient {
         try await enter(url, authority) { api in
             try await api.signIn(
-                SessionBody(username: username, password: password, deviceName: ""))
+                SignInRequest(username: username, password: password, deviceName: ""))
         }
     }
 
@@ -117,7 +117,7 @@ public final class ChatClient: Sendable {
 
     /// The direct conversation with a user, opened when it is new.
     public func direct(with user: String) async throws(ChatError) -> String {
-        try await create(.direct(peer: try id(user, "user")))
+        try await create(.createDirect(peer: try id(user, "user")))
     }
 
     /// Founds a group.
@@ -126,12 +126,12 @@ public final class ChatClient: Sendable {
     ) async throws(ChatError) -> String {
         var ids: [UserID] = []
         for member in members { ids.append(try id(member, "members")) }
-        return try await create(.group(members: ids, title: title, cid: makeID()))
+        return try await create(.createGroup(members: ids, title: title, cid: makeID()))
     }
 
-    private func create(_ body: ConversationBody) async throws(ChatError) -> String {
+    private func create(_ change: ChangeRequest) async throws(ChatError) -> String {
         do {
-            let view = try await api.createConversation(body, token: token)
+            let view = try await api.createConversation(change, token: token)
             return view.state.conversation.description
         } catch {
             throw ChatError(error)
@@ -197,9 +197,9 @@ public final class ChatClient: Sendable {
         _ = try await change(.erase(room, target: seq, cid: makeID()))
     }
 
-    private func change(_ body: ClientFrameBody) async throws(ChatError) -> UInt64 {
+    private func change(_ request: MessageRequest) async throws(ChatError) -> UInt64 {
         do {
-            return try await connection.submit(body).get().seq
+            return try await connection.submit(request).get().seq
         } catch {
             throw ChatError(error)
         }

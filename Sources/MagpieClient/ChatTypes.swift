@@ -136,6 +136,7 @@ public enum ChatEvent: Equatable, Sendable {
         case .message:
             guard let message = ChatMessage(entry) else { return nil }
             self = .message(message)
+        case .edit(0, _): return nil
         case .edit(let target, let content):
             self = .edited(conversation: conversation, seq: target, text: content.text)
         case .erase(let target): self = .erased(conversation: conversation, seq: target)

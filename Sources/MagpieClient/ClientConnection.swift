@@ -64,10 +64,10 @@ package final class ClientConnection: @unchecked Sendable {
         loop.execute { self.perform(self.core.setToken(token)) }
     }
 
-    /// Makes a change: a send, an edit or an erase. It is repeated under its cid, over as many
+    /// Makes a change to messages. It is repeated under its cid, over as many
     /// sockets as it takes, until the server answers; the future fails with a ``ServiceError`` when
     /// the server refuses it for good.
-    package func submit(_ change: ClientFrameBody) -> EventLoopFuture<Sent> {
+    package func submit(_ change: MessageRequest) -> EventLoopFuture<Sent> {
         let promise = loop.makePromise(of: Sent.self)
         loop.execute {
             let (number, actions) = self.core.submit(change)

@@ -4,34 +4,27 @@ extension ClientCore {
     /// Tries after which a change that the server fails on inside is given up.
     static let internalRefusalsMax = 8
 
-    /// Puts a change (send, edit or erase) into the outbox. Its number comes back in `resolve`.
-    mutating func submit(_ body: ClientFrameBody) -> (number: UInt64, actions: [Action]) {
+    /// Puts a change into the outbox. Its number comes back in `resolve`.
+    mutating func submit(_ request: MessageRequest) -> (number: UInt64, actions: [Action]) {
         let number = nextNumber
         nextNumber += 1
-        let lane: Lane
-        switch body {
-        case .send(.conversation(let id), _, _), .edit(let id, _, _, _), .erase(let id, _, _):
-            lane = .conversation(id)
-        case .send(.user(let id), _, _): lane = .user(id)
-        default: preconditionFailure("only changes go through the outbox")
-        }
         guard phase != .stopped else {
             let error = ServiceError(.unavailable, "the client was closed")
             return (number, [.resolve(number, .failure(error))])
         }
-        outbox[number] = OutboxItem(lane: lane, body: body)
-        lanes[lane, default: []].append(number)
-        return (number, pump(lane))
+        outbox[number] = OutboxItem(request: request)
+        lanes[request.target, default: []].append(number)
+        return (number, pump(request.target))
     }
 
     /// Sends the first change of a lane unless it is under way.
-    mutating func pump(_ lane: Lane) -> [Action] {
+    mutating func pump(_ lane: SendTarget) -> [Action] {
         guard phase == .live, let number = lanes[lane]?.first, var item = outbox[number],
             !item.isInFlight
         else { return [] }
         item.isInFlight = true
         outbox[number] = item
-        return [.transmit(ClientFrame(id: String(number), body: item.body))]
+        return [.transmit(ClientFrame(id: String(number), body: .message(item.request)))]
     }
 
     /// Sends the first change of every lane, oldest first: after `ready`.
@@ -50,15 +43,15 @@ extension ClientCore {
         switch frame {
         case .sent(let sent):
             var actions: [Action] = [
-                .resolve(number, .success(sent)), .emit(.sent(sent, item.body)),
+                .resolve(number, .success(sent)), .emit(.sent(sent, item.request)),
             ]
             if !sent.isDuplicate {
                 actions += advance(sent.conversation, to: sent.seq, entry: nil)
             }
-            return actions + finish(number, item.lane)
+            return actions + finish(number, item.request.target)
         case .error(let error):
             guard isWorthRepeating(error, refusals: item.refusals) else {
-                return [.resolve(number, .failure(error))] + finish(number, item.lane)
+                return [.resolve(number, .failure(error))] + finish(number, item.request.target)
             }
             item.isInFlight = false
             item.refusals += 1
@@ -71,7 +64,7 @@ extension ClientCore {
             return [.schedule(.retry(number), after: backoff.next(floor: floor))]
         default:
             let error = ServiceError(.internal, "a change was answered by something else")
-            return [.resolve(number, .failure(error))] + finish(number, item.lane)
+            return [.resolve(number, .failure(error))] + finish(number, item.request.target)
         }
     }
 
@@ -83,7 +76,7 @@ extension ClientCore {
         }
     }
 
-    private mutating func finish(_ number: UInt64, _ lane: Lane) -> [Action] {
+    private mutating func finish(_ number: UInt64, _ lane: SendTarget) -> [Action] {
         outbox[number] = nil
         lanes[lane]?.removeAll { $0 == number }
         if lanes[lane]?.isEmpty == true { lanes[lane] = nil }

@@ -79,7 +79,7 @@ struct ClientCore {
     // What waits for an answer.
     var nextNumber: UInt64 = 1
     var outbox: [UInt64: OutboxItem] = [:]
-    var lanes: [Lane: [UInt64]] = [:]
+    var lanes: [SendTarget: [UInt64]] = [:]
     var questions: [UInt64: Question] = [:]
 
     /// What is known of a conversation that the client follows.
@@ -96,16 +96,9 @@ struct ClientCore {
         var isResumed = false
     }
 
-    /// Changes that must keep their order.
-    enum Lane: Hashable {
-        case conversation(ConversationID)
-        case user(UserID)
-    }
-
     /// A change until it is answered.
     struct OutboxItem: Equatable {
-        let lane: Lane
-        let body: ClientFrameBody
+        let request: MessageRequest
         var isInFlight = false
         var refusals = 0
     }
@@ -219,7 +212,7 @@ struct ClientCore {
             return beat()
         case .retry(let number):
             guard let item = outbox[number], !item.isInFlight else { return [] }
-            return pump(item.lane)
+            return pump(item.request.target)
         }
     }
 

@@ -17,7 +17,7 @@ package enum ClientEvent: Equatable, Sendable {
     /// An entry, once each and in seq order within a conversation.
     case entry(Entry)
     /// An own message stands; its `entry` may not come on this socket.
-    case sent(Sent, ClientFrameBody)
+    case sent(Sent, MessageRequest)
     /// A member's marks moved.
     case mark(ConversationID, MarkView)
     /// A member types.

@@ -1,3 +1,4 @@
+import ChatModel
 package import ChatNode
 import Foundation
 import PeerLink
@@ -98,7 +99,7 @@ package struct ClusterSettings: Codable, Equatable, Sendable {
         return ClusterConfiguration(
             name: name, node: number,
             nodes: nodes.map {
-                ClusterNode(number: $0.number, peerAddress: $0.peer, url: $0.url)
+                ClusterMap.Node(number: $0.number, peerAddress: $0.peer, url: $0.url)
             }, isExposed: tls == nil && !isOnOneMachine)
     }
 

@@ -1,4 +1,5 @@
 import ChatNode
+import ShardStore
 
 /// How nodes and shards stand, in JSON for people's scripts and as Prometheus figures.
 enum ClusterStatus {

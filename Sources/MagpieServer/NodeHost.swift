@@ -6,6 +6,7 @@ import Logging
 import Platform
 import Secrets
 import Session
+import ShardStore
 import Synchronization
 
 /// What the front end needs from the program: time, chance, how the node is, and the operator's
@@ -98,8 +99,8 @@ final class NodeHost: GatewayHost {
             try await done { node.replaceNode(moved, answer: $0) }
         case .removeNode(let number):
             try await done { node.removeNode(number, answer: $0) }
-        case .addUser(let name):
-            return try await addUser(name)
+        case .addUser(let name, let displayName):
+            return try await addUser(name, displayName)
         case .newKey:
             try await done { node.changeKey(answer: $0) }
         case .firstAccount(let base):
@@ -111,12 +112,13 @@ final class NodeHost: GatewayHost {
     }
 
     /// An account whose owner is to change the password. The device that comes with it is nobody's.
-    private func addUser(_ name: String) async throws -> String {
+    private func addUser(_ name: String, _ displayName: String?) async throws -> String {
         let password = Base64URL.encode(random.bytes(12))
         let made = try await answer {
             node.register(
                 Registration(
-                    username: name, password: password, displayName: nil, deviceName: "operator"),
+                    username: name, password: password, displayName: displayName,
+                    deviceName: "operator"),
                 answer: $0)
         }
         let identity = Identity(
@@ -163,8 +165,8 @@ final class NodeHost: GatewayHost {
             "durability":"quorum-sync","ready":\(isReady()),"startedMs":"\(startedMs)",\
             "serverTimeMs":"\(wallMilliseconds())",\
             "sockets":\(node.meters.sockets.load(ordering: .relaxed)),\
-            "commandsApplied":"\(node.meters.commands.load(ordering: .relaxed))",\
-            "entriesApplied":"\(node.meters.entries.load(ordering: .relaxed))",\
+            "commandsApplied":"\(node.store.meters.commands)",\
+            "entriesApplied":"\(node.store.meters.entries)",\
             "memtableBytes":\(report.memtableBytes),"levels":[\(levels.joined(separator: ","))],\
             \(StorageStatus.json(report)),\
             "search":{\(SearchStatus.json(node.searchReport()))},\
@@ -187,7 +189,7 @@ final class NodeHost: GatewayHost {
     }
 
     func metrics() -> String {
-        let meters = node.meters
+        let (meters, store) = (node.meters, node.store.meters)
         let report = node.storageReport()
         var text = ""
         func add(_ name: String, _ kind: String, _ help: String, _ value: some BinaryInteger) {
@@ -198,10 +200,10 @@ final class NodeHost: GatewayHost {
             "sockets", "gauge", "Live WebSocket sessions.", meters.sockets.load(ordering: .relaxed))
         add(
             "commands_applied_total", "counter", "Commands applied.",
-            meters.commands.load(ordering: .relaxed))
+            store.commands)
         add(
             "log_entries_applied_total", "counter", "Log entries applied.",
-            meters.entries.load(ordering: .relaxed))
+            store.entries)
         add(
             "deliveries_total", "counter", "Events handed to sockets.",
             meters.deliveries.load(ordering: .relaxed))
@@ -226,16 +228,16 @@ final class NodeHost: GatewayHost {
         add(
             "commands_refused_total", "counter",
             "Commands refused because writes came faster than tables.",
-            meters.refusals.load(ordering: .relaxed))
+            store.refusals)
         add(
             "log_turns_total", "counter", "Turns of the log: one write and one sync each.",
-            meters.logTurns.load(ordering: .relaxed))
+            store.logTurns)
         add(
             "log_turn_microseconds_total", "counter", "Time that they took.",
-            meters.logTurnMicroseconds.load(ordering: .relaxed))
+            store.logTurnMicroseconds)
         add(
             "log_turn_microseconds_max", "gauge", "The longest since the start.",
-            meters.logTurnMicrosecondsMax.load(ordering: .relaxed))
+            store.logTurnMicrosecondsMax)
         let tails = node.pageCounts
         add("page_hits_total", "counter", "Newest pages served from memory.", tails.hits)
         add("page_misses_total", "counter", "Newest pages looked up in the rows.", tails.misses)
@@ -247,7 +249,7 @@ final class NodeHost: GatewayHost {
         add(
             "peer_frames_dropped_total", "counter",
             "Frames of other nodes dropped because the node could not keep up.",
-            node.meters.peerFramesDropped.load(ordering: .relaxed))
+            store.peerFramesDropped)
         add("ready", "gauge", "1 when the node serves.", isReady() ? 1 : 0)
         return text
     }

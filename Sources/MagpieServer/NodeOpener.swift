@@ -3,6 +3,7 @@ import Logging
 import NIOCore
 import PeerLink
 import Platform
+import ShardStore
 import Synchronization
 
 /// Opens the node on the real disk, on a lane, since that blocks, and closes it in order.

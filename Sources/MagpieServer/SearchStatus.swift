@@ -1,4 +1,5 @@
 import ChatNode
+import ChatSearch
 
 /// The search index in the words of `/status` and `/metrics`.
 enum SearchStatus {

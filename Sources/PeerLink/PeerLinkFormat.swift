@@ -1,21 +1,6 @@
 import Bytes
 import Replication
 
-// What passes between two nodes; docs/formats/peer-link.md has the tables and a worked example.
-//
-//   dialer                                 acceptor
-//     | greeting: hello                       |
-//     |-------------------------------------->|
-//     |              greeting: hello, or      |
-//     |<------ greeting: refusal, then close  |
-//     | frames, pings                         |
-//     |-------------------------------------->|
-//     |                         pings only    |
-//     |<--------------------------------------|
-//
-//   greeting  | magic 8 | version 2 | kind 1 | 0 1 | length n 2 | body n | checksum 4 |
-//   frame     | length n 4 | checksum 4 | payload n |      n = 0: a ping
-
 /// Why a peer is refused. The numbers travel: never reuse one.
 enum RefusalCode: UInt8, CaseIterable, Sendable {
     case version = 1
@@ -51,6 +36,11 @@ enum GreetingError: Error, Equatable, Sendable {
 }
 
 /// The codec of greetings and frames.
+///
+/// Each side's frames have checksums that count them, so a frame in the wrong place or on the wrong
+/// channel is invalid.
+///
+/// Layout: docs/formats/peer-link.md.
 enum PeerLinkFormat {
     static let magic = Array("MAGPIEPL".utf8)
     static let version: UInt16 = 2

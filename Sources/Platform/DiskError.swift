@@ -57,3 +57,25 @@ package struct DiskError: Error, Equatable, Sendable, CustomStringConvertible {
         return "\(operation) \(path): \(what)"
     }
 }
+
+/// An error behind which a disk's may stand.
+package protocol DiskErrorCarrier: Error {
+    /// The disk's error; nil when the disk is not to blame.
+    var diskError: DiskError? { get }
+}
+
+extension DiskError {
+    /// The disk's error that stands behind another; nil when there is none.
+    package static func behind(_ error: any Error) -> DiskError? {
+        error as? DiskError ?? (error as? any DiskErrorCarrier)?.diskError
+    }
+
+    /// What the person who runs the node can do.
+    package static func remedy(for error: any Error) -> String {
+        behind(error)?.reason == .tooManyFiles ? allowMoreFiles : "check the disk"
+    }
+
+    /// The remedy for too many open files.
+    package static let allowMoreFiles =
+        "let the server open more files (ulimit -n, or LimitNOFILE= in its systemd unit)"
+}

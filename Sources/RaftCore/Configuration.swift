@@ -1,24 +1,14 @@
 import Bytes
 
-/// Who belongs to a group. A value: a change of membership puts another in its place, by an entry
-/// of the log (``EntryKind/configuration``) whose payload is laid out so:
+/// The members of a group. A value: an entry of the log (``EntryKind/configuration``) replaces it
+/// by another.
 ///
-///     u8 version = 1
-///     v count | v voter …        ascending
-///     v count | v outgoing …     ascending; not empty: joint
-///     v count | v learner …      ascending
+/// While voters are exchanged, two majorities that do not overlap could both decide. So a group
+/// passes through a joint configuration, in which everything (commits, elections, the leader's
+/// right to lead and to answer reads) takes a majority of the voters *and* one of the outgoing
+/// voters (Raft paper, section 6).
 ///
-/// Integers `v` are unsigned varints. **Valid**: ids are not 0 and stand once in their list; no
-/// learner is among the voters; without voters nobody is outgoing; nothing follows.
-///
-/// **Example.** Voters 1, 2 and 4, in the place of 1, 2 and 3, with the learner 9:
-///
-///     01   03 01 02 04   03 01 02 03   01 09
-///
-/// **Joint.** Two majorities that know nothing of each other could both decide while voters are
-/// exchanged. So a group passes through a configuration in which everything (commits, elections,
-/// the leader's right to lead and to answer reads) takes a majority of the voters *and* one of the
-/// outgoing (Raft paper, section 6).
+/// Layout: docs/formats/configuration.md.
 package struct Configuration: Equatable, Sendable {
     /// The voters, ascending, each once. A replica whose configuration has none waits to be let
     /// into a group.
@@ -102,7 +92,7 @@ package struct Configuration: Equatable, Sendable {
         return best
     }
 
-    /// The bytes of the table above.
+    /// Its bytes.
     package func encoded() -> [UInt8] {
         var writer = ByteWriter()
         writer.write(Self.version)
@@ -113,7 +103,7 @@ package struct Configuration: Equatable, Sendable {
         return writer.bytes
     }
 
-    /// The configuration that `bytes` hold; nil when they break a rule of the table above.
+    /// The configuration that `bytes` hold; nil when they break a rule of the format.
     package static func decode(_ bytes: [UInt8]) -> Configuration? {
         try? ByteReader.readAll(bytes) { reader in
             guard try reader.readByte() == version else {

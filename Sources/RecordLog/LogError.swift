@@ -1,7 +1,7 @@
 package import Platform
 
 /// Why a log or a record file can't go on.
-package enum LogError: Error, Equatable, Sendable, CustomStringConvertible {
+package enum LogError: DiskErrorCarrier, Equatable, Sendable, CustomStringConvertible {
     /// Bytes that had been durable can't be read: never cut, never guessed.
     case rot(file: String, offset: UInt64, expected: String, found: String)
     /// The disk refused.
@@ -21,6 +21,9 @@ package enum LogError: Error, Equatable, Sendable, CustomStringConvertible {
 
     /// True when there is a ``shortage``, to be waited out.
     package var isWaitedOut: Bool { shortage != nil }
+
+    /// The disk's error, when it is one.
+    package var diskError: DiskError? { if case .disk(let error) = self { error } else { nil } }
 
     /// One line for people.
     package var description: String {

@@ -2,43 +2,15 @@ import Bytes
 
 /// The framing of records, shared by log segments and by files that grow record by record.
 ///
-///     offset  size  field
-///     0       4     length: bytes of the payload, little endian, at most 16 MiB
-///     4       1     type: 1…239 belong to the owner, 240…255 to this target; 0 is never valid
-///     5       1     flags: 0 in this version
-///     6       2     check of the 14 other bytes of fields 0…15 at this place
-///     8       8     mark: every byte of the file below it was durable when the record was written
-///     16      8     checksum of payload and fields 0…15 at this place
-///     24      n     payload
-///     24+n    0…7   zeros up to the next multiple of 8
+/// The id of the file and the offset seed both sums, so a record does not parse at another offset
+/// or in another file. That makes it safe to reuse a file without wiping it. The header has a check
+/// of its own, which makes it cheap to look for records at every offset.
 ///
-/// **Place.** `seed = Checksum.seed(file: id, offset: offset of the record)`. The same bytes at
-/// another offset, or in a file with another id, do not parse: that is what makes it safe to reuse
-/// a file without wiping it.
+/// The first place that does not parse ends the file, unless a later record has a mark beyond it:
+/// the place had been durable then, and is corrupt. A mark must only be written after the sync that
+/// makes it true.
 ///
-/// **Check** is the top 16 bits of `mix(seed ^ (fields 0…5 as an integer) ^ mix(mark))`, where mix
-/// is SplitMix64's finaliser. It makes it cheap to look for records at every offset.
-///
-/// **Checksum** is `XXH3-64(fields 0…15, seed: XXH3-64(payload, seed: seed))`.
-///
-/// **Valid** is a record that lies inside its file, with type not 0, length within bounds, check
-/// and checksum right, and padding zero.
-///
-/// **Torn or rotten.** The first place that does not parse ends the file, unless something proves
-/// that it had been durable: a record anywhere behind it whose mark lies beyond it. A mark is only
-/// ever written after the sync that makes it true. With proof it is rot, and an error; without,
-/// a write that the power cut, and what follows is dropped.
-///
-/// **Segments** of a log are record files whose first record is a header (``SegmentHeader``).
-///
-/// **Example.** Type 1, payload `68 69`, mark 0, at offset 0 of the file with id 7 (the first
-/// record of `Tests/RecordLogTests/Golden/record-file.bin`):
-///
-///     02 00 00 00 01 00 7d ca  00 00 00 00 00 00 00 00
-///     00 c6 44 d9 99 a7 8b 0d  68 69 00 00 00 00 00 00
-///
-/// **Weaknesses.** Rot inside the last batch, before any later mark, looks like a torn tail. XXH3
-/// finds accidents, not forgers.
+/// Layout: docs/formats/record-log.md.
 package enum RecordFormat {
     /// Bytes in front of a payload.
     package static let headerBytes = 24

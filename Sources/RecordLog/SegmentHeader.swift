@@ -1,19 +1,11 @@
 import Bytes
 
-/// The first record of a log segment: type 255, at offset 0.
+/// The first record of a log segment. It links the segment to the one before.
 ///
-///     offset  size  field of the payload
-///     0       4     version: 1
-///     4       4     zero
-///     8       8     segment: its id, as in the file name
-///     16      8     previous: the id of the segment before; 0 when there is none
-///     24      8     previousEnd: the log goes on here after this offset of the segment before;
-///                   all bytes below were durable, all bytes behind do not count
-///     32      8     first: segments with a lower id were released
-///     40      n     what the owner says about the state of its world at this point of the log
+/// A segment without a valid header is not part of the log. Recovery therefore writes the header of
+/// a new segment last, after the records that it carries over are durable.
 ///
-/// A segment without a valid header is not part of the log. Recovery writes a new segment's header
-/// last, after the records it carries over are durable; the header's mark is their end then.
+/// Layout: docs/formats/record-log.md.
 struct SegmentHeader: Equatable {
     static let version: UInt32 = 1
     static let fixedBytes = 40

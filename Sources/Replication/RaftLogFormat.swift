@@ -5,48 +5,14 @@ import RecordLog
 /// The id of a Raft group: a shard's number.
 package typealias GroupID = UInt32
 
-/// What the records of the shared Raft log mean. Their framing (length, checksum, marks, segments)
-/// is `RecordLog`'s; here are types and payloads. Integers `v` are unsigned varints (LEB128).
+/// The payloads of the records in the Raft log that all groups of a node share. `RecordLog` does
+/// the framing.
 ///
-///     type 1, entries: consecutive entries of one group
-///         v group | v replica | v first index | v count
-///         then for each entry: v term | u8 kind | v length | payload
+/// Records are read in log order. Entries replace everything that their group held from the first
+/// index on. Copies replace only from the first entry that differs, because a crash may cut a run
+/// of copies short. A record whose replica id is not the group's current one is skipped.
 ///
-///     type 2, hard state: what a replica must never forget
-///         v group | v replica | v term | v vote (0: none)
-///
-///     type 3, copies: entries of one group copied forward, laid out as type 1
-///
-///     type 4, reset: a snapshot took the place of the group's log
-///         v group | v replica | v base index | v base term
-///
-///     the owner's part of a segment's header: every group's state at that point of the log
-///         u8 version = 1 | v count
-///         then for each group, ascending: v group | v replica | v term | v vote
-///             | v base index | v base term | v voters | v voter …
-///
-/// **Meaning.** Records are read in log order. An entries record replaces whatever its group held
-/// from its first index on; a copies record only from the first entry that differs (a crash may
-/// cut a run of copies short, and what it would have repeated is still there). A record that does
-/// not follow on what its group holds speaks of entries whose beginning was released: it counts for
-/// nothing, and a run of copies from the beginning comes later. After a reset the group holds no
-/// entries: the tree has had everything up to the base since before the reset was written. Hard
-/// states only ever go up: the
-/// later of two has the higher term, or the same term and the vote the earlier lacked. A record
-/// whose replica id is not that of the group's present placement is skipped: it speaks of a
-/// placement that is gone. Bases tell people and tools where a group's log starts; recovery takes
-/// that from the tree, which is ahead of them.
-///
-/// **Valid.** Ids of replicas and voters are not 0; indexes start at 1; terms along the log never
-/// go back; kind 0 never occurs; what has the kind of a configuration is one; nothing follows the
-/// last field.
-///
-/// **Example.** Type 1, group 3, replica 7, entry 5 of term 2, a command `68 69`:
-///
-///     03 07 05 01   02 02 02 68 69
-///
-/// **Weakness.** Entries of one batch may be cut apart by a crash between two records of it; Raft
-/// does not mind, since none of them was acknowledged.
+/// Layout: docs/formats/raft-log.md.
 package enum RaftLogFormat {
     /// The record type of entries of one group.
     package static let entriesType: UInt8 = 1

@@ -1,35 +1,13 @@
 package import Bytes
 package import RaftCore
 
-/// How replicas' messages travel between nodes. A frame holds messages of many groups, so that
-/// everything a node has to say to another in one turn, heartbeats of all groups included, is one
-/// frame. Integers `v` are unsigned varints (LEB128).
+/// The encoding of Raft messages between nodes. One frame holds the messages of many groups, so all
+/// that a node sends to another in one turn, heartbeats included, is one frame.
 ///
-///     for each message, up to the frame's end:
-///         v group | v from | v to | v term | u8 kind | fields
+/// The decoder checks each field alone. Whether the fields of a message agree is for `RaftCore` to
+/// check.
 ///
-///     kind  fields
-///      1    pre-vote           v last index | v last term
-///      2    pre-vote reply     u8 granted
-///      3    vote               v last index | v last term | u8 is a transfer
-///      4    vote reply         u8 granted
-///      5    append             v previous index | v previous term | v commit | v count
-///                              | for each entry: v term | u8 kind | v length | payload
-///      6    append reply       v match
-///      7    append rejected    v previous index | v hint index | v hint term
-///      8    heartbeat          v commit | v read position | v floor
-///      9    heartbeat reply    v read position
-///     10    snapshot offer     v index | v term
-///     11    timeout now
-///
-/// **Valid.** Replica ids are not 0; terms and indexes stay below 2⁶³; flags are 0 or 1; entries
-/// are as in ``RaftLogFormat``. What the fields say about each other is the core's to suspect.
-///
-/// **Example.** Group 3, from 7 to 8 in term 2, a heartbeat with commit 5, read 1, floor 4:
-///
-///     03 07 08 02 08 05 01 04
-///
-/// **Weakness.** No checksum: the transport's frames have one.
+/// Layout: docs/formats/raft-messages.md.
 package enum RaftMessageFormat {
     /// Reads all messages of a frame; every byte is suspected.
     package static func decode(

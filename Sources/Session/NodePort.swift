@@ -1,9 +1,6 @@
 package import ChatModel
 package import FanOut
 
-/// What became of a request to the node.
-package typealias Answer<Value> = @Sendable (Result<Value, ServiceError>) -> Void
-
 /// Who asks: a user on a device, let in by a token or ticket.
 package struct Identity: Equatable, Sendable {
     /// Who.
@@ -55,8 +52,10 @@ package protocol NodePort: Sendable {
     func devices(_ identity: Identity, answer: @escaping Answer<[DeviceView]>)
     func conversation(
         _ id: ConversationID, for identity: Identity, answer: @escaping Answer<ConversationView>)
+    /// Those that the user belongs to, or the groups that they left; the one with the newest entry
+    /// first.
     func conversations(
-        for identity: Identity, cursor: String?, limit: Int,
+        for identity: Identity, haveLeft: Bool, cursor: String?, limit: Int,
         answer: @escaping Answer<ListView<ConversationView>>)
     func members(
         of id: ConversationID, for identity: Identity, cursor: String?, limit: Int,
@@ -96,8 +95,10 @@ package protocol NodePort: Sendable {
     /// Ephemeral events of these conversations and users from now on; answers one presence each.
     func watch(
         _ endpoint: SessionEndpoint, conversations: [ConversationID], users: [UserID],
-        answer: @escaping Answer<[PresenceView]>)
+        for identity: Identity, answer: @escaping Answer<[PresenceView]>)
     func unwatch(_ endpoint: SessionEndpoint, conversations: [ConversationID], users: [UserID])
+    /// Tells a user's sockets again who changed their name or picture since a server time.
+    func repeatProfiles(since ms: Milliseconds, for identity: Identity)
 
     /// Takes time that the front end spent on a user's requests out of their share; how long they
     /// should rest when nothing is left of it.
@@ -132,79 +133,6 @@ package struct NodeFacts: Sendable {
     }
 }
 
-/// A user to be, as a client asks for it.
-package struct Registration: Sendable {
-    /// The wished name, not checked yet.
-    package var username: String
-    /// The password in clear, not checked yet; never kept.
-    package var password: String
-    /// What others see; nil or empty: the user name.
-    package var displayName: String?
-    /// What the user calls the device that is signed in with it.
-    package var deviceName: String
-    /// See ``SignInRequest/network``.
-    package var network: String
-
-    /// A request.
-    package init(
-        username: String, password: String, displayName: String?, deviceName: String,
-        network: String = ""
-    ) {
-        self.username = username
-        self.password = password
-        self.displayName = displayName
-        self.deviceName = deviceName
-        self.network = network
-    }
-}
-
-/// A sign-in, as a client asks for it.
-package struct SignInRequest: Sendable {
-    /// Who claims to be there; of any length.
-    package var username: String
-    /// The password in clear; never kept.
-    package var password: String
-    /// What the user calls the new device.
-    package var deviceName: String
-    /// Whose tries are counted together: an IPv4 address or the network of an IPv6 one. Empty when
-    /// nothing tells clients apart, as behind a proxy that does not say for whom it asks.
-    package var network: String
-
-    /// A request.
-    package init(username: String, password: String, deviceName: String, network: String) {
-        self.username = username
-        self.password = password
-        self.deviceName = deviceName
-        self.network = network
-    }
-}
-
-/// A profile change, as a client asks for it; nil keeps, empty clears.
-package struct ProfileRequest: Sendable {
-    /// What others see.
-    package var displayName: String?
-    /// A blob id as text.
-    package var avatar: String?
-    /// The new password in clear; never kept.
-    package var password: String?
-    /// The present password in clear; needed with `password`.
-    package var currentPassword: String?
-    /// Whether others may see when the user was last there.
-    package var isLastSeenVisible: Bool?
-
-    /// A request.
-    package init(
-        displayName: String?, avatar: String?, password: String?, currentPassword: String?,
-        isLastSeenVisible: Bool?
-    ) {
-        self.displayName = displayName
-        self.avatar = avatar
-        self.password = password
-        self.currentPassword = currentPassword
-        self.isLastSeenVisible = isLastSeenVisible
-    }
-}
-
 /// A single-use way in for a browser's socket.
 package struct Ticket: Equatable, Sendable {
     /// The secret, in Base64URL.
@@ -217,20 +145,6 @@ package struct Ticket: Equatable, Sendable {
         self.ticket = ticket
         self.expiresAtMs = expiresAtMs
     }
-}
-
-/// A change to conversations that a user asks for.
-package enum ChangeRequest: Equatable, Sendable {
-    case send(SendTarget, cid: ClientMessageID, content: MessageContent)
-    case edit(ConversationID, target: EntrySequence, cid: ClientMessageID, content: MessageContent)
-    case erase(ConversationID, target: EntrySequence, cid: ClientMessageID)
-    case mark(MarkRequest)
-    case createDirect(peer: UserID)
-    /// `cid` nil: the node makes one.
-    case createGroup(members: [UserID], title: String, cid: ClientMessageID?)
-    case setTitle(ConversationID, String)
-    /// `role` nil removes; removing oneself leaves.
-    case changeMember(ConversationID, user: UserID, role: Role?)
 }
 
 /// An upload to be.
@@ -262,10 +176,27 @@ package protocol UploadPort: AnyObject, Sendable {
 
 /// By what right a blob is read.
 package enum BlobAccess: Sendable {
-    /// The query of a signed URL.
-    case signed(BlobID, expiresAtMs: Milliseconds, signature: String)
+    /// By a signed URL.
+    case signed(MediaLink, signature: String)
     /// By its uploader.
     case user(BlobID, Identity)
+}
+
+/// What a signed URL says.
+package struct MediaLink: Equatable, Sendable {
+    /// The file.
+    package var blob: BlobID
+    /// What shows it; nil: the link is its uploader's.
+    package var place: MediaPlace?
+    /// Its end, in milliseconds since 1970.
+    package var expiresAtMs: Milliseconds
+
+    /// A link.
+    package init(blob: BlobID, place: MediaPlace?, expiresAtMs: Milliseconds) {
+        self.blob = blob
+        self.place = place
+        self.expiresAtMs = expiresAtMs
+    }
 }
 
 /// A blob that may be read.

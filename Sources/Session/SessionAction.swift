@@ -54,7 +54,7 @@ package enum SessionQuestion: Equatable, Sendable {
     case page(ConversationID, PageAnchor, limit: Int, Identity)
     case search(SearchQuery, Identity)
     case submit(ChangeRequest, Identity)
-    case watch(conversations: [ConversationID], users: [UserID])
+    case watch(conversations: [ConversationID], users: [UserID], Identity)
 }
 
 /// What a session tells its node. Each case is one call of ``NodePort`` that does not answer.
@@ -64,6 +64,8 @@ package enum SessionNotice: Equatable, Sendable {
     case refreshPresence(isActive: Bool)
     case typing(ConversationID, Identity)
     case unwatch(conversations: [ConversationID], users: [UserID])
+    /// The client has missed what changed in names and pictures since a time.
+    case missesProfiles(since: Milliseconds, Identity)
 }
 
 /// What the node answered a ``SessionQuestion``.

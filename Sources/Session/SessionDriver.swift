@@ -37,8 +37,8 @@ package struct SessionDriver: Sendable {
             node.search(query, for: identity) { answer(Self.unwrap($0, SessionAnswer.results)) }
         case .submit(let change, let identity):
             node.submit(change, by: identity) { answer(Self.unwrap($0, SessionAnswer.result)) }
-        case .watch(let conversations, let users):
-            node.watch(endpoint, conversations: conversations, users: users) {
+        case .watch(let conversations, let users, let identity):
+            node.watch(endpoint, conversations: conversations, users: users, for: identity) {
                 answer(Self.unwrap($0, SessionAnswer.presence))
             }
         }
@@ -54,6 +54,8 @@ package struct SessionDriver: Sendable {
         case .typing(let conversation, let identity): node.typing(conversation, by: identity)
         case .unwatch(let conversations, let users):
             node.unwatch(endpoint, conversations: conversations, users: users)
+        case .missesProfiles(let sinceMs, let identity):
+            node.repeatProfiles(since: sinceMs, for: identity)
         }
     }
 

@@ -15,21 +15,7 @@ extension SessionMachine {
         showPresence()
         switch body {
         case .auth: break
-        case .send(let target, let cid, let content):
-            var conversation: ConversationID?
-            if case .conversation(let named) = target { conversation = named }
-            if let conversation { flushMarks(of: conversation) }
-            submit(
-                .send(target, cid: cid, content: content),
-                Submission(id: id, cid: cid, conversation: conversation), identity)
-        case .edit(let conversation, let target, let cid, let content):
-            submit(
-                .edit(conversation, target: target, cid: cid, content: content),
-                Submission(id: id, cid: cid, conversation: conversation), identity)
-        case .erase(let conversation, let target, let cid):
-            submit(
-                .erase(conversation, target: target, cid: cid),
-                Submission(id: id, cid: cid, conversation: conversation), identity)
+        case .message(let request): submit(request, id: id, identity)
         case .mark(let marks): takeMarks(marks, id: id)
         case .typing(let conversation):
             tell(.typing(conversation, identity))
@@ -37,7 +23,7 @@ extension SessionMachine {
         case .pull(let conversation, let anchor, let limit):
             takePull(conversation, anchor, limit, id: id, identity)
         case .search(let query): takeSearch(query, id: id, identity)
-        case .watch(let conversations, let users): takeWatch(conversations, users, id: id)
+        case .watch(let conversations, let users): takeWatch(conversations, users, id: id, identity)
         case .unwatch(let conversations, let users):
             guard fitsWatch(conversations, users, id: id) else { return }
             tell(.unwatch(conversations: conversations, users: users))
@@ -69,11 +55,13 @@ extension SessionMachine {
 
     // MARK: Sends, edits, erasures
 
-    private mutating func submit(
-        _ change: ChangeRequest, _ submission: Submission, _ identity: Identity
-    ) {
-        guard admitsRequest(id: submission.id) else { return }
-        ask(.submit(change, identity), .submit(submission))
+    private mutating func submit(_ request: MessageRequest, id: String?, _ identity: Identity) {
+        let conversation = request.conversation
+        if case .send = request.change, let conversation { flushMarks(of: conversation) }
+        guard admitsRequest(id: id) else { return }
+        ask(
+            .submit(.message(request), identity),
+            .submit(Submission(id: id, cid: request.cid, conversation: conversation)))
     }
 
     mutating func tookResult(
@@ -177,11 +165,11 @@ extension SessionMachine {
     }
 
     private mutating func takeWatch(
-        _ conversations: [ConversationID], _ users: [UserID], id: String?
+        _ conversations: [ConversationID], _ users: [UserID], id: String?, _ identity: Identity
     ) {
         guard fitsWatch(conversations, users, id: id), admitsRequest(id: id) else { return }
         watchesInFlight += 1
-        ask(.watch(conversations: conversations, users: users), .watch(id: id))
+        ask(.watch(conversations: conversations, users: users, identity), .watch(id: id))
     }
 
     /// `done`, one presence of each, then the changes that overtook the answer.

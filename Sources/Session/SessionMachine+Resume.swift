@@ -18,6 +18,8 @@ struct ResumeState {
     /// The client said where it left off, in this epoch.
     let isResuming: Bool
     let since: FeedPosition
+    /// Up to when the client knows names and pictures.
+    let usersMs: Milliseconds?
     private var have: [ConversationID: EntrySequence] = [:]
     /// The client's conversations, in its order.
     let haveOrder: [ConversationID]
@@ -42,6 +44,7 @@ struct ResumeState {
         if let resume, resume.epoch == epoch {
             isResuming = true
             since = resume.feed
+            usersMs = resume.usersMs
             for mark in resume.have {
                 have[mark.conversation] = max(have[mark.conversation] ?? 0, mark.seq)
             }
@@ -49,6 +52,7 @@ struct ResumeState {
         } else {
             isResuming = false
             since = 0
+            usersMs = nil
             haveOrder = []
         }
         position = since
@@ -254,5 +258,8 @@ extension SessionMachine {
             }
         }
         releaseAllAnswers()
+        if let sinceMs = state.usersMs, let identity {
+            actions.append(.tell(.missesProfiles(since: sinceMs, identity)))
+        }
     }
 }

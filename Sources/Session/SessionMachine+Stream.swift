@@ -27,7 +27,7 @@ extension SessionMachine {
         case .head(let conversation, let head): hear(head, of: conversation, event)
         case .mark(let conversation, let mark): hear(mark, in: conversation, event)
         case .feed(let feed): hear(feed)
-        case .typing: if !dropsEphemeral { sendShared(event) }
+        case .typing, .user: if !dropsEphemeral { sendShared(event) }
         case .presence:
             if watchesInFlight > 0, heldPresence.count < bounds.heldPresence {
                 heldPresence.append(event)
@@ -48,7 +48,8 @@ extension SessionMachine {
         case .head(let conversation, let head): collapse(conversation, head)
         case .mark: _ = resume?.hold(event, max: bounds.heldEvents)
         case .feed(let feed): hear(feed)
-        case .typing, .presence, .deviceRevoked, .accountDisabled, .closed: break
+        // Names are said again once the client is up to date.
+        case .typing, .presence, .user, .deviceRevoked, .accountDisabled, .closed: break
         }
     }
 

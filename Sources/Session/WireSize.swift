@@ -10,8 +10,8 @@ enum WireSize {
         switch entry.body {
         case .message(let message): 320 + of(message.content)
         case .edit(_, let content): 320 + of(content)
-        case .settings(let title): 320 + (title?.utf8.count ?? 0)
-        case .erase, .membership: 320
+        case .settings(let title, _): 320 + (title?.utf8.count ?? 0)
+        default: 320
         }
     }
 
@@ -30,8 +30,11 @@ enum WireSize {
     }
 
     static func of(_ body: EventBody) -> Int {
-        if case .entry(let entry) = body { return of(entry) }
-        return small
+        switch body {
+        case .entry(let entry): of(entry)
+        case .user(let user): 320 + user.displayName.utf8.count
+        default: small
+        }
     }
 }
 

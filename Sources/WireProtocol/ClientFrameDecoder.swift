@@ -85,9 +85,9 @@ package enum ClientFrameDecoder {
     ) throws(ServiceError) -> ClientFrameBody {
         switch wire {
         case .auth(let auth): return try authBody(auth, limits)
-        case .send(let send): return try sendBody(send, limits)
-        case .edit(let edit): return try editBody(edit, limits)
-        case .erase(let erase): return try eraseBody(erase)
+        case .send(let send): return .message(try self.send(send, limits))
+        case .edit(let edit): return .message(try self.edit(edit, limits))
+        case .erase(let erase): return .message(try self.erase(erase))
         case .mark(let marks): return .mark(try markRequests(marks, limits))
         case .typing(let typing):
             return .typing(try FieldReader.identifier(typing.conversation, "typing.conversation"))
@@ -126,44 +126,9 @@ package enum ClientFrameDecoder {
         }
         return .auth(
             proof,
-            resume: Resume(epoch: auth.resume.epoch, feed: auth.resume.feed, have: have))
-    }
-
-    private static func sendBody(
-        _ send: WireSend, _ limits: Limits
-    ) throws(ServiceError) -> ClientFrameBody {
-        let target: SendTarget
-        switch send.to {
-        case .conversation(let text):
-            target = .conversation(try FieldReader.identifier(text, "send.conversation"))
-        case .user(let text): target = .user(try FieldReader.identifier(text, "send.user"))
-        case nil: throw FieldReader.refusal("send.conversation", "conversation or user is missing")
-        }
-        return .send(
-            target, cid: try FieldReader.identifier(send.cid, "send.cid"),
-            content: try FieldReader.content(
-                text: send.text, replyTo: send.hasReplyTo ? send.replyTo : nil,
-                mentions: send.mentions, media: send.media, field: "send.", limits: limits))
-    }
-
-    private static func editBody(
-        _ edit: WireEdit, _ limits: Limits
-    ) throws(ServiceError) -> ClientFrameBody {
-        .edit(
-            try FieldReader.identifier(edit.conversation, "edit.conversation"),
-            target: try FieldReader.sequence(edit.target, "edit.target"),
-            cid: try FieldReader.identifier(edit.cid, "edit.cid"),
-            content: try FieldReader.content(
-                text: edit.text, replyTo: edit.hasReplyTo ? edit.replyTo : nil,
-                mentions: edit.mentions, media: edit.media, field: "edit.", limits: limits))
-    }
-
-    private static func eraseBody(_ erase: WireErase) throws(ServiceError) -> ClientFrameBody {
-        guard erase.forAll else { throw FieldReader.refusal("erase.forAll", "must be true") }
-        return .erase(
-            try FieldReader.identifier(erase.conversation, "erase.conversation"),
-            target: try FieldReader.sequence(erase.target, "erase.target"),
-            cid: try FieldReader.identifier(erase.cid, "erase.cid"))
+            resume: Resume(
+                epoch: auth.resume.epoch, feed: auth.resume.feed, have: have,
+                usersMs: auth.resume.hasUsersMs ? auth.resume.usersMs : nil))
     }
 
     private static func markRequests(

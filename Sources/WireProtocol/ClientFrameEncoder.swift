@@ -13,30 +13,7 @@ package enum ClientFrameEncoder {
     private static func body(_ body: ClientFrameBody) -> WireClientFrame.OneOf_Body {
         switch body {
         case .auth(let proof, let resume): return .auth(auth(proof, resume))
-        case .send(let target, let cid, let content):
-            var wire = send(content, cid: cid)
-            switch target {
-            case .conversation(let id): wire.conversation = id.description
-            case .user(let id): wire.user = id.description
-            }
-            return .send(wire)
-        case .edit(let conversation, let target, let cid, let content):
-            var wire = WireEdit()
-            wire.conversation = conversation.description
-            wire.target = target
-            wire.cid = cid.description
-            wire.text = content.text
-            if let replyTo = content.replyTo { wire.replyTo = replyTo }
-            wire.mentions = content.mentions.map(\.description)
-            wire.media = content.media.map(media)
-            return .edit(wire)
-        case .erase(let conversation, let target, let cid):
-            var wire = WireErase()
-            wire.conversation = conversation.description
-            wire.target = target
-            wire.cid = cid.description
-            wire.forAll = true
-            return .erase(wire)
+        case .message(let request): return message(request)
         case .mark(let marks):
             var wire = WireMarkRequests()
             wire.marks = marks.map { mark in
@@ -76,26 +53,9 @@ package enum ClientFrameEncoder {
         if let resume {
             wire.resume.epoch = resume.epoch
             wire.resume.feed = resume.feed
+            if let usersMs = resume.usersMs { wire.resume.usersMs = usersMs }
             for mark in resume.have { wire.resume.have[mark.conversation.description] = mark.seq }
         }
-        return wire
-    }
-
-    /// A send without its target, as it also goes over HTTP.
-    static func send(_ content: MessageContent, cid: ClientMessageID) -> WireSend {
-        var wire = WireSend()
-        wire.cid = cid.description
-        wire.text = content.text
-        if let replyTo = content.replyTo { wire.replyTo = replyTo }
-        wire.mentions = content.mentions.map(\.description)
-        wire.media = content.media.map(media)
-        return wire
-    }
-
-    private static func media(_ media: MediaReference) -> WireMedia {
-        var wire = WireMedia()
-        wire.blob = media.blob.description
-        wire.name = media.name
         return wire
     }
 

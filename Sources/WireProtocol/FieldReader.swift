@@ -42,11 +42,12 @@ enum FieldReader {
         return text
     }
 
-    /// The content of a send or an edit.
+    /// The content of a send or an edit. An edit may be empty: the message keeps its media.
     static func content(
-        text: String, replyTo: EntrySequence?, mentions: [String], media: [WireMedia],
-        field: String, limits: Limits
+        _ wire: some WireContent, _ field: String, _ limits: Limits, isEdit: Bool = false
     ) throws(ServiceError) -> MessageContent {
+        let (text, mentions, media) = (wire.text, wire.mentions, wire.media)
+        let replyTo = wire.hasReplyTo ? wire.replyTo : nil
         guard text.utf8.count <= limits.textBytes else {
             throw ServiceError(
                 .tooLarge, "\(field)text: longer than \(limits.textBytes) bytes")
@@ -54,7 +55,7 @@ enum FieldReader {
         guard media.count <= limits.mediaPerMessage else {
             throw refusal("\(field)media", "more than \(limits.mediaPerMessage)")
         }
-        guard !text.isEmpty || !media.isEmpty else {
+        guard isEdit || !text.isEmpty || !media.isEmpty else {
             throw refusal("\(field)text", "is empty, and there is no media")
         }
         if let replyTo { _ = try sequence(replyTo, "\(field)replyTo") }

@@ -1,105 +1,14 @@
 package import ChatModel
 
-/// `POST /v1/accounts`.
-package struct AccountBody: Equatable, Sendable {
-    /// As typed; the rule for names is checked where accounts are made.
-    package var username: String
-    /// As typed.
-    package var password: String
-    /// Nil: the user name.
-    package var displayName: String?
-    /// Name of the first device, empty when none was given.
-    package var deviceName: String
-    /// The code of an invitation; servers that are not open to everybody ask for one.
-    package var invite: String?
-
-    /// A body.
-    package init(
-        username: String, password: String, displayName: String?, deviceName: String,
-        invite: String? = nil
-    ) {
-        self.username = username
-        self.password = password
-        self.displayName = displayName
-        self.deviceName = deviceName
-        self.invite = invite
-    }
-}
-
-/// `POST /v1/sessions`.
-package struct SessionBody: Equatable, Sendable {
-    /// As typed.
-    package var username: String
-    /// As typed.
-    package var password: String
-    /// Name of the device, empty when none was given.
-    package var deviceName: String
-
-    /// A body.
-    package init(username: String, password: String, deviceName: String) {
-        self.username = username
-        self.password = password
-        self.deviceName = deviceName
-    }
-}
-
-/// `PATCH /v1/me`; nil keeps, empty clears.
-package struct ProfileBody: Equatable, Sendable {
-    /// New display name.
-    package var displayName: String?
-    /// New avatar: a blob id as text, or empty.
-    package var avatar: String?
-    /// New password.
-    package var password: String?
-    /// The old one; needed with `password`.
-    package var currentPassword: String?
-    /// Whether others may see when the user was last seen.
-    package var isLastSeenVisible: Bool?
-
-    /// A body.
-    package init(
-        displayName: String? = nil, avatar: String? = nil, password: String? = nil,
-        currentPassword: String? = nil, isLastSeenVisible: Bool? = nil
-    ) {
-        self.displayName = displayName
-        self.avatar = avatar
-        self.password = password
-        self.currentPassword = currentPassword
-        self.isLastSeenVisible = isLastSeenVisible
-    }
-}
-
-/// `POST /v1/conversations`.
-package enum ConversationBody: Equatable, Sendable {
-    /// The direct conversation with a user.
-    case direct(peer: UserID)
-    /// A group; `cid` makes a retry the same group.
-    case group(members: [UserID], title: String, cid: ClientMessageID?)
-}
-
-/// `POST /v1/conversations/{id}/entries`.
-package struct SendBody: Equatable, Sendable {
-    /// The client's id of the send.
-    package var cid: ClientMessageID
-    /// What was written.
-    package var content: MessageContent
-
-    /// A body.
-    package init(cid: ClientMessageID, content: MessageContent) {
-        self.cid = cid
-        self.content = content
-    }
-}
-
 /// Bodies of HTTP requests from bytes. Refusals name the field.
 package enum HTTPBodyDecoder {
     /// The body of `POST /v1/accounts`.
     package static func account(
         _ bytes: [UInt8], _ encoding: WireEncoding, _ limits: Limits
-    ) throws(ServiceError) -> AccountBody {
+    ) throws(ServiceError) -> Registration {
         let wire = try FieldReader.parse(WireNewAccount.self, bytes, encoding, what: "body")
         try needCredentials(wire.username, wire.password)
-        return AccountBody(
+        return Registration(
             username: wire.username, password: wire.password,
             displayName: wire.hasDisplayName
                 ? try FieldReader.text(wire.displayName, "displayName", max: limits.nameBytes)
@@ -113,10 +22,10 @@ package enum HTTPBodyDecoder {
     /// The body of `POST /v1/sessions`.
     package static func session(
         _ bytes: [UInt8], _ encoding: WireEncoding, _ limits: Limits
-    ) throws(ServiceError) -> SessionBody {
+    ) throws(ServiceError) -> SignInRequest {
         let wire = try FieldReader.parse(WireNewSession.self, bytes, encoding, what: "body")
         try needCredentials(wire.username, wire.password)
-        return SessionBody(
+        return SignInRequest(
             username: wire.username, password: wire.password,
             deviceName: try FieldReader.text(wire.device, "device", max: limits.nameBytes))
     }
@@ -131,7 +40,7 @@ package enum HTTPBodyDecoder {
     /// The body of `PATCH /v1/me`.
     package static func profile(
         _ bytes: [UInt8], _ encoding: WireEncoding, _ limits: Limits
-    ) throws(ServiceError) -> ProfileBody {
+    ) throws(ServiceError) -> ProfileRequest {
         let wire = try FieldReader.parse(WireProfilePatch.self, bytes, encoding, what: "body")
         var visibility: Bool?
         if wire.hasLastSeenVisibility {
@@ -151,7 +60,7 @@ package enum HTTPBodyDecoder {
         if wire.hasAvatar, !wire.avatar.isEmpty {
             let _: BlobID = try FieldReader.identifier(wire.avatar, "avatar")
         }
-        return ProfileBody(
+        return ProfileRequest(
             displayName: wire.hasDisplayName
                 ? try FieldReader.text(wire.displayName, "displayName", max: limits.nameBytes)
                 : nil,
@@ -168,7 +77,7 @@ package enum HTTPBodyDecoder {
     /// The body of `POST /v1/conversations`.
     package static func conversation(
         _ bytes: [UInt8], _ encoding: WireEncoding, _ limits: Limits
-    ) throws(ServiceError) -> ConversationBody {
+    ) throws(ServiceError) -> ChangeRequest {
         let wire = try FieldReader.parse(WireNewConversation.self, bytes, encoding, what: "body")
         let members: [UserID] = try FieldReader.identifiers(
             wire.members, "members", max: limits.membersPerCall)
@@ -178,23 +87,26 @@ package enum HTTPBodyDecoder {
             guard let peer = members.first, members.count == 1 else {
                 throw FieldReader.refusal("members", "a direct conversation names one user")
             }
-            return .direct(peer: peer)
+            return .createDirect(peer: peer)
         case .group:
-            return .group(
+            return .createGroup(
                 members: members,
                 title: try FieldReader.text(wire.title, "title", max: limits.nameBytes),
                 cid: wire.hasCid ? try FieldReader.identifier(wire.cid, "cid") : nil)
         }
     }
 
-    /// The body of `PATCH /v1/conversations/{id}`: the new title; nil keeps, empty clears.
+    /// The body of `PATCH /v1/conversations/{id}`: the new title, empty clears, and whether the
+    /// history is open to newcomers; nil keeps.
     package static func conversationPatch(
         _ bytes: [UInt8], _ encoding: WireEncoding, _ limits: Limits
-    ) throws(ServiceError) -> String? {
+    ) throws(ServiceError) -> (title: String?, isHistoryOpen: Bool?) {
         let wire = try FieldReader.parse(
             WireConversationPatch.self, bytes, encoding, what: "body")
-        guard wire.hasTitle else { return nil }
-        return try FieldReader.text(wire.title, "title", max: limits.nameBytes)
+        let title =
+            wire.hasTitle
+            ? try FieldReader.text(wire.title, "title", max: limits.nameBytes) : nil
+        return (title, wire.hasOpenHistory ? wire.openHistory : nil)
     }
 
     /// The body of `PUT /v1/conversations/{id}/members/{userId}`. No body at all is a MEMBER.
@@ -214,7 +126,7 @@ package enum HTTPBodyDecoder {
     package static func send(
         _ bytes: [UInt8], _ encoding: WireEncoding, to conversation: ConversationID,
         idempotencyKey: String?, _ limits: Limits
-    ) throws(ServiceError) -> SendBody {
+    ) throws(ServiceError) -> MessageRequest {
         let wire = try FieldReader.parse(WireSend.self, bytes, encoding, what: "body")
         switch wire.to {
         case .conversation(let text):
@@ -226,10 +138,8 @@ package enum HTTPBodyDecoder {
         case nil: break
         }
         let cid = wire.cid.isEmpty ? (idempotencyKey ?? "") : wire.cid
-        return SendBody(
-            cid: try FieldReader.identifier(cid, "cid"),
-            content: try FieldReader.content(
-                text: wire.text, replyTo: wire.hasReplyTo ? wire.replyTo : nil,
-                mentions: wire.mentions, media: wire.media, field: "", limits: limits))
+        return .send(
+            .conversation(conversation), cid: try FieldReader.identifier(cid, "cid"),
+            content: try FieldReader.content(wire, "", limits))
     }
 }

@@ -4,7 +4,7 @@ package import ChatModel
 /// Bodies of HTTP requests, to bytes: the client's side.
 package enum HTTPBodyEncoder {
     /// `POST /v1/accounts`.
-    package static func account(_ body: AccountBody, _ encoding: WireEncoding) -> [UInt8] {
+    package static func account(_ body: Registration, _ encoding: WireEncoding) -> [UInt8] {
         var wire = WireNewAccount()
         wire.username = body.username
         wire.password = body.password
@@ -15,7 +15,7 @@ package enum HTTPBodyEncoder {
     }
 
     /// `POST /v1/sessions`.
-    package static func session(_ body: SessionBody, _ encoding: WireEncoding) -> [UInt8] {
+    package static func session(_ body: SignInRequest, _ encoding: WireEncoding) -> [UInt8] {
         var wire = WireNewSession()
         wire.username = body.username
         wire.password = body.password
@@ -24,7 +24,7 @@ package enum HTTPBodyEncoder {
     }
 
     /// `PATCH /v1/me`.
-    package static func profile(_ body: ProfileBody, _ encoding: WireEncoding) -> [UInt8] {
+    package static func profile(_ body: ProfileRequest, _ encoding: WireEncoding) -> [UInt8] {
         var wire = WireProfilePatch()
         if let displayName = body.displayName { wire.displayName = displayName }
         if let avatar = body.avatar { wire.avatar = avatar }
@@ -36,28 +36,30 @@ package enum HTTPBodyEncoder {
         return WireCodec.encode(wire, encoding)
     }
 
-    /// `POST /v1/conversations`.
-    package static func conversation(
-        _ body: ConversationBody, _ encoding: WireEncoding
-    ) -> [UInt8] {
+    /// `POST /v1/conversations`, for a change that creates one.
+    package static func conversation(_ change: ChangeRequest, _ encoding: WireEncoding) -> [UInt8] {
         var wire = WireNewConversation()
-        switch body {
-        case .direct(let peer):
+        switch change {
+        case .createDirect(let peer):
             wire.kind = .direct
             wire.members = [peer.description]
-        case .group(let members, let title, let cid):
+        case .createGroup(let members, let title, let cid):
             wire.kind = .group
             wire.members = members.map(\.description)
             if !title.isEmpty { wire.title = title }
             if let cid { wire.cid = cid.description }
+        default: preconditionFailure("a change that creates no conversation")
         }
         return WireCodec.encode(wire, encoding)
     }
 
     /// `PATCH /v1/conversations/{id}`; nil keeps, empty clears.
-    package static func conversationPatch(title: String?, _ encoding: WireEncoding) -> [UInt8] {
+    package static func conversationPatch(
+        title: String?, isHistoryOpen: Bool? = nil, _ encoding: WireEncoding
+    ) -> [UInt8] {
         var wire = WireConversationPatch()
         if let title { wire.title = title }
+        if let isHistoryOpen { wire.openHistory = isHistoryOpen }
         return WireCodec.encode(wire, encoding)
     }
 
@@ -69,8 +71,10 @@ package enum HTTPBodyEncoder {
     }
 
     /// `POST /v1/conversations/{id}/entries`.
-    package static func send(_ body: SendBody, _ encoding: WireEncoding) -> [UInt8] {
-        WireCodec.encode(ClientFrameEncoder.send(body.content, cid: body.cid), encoding)
+    package static func send(
+        _ content: MessageContent, cid: ClientMessageID, _ encoding: WireEncoding
+    ) -> [UInt8] {
+        WireCodec.encode(ClientFrameEncoder.send(content, cid: cid), encoding)
     }
 
     /// Path and query of `GET /v1/search`.

@@ -71,6 +71,7 @@ package enum ServerFrameDecoder {
                 try FieldReader.identifier(typing.conversation, "typing.conversation"),
                 try FieldReader.identifier(typing.user, "typing.user"))
         case .presence(let presence): return .presence(try views.presence(presence))
+        case .user(let user): return .user(try views.user(user))
         case .page(let page): return .page(try views.page(page))
         case .results(let results): return .results(try views.results(results))
         case .pong(let pong): return .pong(serverTimeMs: pong.serverTimeMs, feed: pong.feed)

@@ -45,6 +45,7 @@ package enum ServerFrameEncoder {
             wire.conversation = conversation.description
             wire.user = user.description
             return .typing(wire)
+        case .user(let user): return .user(writer.user(user))
         case .presence(let presence): return .presence(writer.presence(presence))
         case .page(let page): return .page(writer.page(page))
         case .results(let results): return .results(writer.results(results))

@@ -6,64 +6,9 @@ struct WireViews {
     /// Blobs met, and where they can be read.
     private(set) var mediaURLs: [MediaURL] = []
 
-    /// An entry.
-    mutating func entry(_ wire: WireEntry) throws(ServiceError) -> Entry {
-        Entry(
-            conversation: try FieldReader.identifier(wire.conversation, "conversation"),
-            seq: wire.seq, m: wire.m,
-            cid: wire.hasCid ? try FieldReader.identifier(wire.cid, "cid") : nil,
-            from: try FieldReader.identifier(wire.from, "from"), atMs: wire.atMs,
-            body: try body(wire.body))
-    }
-
-    private mutating func body(
-        _ wire: WireEntry.OneOf_Body?
-    ) throws(ServiceError) -> EntryBody {
-        switch wire {
-        case nil: throw FieldReader.refusal("entry", "a kind that this version doesn't know")
-        case .message(let message):
-            return .message(
-                Message(
-                    content: try content(
-                        message.text, message.hasReplyTo ? message.replyTo : nil,
-                        message.mentions, message.media),
-                    editedAtMs: message.hasEditedAtMs ? message.editedAtMs : nil,
-                    isErased: message.erased, revision: message.revision))
-        case .edit(let edit):
-            return .edit(
-                target: edit.target,
-                content: try content(
-                    edit.text, edit.hasReplyTo ? edit.replyTo : nil, edit.mentions, edit.media))
-        case .erase(let erase): return .erase(target: erase.target)
-        case .membership(let membership):
-            guard let change = MembershipChange(membership.change) else {
-                throw FieldReader.refusal("membership.change", "is not known")
-            }
-            return .membership(
-                user: try FieldReader.identifier(membership.user, "membership.user"),
-                change: change, role: Role(membership.role) ?? .member)
-        case .settings(let settings):
-            return .settings(title: settings.hasTitle ? settings.title : nil)
-        }
-    }
-
-    private mutating func content(
-        _ text: String, _ replyTo: EntrySequence?, _ mentions: [String], _ media: [WireMedia]
-    ) throws(ServiceError) -> MessageContent {
-        var references: [MediaReference] = []
-        for item in media {
-            let blob: BlobID = try FieldReader.identifier(item.blob, "media.blob")
-            references.append(
-                MediaReference(
-                    blob: blob, name: item.name, type: item.type, size: item.size,
-                    width: item.hasWidth ? item.width : nil,
-                    height: item.hasHeight ? item.height : nil))
-            mediaURLs.append(MediaURL(blob: blob, url: item.url))
-        }
-        return MessageContent(
-            text: text, replyTo: replyTo,
-            mentions: try FieldReader.identifiers(mentions, "mentions", max: .max),
-            media: references)
+    /// Remembers where a blob can be read.
+    mutating func noteURL(_ url: String, of blob: BlobID) {
+        mediaURLs.append(MediaURL(blob: blob, url: url))
     }
 
     /// What changed in a conversation.
@@ -95,7 +40,7 @@ struct WireViews {
                 m: wire.m, floor: wire.floor, unread: wire.unread, delivered: wire.delivered,
                 read: wire.read, marks: try marks(wire.marks),
                 last: wire.hasLast ? try entry(wire.last) : nil, hasLeft: wire.left),
-            lastAtMs: wire.lastAtMs)
+            lastAtMs: wire.lastAtMs, isHistoryOpen: wire.openHistory)
     }
 
     /// A page.
@@ -124,7 +69,7 @@ struct WireViews {
         return SearchView(
             hits: hits, cursor: wire.hasCursor ? wire.cursor : nil, atLeast: Int(wire.atLeast),
             isPartial: wire.partial, isIndexing: wire.indexing,
-            isSealedNotSearched: wire.sealedNotSearched)
+            isSealedNotSearched: wire.sealedNotSearched, notUnderstood: wire.notUnderstood)
     }
 
     /// Members of a conversation.

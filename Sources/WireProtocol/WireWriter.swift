@@ -5,62 +5,6 @@ struct WireWriter {
     /// Makes the URLs of media.
     let links: any MediaLinks
 
-    /// An entry with its body.
-    func entry(_ entry: Entry) -> WireEntry {
-        var wire = WireEntry()
-        wire.conversation = entry.conversation.description
-        wire.seq = entry.seq
-        wire.m = entry.m
-        if let cid = entry.cid { wire.cid = cid.description }
-        wire.from = entry.from.description
-        wire.atMs = entry.atMs
-        switch entry.body {
-        case .message(let message): wire.message = self.message(message)
-        case .edit(let target, let content):
-            var edit = WireEditEntry()
-            edit.target = target
-            edit.text = content.text
-            if let replyTo = content.replyTo { edit.replyTo = replyTo }
-            edit.mentions = content.mentions.map(\.description)
-            edit.media = content.media.map(media)
-            wire.edit = edit
-        case .erase(let target): wire.erase.target = target
-        case .membership(let user, let change, let role):
-            wire.membership.user = user.description
-            wire.membership.change = change.wire
-            wire.membership.role = role.wire
-        case .settings(let title):
-            var settings = WireSettingsEntry()
-            if let title { settings.title = title }
-            wire.settings = settings
-        }
-        return wire
-    }
-
-    private func message(_ message: Message) -> WireMessage {
-        var wire = WireMessage()
-        wire.text = message.content.text
-        if let replyTo = message.content.replyTo { wire.replyTo = replyTo }
-        wire.mentions = message.content.mentions.map(\.description)
-        wire.media = message.content.media.map(media)
-        if let editedAtMs = message.editedAtMs { wire.editedAtMs = editedAtMs }
-        wire.erased = message.isErased
-        wire.revision = message.revision
-        return wire
-    }
-
-    private func media(_ media: MediaReference) -> WireMedia {
-        var wire = WireMedia()
-        wire.blob = media.blob.description
-        wire.name = media.name
-        wire.url = links.url(for: media.blob)
-        wire.type = media.type
-        wire.size = media.size
-        if let width = media.width { wire.width = width }
-        if let height = media.height { wire.height = height }
-        return wire
-    }
-
     /// What changed in a conversation.
     func changed(_ view: ChangedView) -> WireChanged {
         var wire = WireChanged()
@@ -96,6 +40,7 @@ struct WireWriter {
         if let last = view.state.last { wire.last = entry(last) }
         wire.lastAtMs = view.lastAtMs
         wire.left = view.state.hasLeft
+        wire.openHistory = view.isHistoryOpen
         return wire
     }
 
@@ -131,6 +76,7 @@ struct WireWriter {
         wire.partial = view.isPartial
         wire.indexing = view.isIndexing
         wire.sealedNotSearched = view.isSealedNotSearched
+        wire.notUnderstood = view.notUnderstood
         return wire
     }
 
@@ -159,6 +105,9 @@ struct WireWriter {
         wire.username = view.username
         wire.displayName = view.displayName
         wire.avatar = view.avatar
+        if let picture = BlobID(view.avatar) {
+            wire.avatarURL = links.url(for: picture, in: .profile(view.id))
+        }
         return wire
     }
 

@@ -496,11 +496,22 @@ nonisolated struct WireSettingsEntry: Sendable {
   /// Clears the value of `title`. Subsequent reads from it will return its default value.
   mutating func clearTitle() {self._title = nil}
 
+  /// Whether those who come later may read what is said from here on.
+  var openHistory: Bool {
+    get {_openHistory ?? false}
+    set {_openHistory = newValue}
+  }
+  /// Returns true if `openHistory` has been explicitly set.
+  var hasOpenHistory: Bool {self._openHistory != nil}
+  /// Clears the value of `openHistory`. Subsequent reads from it will return its default value.
+  mutating func clearOpenHistory() {self._openHistory = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
   fileprivate var _title: String? = nil
+  fileprivate var _openHistory: Bool? = nil
 }
 
 /// A blob in a message. In a send only `blob` and `name` count.
@@ -556,7 +567,11 @@ nonisolated struct WireUser: Sendable {
 
   var displayName: String = String()
 
+  /// A blob id, or empty.
   var avatar: String = String()
+
+  /// Lets its holder load the picture for an hour at least, as long as it is this user's.
+  var avatarURL: String = String()
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -853,6 +868,12 @@ nonisolated struct WireConversation: @unchecked Sendable {
     set {_uniqueStorage()._left = newValue}
   }
 
+  /// Whoever joins may read back to where this was switched on.
+  var openHistory: Bool {
+    get {_storage._openHistory}
+    set {_uniqueStorage()._openHistory = newValue}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -969,6 +990,10 @@ nonisolated struct WireResults: Sendable {
   var hasSealedNotSearched: Bool {self._sealedNotSearched != nil}
   /// Clears the value of `sealedNotSearched`. Subsequent reads from it will return its default value.
   mutating func clearSealedNotSearched() {self._sealedNotSearched = nil}
+
+  /// Parts of `q` that look like an operator and are none, as they were written: they are searched
+  /// for as words.
+  var notUnderstood: [String] = []
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1333,9 +1358,22 @@ nonisolated struct WireResume: Sendable {
 
   var have: Dictionary<String,UInt64> = [:]
 
+  /// Server time (hello, pong) up to which the client knows the names and pictures of others: what
+  /// changed since then is told again.
+  var usersMs: UInt64 {
+    get {_usersMs ?? 0}
+    set {_usersMs = newValue}
+  }
+  /// Returns true if `usersMs` has been explicitly set.
+  var hasUsersMs: Bool {self._usersMs != nil}
+  /// Clears the value of `usersMs`. Subsequent reads from it will return its default value.
+  mutating func clearUsersMs() {self._usersMs = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
+
+  fileprivate var _usersMs: UInt64? = nil
 }
 
 /// A message to be. Over HTTP the path names the conversation.
@@ -1800,6 +1838,15 @@ nonisolated struct WireServerFrame: Sendable {
     set {body = .closing(newValue)}
   }
 
+  /// Somebody who shares a conversation with the receiver has another name or picture.
+  var user: WireUser {
+    get {
+      if case .user(let v)? = body {return v}
+      return WireUser()
+    }
+    set {body = .user(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Body: Equatable, Sendable {
@@ -1818,6 +1865,8 @@ nonisolated struct WireServerFrame: Sendable {
     case done(WireDone)
     case error(WireErrorAnswer)
     case closing(WireClosing)
+    /// Somebody who shares a conversation with the receiver has another name or picture.
+    case user(WireUser)
 
   }
 
@@ -2425,11 +2474,21 @@ nonisolated struct WireConversationPatch: Sendable {
   /// Clears the value of `title`. Subsequent reads from it will return its default value.
   mutating func clearTitle() {self._title = nil}
 
+  var openHistory: Bool {
+    get {_openHistory ?? false}
+    set {_openHistory = newValue}
+  }
+  /// Returns true if `openHistory` has been explicitly set.
+  var hasOpenHistory: Bool {self._openHistory != nil}
+  /// Clears the value of `openHistory`. Subsequent reads from it will return its default value.
+  mutating func clearOpenHistory() {self._openHistory = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
   fileprivate var _title: String? = nil
+  fileprivate var _openHistory: Bool? = nil
 }
 
 nonisolated struct WireConversations: Sendable {
@@ -3045,7 +3104,7 @@ nonisolated extension WireMembershipEntry: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireSettingsEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".SettingsEntry"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{b}avatar\0\u{b}retention\0\u{b}encryption\0\u{c}\u{2}\u{3}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{4}\u{4}open_history\0\u{b}avatar\0\u{b}retention\0\u{b}encryption\0\u{c}\u{2}\u{3}")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3054,6 +3113,7 @@ nonisolated extension WireSettingsEntry: SwiftProtobuf.Message, SwiftProtobuf._M
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self._title) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self._openHistory) }()
       default: break
       }
     }
@@ -3067,11 +3127,15 @@ nonisolated extension WireSettingsEntry: SwiftProtobuf.Message, SwiftProtobuf._M
     try { if let v = self._title {
       try visitor.visitSingularStringField(value: v, fieldNumber: 1)
     } }()
+    try { if let v = self._openHistory {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireSettingsEntry, rhs: WireSettingsEntry) -> Bool {
     if lhs._title != rhs._title {return false}
+    if lhs._openHistory != rhs._openHistory {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3143,7 +3207,7 @@ nonisolated extension WireMedia: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
 
 nonisolated extension WireUser: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".User"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}username\0\u{3}display_name\0\u{1}avatar\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}username\0\u{3}display_name\0\u{1}avatar\0\u{3}avatar_url\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3155,6 +3219,7 @@ nonisolated extension WireUser: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       case 2: try { try decoder.decodeSingularStringField(value: &self.username) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.displayName) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.avatar) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.avatarURL) }()
       default: break
       }
     }
@@ -3173,6 +3238,9 @@ nonisolated extension WireUser: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     if !self.avatar.isEmpty {
       try visitor.visitSingularStringField(value: self.avatar, fieldNumber: 4)
     }
+    if !self.avatarURL.isEmpty {
+      try visitor.visitSingularStringField(value: self.avatarURL, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3181,6 +3249,7 @@ nonisolated extension WireUser: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     if lhs.username != rhs.username {return false}
     if lhs.displayName != rhs.displayName {return false}
     if lhs.avatar != rhs.avatar {return false}
+    if lhs.avatarURL != rhs.avatarURL {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3449,7 +3518,7 @@ nonisolated extension WireChanged: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Conversation"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}kind\0\u{1}title\0\u{4}\u{2}member_count\0\u{1}members\0\u{1}role\0\u{1}head\0\u{1}m\0\u{1}floor\0\u{1}unread\0\u{1}delivered\0\u{1}read\0\u{1}marks\0\u{1}last\0\u{3}last_at_ms\0\u{2}\u{3}left\0\u{b}avatar\0\u{b}retention\0\u{b}encryption\0\u{c}\u{4}\u{1}\u{c}\u{11}\u{1}\u{c}\u{12}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}kind\0\u{1}title\0\u{4}\u{2}member_count\0\u{1}members\0\u{1}role\0\u{1}head\0\u{1}m\0\u{1}floor\0\u{1}unread\0\u{1}delivered\0\u{1}read\0\u{1}marks\0\u{1}last\0\u{3}last_at_ms\0\u{2}\u{3}left\0\u{3}open_history\0\u{b}avatar\0\u{b}retention\0\u{b}encryption\0\u{c}\u{4}\u{1}\u{c}\u{11}\u{1}\u{c}\u{12}\u{1}")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -3468,6 +3537,7 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _last: WireEntry? = nil
     var _lastAtMs: UInt64? = nil
     var _left: Bool = false
+    var _openHistory: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -3494,6 +3564,7 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
       _last = source._last
       _lastAtMs = source._lastAtMs
       _left = source._left
+      _openHistory = source._openHistory
     }
   }
 
@@ -3528,6 +3599,7 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 15: try { try decoder.decodeSingularMessageField(value: &_storage._last) }()
         case 16: try { try decoder.decodeSingularUInt64Field(value: &_storage._lastAtMs) }()
         case 19: try { try decoder.decodeSingularBoolField(value: &_storage._left) }()
+        case 20: try { try decoder.decodeSingularBoolField(value: &_storage._openHistory) }()
         default: break
         }
       }
@@ -3588,6 +3660,9 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
       if _storage._left != false {
         try visitor.visitSingularBoolField(value: _storage._left, fieldNumber: 19)
       }
+      if _storage._openHistory != false {
+        try visitor.visitSingularBoolField(value: _storage._openHistory, fieldNumber: 20)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -3613,6 +3688,7 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._last != rhs_storage._last {return false}
         if _storage._lastAtMs != rhs_storage._lastAtMs {return false}
         if _storage._left != rhs_storage._left {return false}
+        if _storage._openHistory != rhs_storage._openHistory {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -3683,7 +3759,7 @@ nonisolated extension WirePage: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
 
 nonisolated extension WireResults: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Results"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}hits\0\u{1}cursor\0\u{3}at_least\0\u{1}partial\0\u{1}indexing\0\u{3}sealed_not_searched\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}hits\0\u{1}cursor\0\u{3}at_least\0\u{1}partial\0\u{1}indexing\0\u{3}sealed_not_searched\0\u{3}not_understood\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3697,6 +3773,7 @@ nonisolated extension WireResults: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 4: try { try decoder.decodeSingularBoolField(value: &self._partial) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self._indexing) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self._sealedNotSearched) }()
+      case 7: try { try decoder.decodeRepeatedStringField(value: &self.notUnderstood) }()
       default: break
       }
     }
@@ -3725,6 +3802,9 @@ nonisolated extension WireResults: SwiftProtobuf.Message, SwiftProtobuf._Message
     try { if let v = self._sealedNotSearched {
       try visitor.visitSingularBoolField(value: v, fieldNumber: 6)
     } }()
+    if !self.notUnderstood.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.notUnderstood, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3735,6 +3815,7 @@ nonisolated extension WireResults: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs._partial != rhs._partial {return false}
     if lhs._indexing != rhs._indexing {return false}
     if lhs._sealedNotSearched != rhs._sealedNotSearched {return false}
+    if lhs.notUnderstood != rhs.notUnderstood {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -4306,7 +4387,7 @@ nonisolated extension WireAuth: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
 
 nonisolated extension WireResume: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Resume"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}epoch\0\u{1}feed\0\u{1}have\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}epoch\0\u{1}feed\0\u{1}have\0\u{3}users_ms\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4317,12 +4398,17 @@ nonisolated extension WireResume: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.feed) }()
       case 3: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufUInt64>.self, value: &self.have) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self._usersMs) }()
       default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if self.epoch != 0 {
       try visitor.visitSingularUInt64Field(value: self.epoch, fieldNumber: 1)
     }
@@ -4332,6 +4418,9 @@ nonisolated extension WireResume: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if !self.have.isEmpty {
       try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufUInt64>.self, value: self.have, fieldNumber: 3)
     }
+    try { if let v = self._usersMs {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 4)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4339,6 +4428,7 @@ nonisolated extension WireResume: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if lhs.epoch != rhs.epoch {return false}
     if lhs.feed != rhs.feed {return false}
     if lhs.have != rhs.have {return false}
+    if lhs._usersMs != rhs._usersMs {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -4898,7 +4988,7 @@ nonisolated extension WirePing: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
 
 nonisolated extension WireServerFrame: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ServerFrame"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}hello\0\u{1}ready\0\u{1}changed\0\u{1}sent\0\u{1}entry\0\u{1}gap\0\u{1}mark\0\u{1}typing\0\u{1}presence\0\u{1}page\0\u{1}results\0\u{1}pong\0\u{1}done\0\u{1}error\0\u{1}closing\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}hello\0\u{1}ready\0\u{1}changed\0\u{1}sent\0\u{1}entry\0\u{1}gap\0\u{1}mark\0\u{1}typing\0\u{1}presence\0\u{1}page\0\u{1}results\0\u{1}pong\0\u{1}done\0\u{1}error\0\u{1}closing\0\u{1}user\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -5102,6 +5192,19 @@ nonisolated extension WireServerFrame: SwiftProtobuf.Message, SwiftProtobuf._Mes
           self.body = .closing(v)
         }
       }()
+      case 17: try {
+        var v: WireUser?
+        var hadOneofValue = false
+        if let current = self.body {
+          hadOneofValue = true
+          if case .user(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.body = .user(v)
+        }
+      }()
       default: break
       }
     }
@@ -5175,6 +5278,10 @@ nonisolated extension WireServerFrame: SwiftProtobuf.Message, SwiftProtobuf._Mes
     case .closing?: try {
       guard case .closing(let v)? = self.body else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
+    }()
+    case .user?: try {
+      guard case .user(let v)? = self.body else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
     }()
     case nil: break
     }
@@ -6085,7 +6192,7 @@ nonisolated extension WireNewConversation: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireConversationPatch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ConversationPatch"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{b}avatar\0\u{b}retention\0\u{b}encryption\0\u{c}\u{2}\u{3}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{4}\u{4}open_history\0\u{b}avatar\0\u{b}retention\0\u{b}encryption\0\u{c}\u{2}\u{3}")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -6094,6 +6201,7 @@ nonisolated extension WireConversationPatch: SwiftProtobuf.Message, SwiftProtobu
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self._title) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self._openHistory) }()
       default: break
       }
     }
@@ -6107,11 +6215,15 @@ nonisolated extension WireConversationPatch: SwiftProtobuf.Message, SwiftProtobu
     try { if let v = self._title {
       try visitor.visitSingularStringField(value: v, fieldNumber: 1)
     } }()
+    try { if let v = self._openHistory {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireConversationPatch, rhs: WireConversationPatch) -> Bool {
     if lhs._title != rhs._title {return false}
+    if lhs._openHistory != rhs._openHistory {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -86,7 +86,7 @@ import Testing
             .updateProfile(user: user, change: ProfileChange(displayName: "", avatar: "")))
         #expect(try world.ask.user(user)?.avatar == "")
         #expect(try world.ask.user(user)?.displayName == "")
-        let long = ProfileChange(displayName: String(repeating: "x", count: 257))
+        let long = ProfileChange(displayName: String(repeating: "x", count: 1_025))
         #expect(try world.run(.updateProfile(user: user, change: long)).code == .invalidArgument)
     }
 

@@ -44,7 +44,7 @@ import Testing
             let id = Make.conversation(place)
             let head = heads[id] ?? 0
             let user = user()
-            switch number(0...15) {
+            switch number(0...18) {
             case 0:
                 let group = NewGroup(
                     conversation: Make.conversation(place > 2 ? place : place + 2), creator: user,
@@ -52,15 +52,12 @@ import Testing
                 return .createGroup(group)
             case 1...6:
                 let peer = place <= 2 ? self.user() : nil
-                return .send(
-                    conversation: id, peer: peer, by: author(user), content: content())
+                return .message(in: id, peer: peer, by: author(user), .send(content()))
             case 7...8:
-                return .edit(
-                    conversation: id, by: author(user), target: number(0...head + 1),
-                    content: content())
+                return .message(
+                    in: id, peer: nil, by: author(user), .edit(number(0...head + 1), content()))
             case 9:
-                return .erase(
-                    conversation: id, by: author(user), target: number(0...head + 1))
+                return .message(in: id, peer: nil, by: author(user), .erase(number(0...head + 1)))
             case 10...11:
                 let added = [self.user(), self.user()]
                 return .changeMembers(conversation: id, by: user, users: added, role: role())
@@ -68,6 +65,8 @@ import Testing
                 return .changeMembers(
                     conversation: id, by: user, users: [number(0...1) == 0 ? user : self.user()],
                     role: nil)
+            case 13 where number(0...2) == 0:
+                return .setHistory(conversation: id, by: user, isOpen: number(0...2) > 0)
             case 13:
                 return .setTitle(conversation: id, by: user, title: "title \(number(0...9))")
             default:
@@ -88,7 +87,7 @@ import Testing
         }
         var model = DumbChat(limits: world.limits)
         var source = Source(random: SplitMix64(seed: seed))
-        for round in 0..<200 {
+        for round in 0..<300 {
             world.nowMs += source.number(0...9) == 0 ? 500 : source.number(0...20)
             model.stampMs = world.nowMs
             let heads = model.conversations.mapValues(\.head)
@@ -153,14 +152,22 @@ import Testing
                 #expect(found.floor == member.floor, comment)
                 #expect(found.delivered == member.delivered, comment)
                 #expect(found.read == member.read, comment)
-                #expect(
-                    found.unread == expected.count(last) - expected.count(member.read), comment)
+                #expect(found.unread == UInt64(expected.unread(user, member)), comment)
                 #expect(found.read <= found.delivered && found.delivered <= last, comment)
                 let whole = try #require(
                     try world.ask.page(of: id, asker: user, anchor: .after(0), limit: 200), comment)
-                let readable = expected.entries.filter { $0.seq >= member.floor && $0.seq <= last }
-                    .map { expected.shown($0, from: member.floor, to: last) }
-                #expect(whole.entries == Array(readable.prefix(200)), comment)
+                let readable = expected.readable(member)
+                let entries = expected.entries.filter { readable.contains($0.seq) }
+                    .map { expected.shown($0, to: readable, for: user) }
+                #expect(whole.entries == Array(entries.prefix(200)), comment)
+                let middle = entries.count / 2
+                if middle < entries.count {
+                    let part = try world.ask.page(
+                        of: id, asker: user, anchor: .before(entries[middle].seq), limit: 7)
+                    #expect(part?.entries == Array(entries[..<middle].suffix(7)), comment)
+                    #expect(part?.hasMoreBefore == (middle > 7), comment)
+                    #expect(part?.hasMoreAfter == true, comment)
+                }
                 let view = try #require(try world.ask.conversation(id, asker: user), comment)
                 #expect(view.title == member.titleAtEnd ?? expected.title, comment)
                 #expect(

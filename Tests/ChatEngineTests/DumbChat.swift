@@ -12,6 +12,8 @@ struct DumbChat {
         var read: UInt64
         /// Has written something, or was not put there by others.
         var hasTakenPart = false
+        /// What they may read of the time before the floor.
+        var earlier: Set<UInt64> = []
         /// As they stood when the member went.
         var titleAtEnd: String?
         var countAtEnd: UInt64?
@@ -19,9 +21,7 @@ struct DumbChat {
 
     struct Known {
         var seq: UInt64
-        var content: MessageContent
-        var target: UInt64
-        var isErase: Bool
+        var change: MessageChange
         var expiryMs: UInt64
     }
 
@@ -32,6 +32,8 @@ struct DumbChat {
         var entries: [Entry] = []
         var members: [UserID: Member] = [:]
         var known: [Author: Known] = [:]
+        /// Whoever joins may read from here on.
+        var openSince: UInt64?
 
         /// Displayable messages up to a seq.
         func count(_ seq: UInt64) -> UInt64 {
@@ -44,17 +46,31 @@ struct DumbChat {
         var head: UInt64 { UInt64(entries.count) }
         var present: [UserID: Member] { members.filter { $0.value.leftAt == nil } }
 
-        /// An entry as one sees it who may read from `floor` to `last`: of the time before and
-        /// after nothing is said.
-        func shown(_ entry: Entry, from floor: UInt64, to last: UInt64) -> Entry {
-            func isLater(_ seq: UInt64) -> Bool {
+        /// All that a member may read.
+        func readable(_ member: Member) -> Set<UInt64> {
+            let last = member.leftAt ?? head
+            return member.floor <= last ? member.earlier.union(member.floor...last) : member.earlier
+        }
+
+        /// Messages that are still there, others', and above a member's read mark.
+        func unread(_ user: UserID, _ member: Member) -> Int {
+            entries.count { entry in
+                guard case .message(let message) = entry.body else { return false }
+                return entry.seq > member.read && entry.seq <= member.leftAt ?? head
+                    && entry.from != user && !message.isErased
+            }
+        }
+
+        /// An entry as somebody sees it who may read some: of the others nothing is said.
+        func shown(_ entry: Entry, to readable: Set<UInt64>, for user: UserID) -> Entry {
+            func isHidden(_ seq: UInt64) -> Bool {
                 guard case .message(let message) = entries[Int(seq) - 1].body else { return false }
-                return message.revision > last
+                return !readable.contains(message.revision)
             }
             switch entry.body {
-            case .edit(let target, _) where target < floor || isLater(target):
+            case .edit(let target, _) where !readable.contains(target) || isHidden(target):
                 return entry.withoutContent
-            case .message where isLater(entry.seq):
+            case .message where isHidden(entry.seq):
                 var entry = entry
                 let nothing = MessageContent(text: "")
                 entry.body = .message(
@@ -81,16 +97,18 @@ struct DumbChat {
     mutating func apply(_ command: Command) -> Answer {
         switch command {
         case .createGroup(let group): return create(group)
-        case .send(let id, let peer, let by, let content): return send(id, peer, by, content)
-        case .edit(let id, let by, let target, let content):
+        case .message(let id, let peer, let by, .send(let content)):
+            return send(id, peer, by, content)
+        case .message(let id, _, let by, .edit(let target, let content)):
             return change(id, by, target, content, isErase: false)
-        case .erase(let id, let by, let target):
+        case .message(let id, _, let by, .erase(let target)):
             return change(id, by, target, MessageContent(text: ""), isErase: true)
         case .changeMembers(let id, let by, let users, let role):
             return role.map { add(id, by, users, $0) } ?? remove(id, by, users[0])
         case .mark(let id, let user, let delivered, let read):
             return mark(id, user, delivered, read)
         case .setTitle(let id, let by, let title): return setTitle(id, by, title)
+        case .setHistory(let id, let by, let isOpen): return setHistory(id, by, isOpen)
         default: return .done
         }
     }
@@ -126,30 +144,26 @@ struct DumbChat {
     }
 
     private func recall(
-        _ id: ConversationID, _ by: Author, _ content: MessageContent, _ target: UInt64,
-        _ isErase: Bool
+        _ id: ConversationID, _ by: Author, _ change: MessageChange
     ) -> Answer? {
         guard let known = conversations[id]?.known[by], known.expiryMs > stampMs else { return nil }
-        let isSame =
-            known.content == content && known.target == target && known.isErase == isErase
-        return isSame ? .sent(known.seq, isDuplicate: true) : .refused(.conflict)
+        return known.change == change
+            ? .sent(known.seq, isDuplicate: true) : .refused(.conflict)
     }
 
     private mutating func remember(
-        _ id: ConversationID, _ by: Author, _ content: MessageContent, _ target: UInt64,
-        _ isErase: Bool
+        _ id: ConversationID, _ by: Author, _ change: MessageChange
     ) -> Answer {
         let seq = conversations[id]?.head ?? 0
         conversations[id]?.known[by] = Known(
-            seq: seq, content: content, target: target, isErase: isErase,
-            expiryMs: stampMs + limits.dedupMs)
+            seq: seq, change: change, expiryMs: stampMs + limits.dedupMs)
         return .sent(seq, isDuplicate: false)
     }
 
     private mutating func send(
         _ id: ConversationID, _ peer: UserID?, _ by: Author, _ content: MessageContent
     ) -> Answer {
-        if let answer = recall(id, by, content, 0, false) { return answer }
+        if let answer = recall(id, by, .send(content)) { return answer }
         var target: Conversation
         if let existing = conversations[id] {
             guard existing.present[by.user] != nil else { return .refused(.notFound) }
@@ -158,7 +172,6 @@ struct DumbChat {
             guard let peer else { return .refused(.notFound) }
             if content.text.isEmpty { return .refused(.invalidArgument) }
             if content.text.utf8.count > limits.textBytes { return .refused(.tooLarge) }
-            if peer == by.user { return .refused(.invalidArgument) }
             target = Conversation(kind: .direct, creator: by.user)
             for user in [by.user, peer] {
                 target.members[user] = Member(
@@ -179,19 +192,18 @@ struct DumbChat {
             target.members[by.user]?.read = head
         }
         conversations[id] = target
-        return remember(id, by, content, 0, false)
+        return remember(id, by, .send(content))
     }
 
     private mutating func change(
         _ id: ConversationID, _ by: Author, _ target: UInt64, _ content: MessageContent,
         isErase: Bool
     ) -> Answer {
-        if let answer = recall(id, by, content, target, isErase) { return answer }
+        let asked = isErase ? MessageChange.erase(target) : .edit(target, content)
+        if let answer = recall(id, by, asked) { return answer }
         guard var conversation = conversations[id], let member = conversation.present[by.user]
         else { return .refused(.notFound) }
-        guard target >= member.floor, target <= conversation.head else {
-            return .refused(.notFound)
-        }
+        guard conversation.readable(member).contains(target) else { return .refused(.notFound) }
         let place = Int(target) - 1
         guard case .message(var message) = conversation.entries[place].body else {
             return .refused(.invalidArgument)
@@ -207,7 +219,11 @@ struct DumbChat {
         }
         message.revision = conversation.head
         message.content = content
-        if isErase { message.isErased = true } else { message.editedAtMs = stampMs }
+        if isErase {
+            message.isErased = true
+        } else {
+            message.editedAtMs = stampMs
+        }
         conversation.entries[place].body = .message(message)
         for index in conversation.entries.indices {
             if case .edit(target, _) = conversation.entries[index].body {
@@ -215,7 +231,7 @@ struct DumbChat {
             }
         }
         conversations[id] = conversation
-        return remember(id, by, content, target, isErase)
+        return remember(id, by, asked)
     }
 }
 
@@ -254,9 +270,12 @@ extension DumbChat {
                 _ in .membership(user: user, change: .joined, role: role)
             }
             let old = conversation.members[user]
-            conversation.members[user] = Member(
+            var new = Member(
                 role: role, joined: conversation.head, floor: floor, leftAt: nil,
                 delivered: max(old?.delivered ?? 0, before), read: max(old?.read ?? 0, before))
+            new.earlier = old.map { conversation.readable($0) } ?? []
+            if let openSince = conversation.openSince { new.earlier.formUnion(openSince..<floor) }
+            conversation.members[user] = new
         }
         for user in changing {
             log(&conversation, id, user: by, nil) {
@@ -310,6 +329,24 @@ extension DumbChat {
         if title == conversation.title { return .done }
         conversation.title = title
         log(&conversation, id, user: by, nil) { _ in .settings(title: title) }
+        conversations[id] = conversation
+        return .done
+    }
+
+    private mutating func setHistory(
+        _ id: ConversationID, _ by: UserID, _ isOpen: Bool
+    ) -> Answer {
+        guard var conversation = conversations[id], let actor = conversation.present[by] else {
+            return .refused(.notFound)
+        }
+        if conversation.kind == .direct || actor.role != .owner {
+            return .refused(.permissionDenied)
+        }
+        if isOpen == (conversation.openSince != nil) { return .done }
+        log(&conversation, id, user: by, nil) { _ in
+            .settings(title: nil, isHistoryOpen: isOpen)
+        }
+        conversation.openSince = isOpen ? conversation.head : nil
         conversations[id] = conversation
         return .done
     }

@@ -204,6 +204,7 @@ import Testing
         var world = World { $0.changedMax = 4 }
         let count: UInt64 = 11
         for number in 1...count {
+            world.nowMs += 1
             _ = try world.direct(users[0], Make.user(100 + number), number: 100 + number)
             try world.workOff()
         }

@@ -11,9 +11,9 @@ import Testing
     private func edit(
         _ group: ConversationID, _ target: EntrySequence, _ text: String, cid: UInt64
     ) -> Command {
-        .edit(
-            conversation: group, by: Author(user: users[0], cid: Make.cid(cid)), target: target,
-            content: MessageContent(text: text))
+        .message(
+            in: group, peer: nil, by: Author(user: users[0], cid: Make.cid(cid)),
+            .edit(target, MessageContent(text: text)))
     }
 
     /// Whether any row holds the text.
@@ -36,7 +36,7 @@ import Testing
         }
         world.nowMs += 1
         let author = Author(user: users[0], cid: Make.cid(4))
-        _ = try world.run(.erase(conversation: group, by: author, target: sent.seq))
+        _ = try world.run(.message(in: group, peer: nil, by: author, .erase(sent.seq)))
         try look(world)
         return group
     }

@@ -38,14 +38,14 @@ import Testing
         try world.send("a", by: users[0], to: direct)
         #expect(try marks(world, direct, users[0]) == [1, 1, 0])
         try world.send("b", by: users[1], to: direct)
-        #expect(try marks(world, direct, users[1]) == [0, 0, 2])
+        #expect(try marks(world, direct, users[1]) == [0, 0, 1])
         try world.run(.mark(conversation: direct, user: users[1], delivered: 0, read: 2))
         try world.send("c", by: users[1], to: direct)
         #expect(try marks(world, direct, users[1]) == [3, 3, 0])
         try world.run(
-            .edit(
-                conversation: direct, by: Author(user: users[1], cid: Make.cid(1)), target: 3,
-                content: MessageContent(text: "d")))
+            .message(
+                in: direct, peer: nil, by: Author(user: users[1], cid: Make.cid(1)),
+                .edit(3, MessageContent(text: "d"))))
         #expect(try marks(world, direct, users[1]) == [3, 3, 0])
         try world.send("e", by: users[1], to: direct)
         #expect(try marks(world, direct, users[1]) == [5, 5, 0])

@@ -40,9 +40,9 @@ import Testing
         #expect(page.floor == 4 && page.entries.map(\.seq) == [4, 5] && !page.hasMoreBefore)
         let state = try #require(try world.ask.changed(group, asker: users[2]))
         #expect(state.unread == 1 && state.delivered == 3 && state.read == 3)
-        let edit = Command.edit(
-            conversation: group, by: Author(user: users[2], cid: Make.cid(1)), target: 3,
-            content: MessageContent(text: "x"))
+        let edit = Command.message(
+            in: group, peer: nil, by: Author(user: users[2], cid: Make.cid(1)),
+            .edit(3, MessageContent(text: "x")))
         #expect(try world.run(edit).code == .notFound)
     }
 
@@ -55,9 +55,8 @@ import Testing
         #expect(try world.run(change(group, by: 0, [2], .member)) == .done)
         for (number, text) in ["the password was canary", "it is elsewhere"].enumerated() {
             let author = Author(user: users[0], cid: Make.cid(UInt64(100 + number)))
-            let edit = Command.edit(
-                conversation: group, by: author, target: old.seq,
-                content: MessageContent(text: text))
+            let edit = Command.message(
+                in: group, peer: nil, by: author, .edit(old.seq, MessageContent(text: text)))
             guard case .sent = try world.run(edit) else { throw Stop() }
         }
         func edits(for user: UserID) throws -> [EntryBody] {
@@ -87,13 +86,12 @@ import Testing
         #expect(state.hasLeft && state.head == 5 && state.m == 1 && state.last?.seq == 5)
         #expect(try world.ask.conversation(group, asker: users[0])?.memberCount == 2)
         let content = MessageContent(text: "x")
-        let send = Command.send(
-            conversation: group, peer: nil, by: Author(user: users[2], cid: Make.cid(1)),
-            content: content)
+        let send = Command.message(
+            in: group, peer: nil, by: Author(user: users[2], cid: Make.cid(1)), .send(content))
         #expect(try world.run(send).code == .notFound)
     }
 
-    @Test("Coming back starts a new floor; what was missed stays unread by nobody")
+    @Test("Coming back starts a new floor; what one could read before stays readable")
     func rejoin() throws {
         var world = World()
         let group = try world.group(Array(users[..<3]))
@@ -102,7 +100,72 @@ import Testing
         _ = try world.run(change(group, by: 0, [2], .member))
         let state = try #require(try world.ask.changed(group, asker: users[2]))
         #expect(!state.hasLeft && state.floor == 8 && state.unread == 0 && state.read == 7)
-        #expect(try world.ask.page(of: group, asker: users[2])?.entries.map(\.seq) == [8])
+        #expect(
+            try world.ask.page(of: group, asker: users[2])?.entries.map(\.seq) == [1, 2, 3, 4, 8])
+        let page = try #require(
+            try world.ask.page(of: group, asker: users[2], anchor: .before(8), limit: 2))
+        #expect(page.entries.map(\.seq) == [3, 4] && page.hasMoreBefore && page.hasMoreAfter)
+    }
+
+    @Test("An open history shows newcomers what was said since, and all see that it is open")
+    func openHistory() throws {
+        var world = World()
+        let group = try world.group(Array(users[..<2]))
+        try world.send("private", by: users[0], to: group)
+        func open(_ user: Int, _ isOpen: Bool) -> Command {
+            .setHistory(conversation: group, by: users[user], isOpen: isOpen)
+        }
+        #expect(try world.run(open(1, true)).code == .permissionDenied)
+        #expect(try world.run(open(0, true)) == .done)
+        #expect(world.told.map(\.entry.body) == [.settings(title: nil, isHistoryOpen: true)])
+        #expect(world.told.first?.audience == users[..<2].sorted())
+        #expect(try world.ask.conversation(group, asker: users[1])?.isHistoryOpen == true)
+        let open1 = try world.send("for all", by: users[0], to: group)
+        _ = try world.run(change(group, by: 0, [2], .member))
+        #expect(try world.ask.page(of: group, asker: users[2])?.entries.map(\.seq) == [4, 5, 6])
+        #expect(try world.ask.changed(group, asker: users[2])?.unread == 0)
+        // They hear what a message says that they may read, and can answer it.
+        _ = try world.run(
+            .message(
+                in: group, peer: nil, by: Author(user: users[0], cid: Make.cid(90)),
+                .edit(open1.seq, MessageContent(text: "for everybody"))))
+        guard case .entry(_, let audience)? = world.events.first else { throw Stop() }
+        #expect(audience.split(at: open1.seq).readers == users[..<3].sorted())
+        #expect(audience.split(at: 3).readers == users[..<2].sorted())
+        _ = try world.run(open(0, false))
+        _ = try world.run(change(group, by: 0, [3], .member))
+        #expect(try world.ask.page(of: group, asker: users[3])?.entries.map(\.seq) == [9])
+    }
+
+    @Test("Who was away may answer, edit and erase what they wrote before, not what they missed")
+    func earlierMessages() throws {
+        var world = World()
+        let group = try world.group(Array(users[..<3]))
+        let own = try world.send("mine", by: users[2], to: group)
+        let other = try world.send("yours", by: users[0], to: group)
+        _ = try world.run(change(group, by: 2, [2], nil))
+        let missed = try world.send("missed", by: users[0], to: group)
+        _ = try world.run(
+            .message(
+                in: group, peer: nil, by: Author(user: users[0], cid: Make.cid(80)),
+                .edit(other.seq, MessageContent(text: "changed meanwhile"))))
+        _ = try world.run(change(group, by: 0, [2], .member))
+        #expect(try world.text(group, other.seq, asker: users[2]) == "", "not kept as it was")
+        func answer(_ seq: EntrySequence, _ cid: UInt64) -> Command {
+            .message(
+                in: group, peer: nil, by: Author(user: users[2], cid: Make.cid(cid)),
+                .send(MessageContent(text: "re", replyTo: seq)))
+        }
+        #expect(try world.run(answer(other.seq, 81)).code == nil)
+        #expect(try world.run(answer(missed.seq, 82)).code == .invalidArgument)
+        let by = Author(user: users[2], cid: Make.cid(83))
+        let edit = Command.message(
+            in: group, peer: nil, by: by, .edit(own.seq, MessageContent(text: "mine 2")))
+        #expect(try world.run(edit).code == nil)
+        #expect(try world.text(group, own.seq, asker: users[2]) == "mine 2")
+        let erase = Command.message(
+            in: group, peer: nil, by: Author(user: users[2], cid: Make.cid(84)), .erase(own.seq))
+        #expect(try world.run(erase).code == nil)
     }
 
     @Test("Rights: admins add and raise up to their own role, owners do all, members nothing")

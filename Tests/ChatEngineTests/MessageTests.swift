@@ -27,17 +27,36 @@ import Testing
         var world = World()
         let conversation = Make.conversation(9)
         let content = MessageContent(text: "hi")
-        let command = Command.send(
-            conversation: conversation, peer: users[1], by: author(0, 1), content: content)
+        let command = Command.message(
+            in: conversation, peer: users[1], by: author(0, 1), .send(content))
         guard case .sent(let sent) = try world.run(command) else { throw Stop() }
         #expect(sent.seq == 1 && sent.m == 1)
         #expect(world.told.map(\.audience) == [[users[0], users[1]].sorted()])
         let view = try #require(try world.ask.conversation(conversation, asker: users[1]))
         #expect(view.kind == .direct && view.memberCount == 2 && view.state.unread == 1)
         #expect(view.members.map(\.user) == [users[0], users[1]].sorted())
-        let own = Command.send(
-            conversation: Make.conversation(8), peer: users[0], by: author(0, 2), content: content)
-        #expect(try world.run(own).code == .invalidArgument)
+    }
+
+    @Test("Notes to oneself are a direct conversation of one, and never unread")
+    func notes() throws {
+        var world = World()
+        let notes = Make.conversation(8)
+        for text in ["milk", "eggs"] {
+            world.nowMs += 1
+            let note = Command.message(
+                in: notes, peer: users[0], by: author(0, world.nowMs),
+                .send(MessageContent(text: text)))
+            #expect(try world.run(note).code == nil)
+            #expect(world.told.map(\.audience) == [[users[0]]])
+        }
+        let view = try #require(try world.ask.conversation(notes, asker: users[0]))
+        #expect(view.kind == .direct && view.memberCount == 1 && view.state.unread == 0)
+        #expect(view.state.marks.isEmpty)
+        #expect(try world.ask.conversation(notes, asker: users[1]) == nil)
+        var old = World()
+        old.level = .first
+        let early = Command.createDirect(conversation: notes, by: users[0], peer: users[0])
+        #expect(try old.run(early).code == .invalidArgument, "as the first release had it")
     }
 
     @Test("A repeat answers the same seq and says so; other content under the cid is a conflict")
@@ -50,24 +69,22 @@ import Testing
         #expect(again.seq == first.seq && again.atMs == first.atMs && again.m == first.m)
         #expect(world.events.isEmpty)
         let other = try world.run(
-            .send(
-                conversation: group, peer: nil, by: author(0, 5),
-                content: MessageContent(text: "twice")))
+            .message(in: group, peer: nil, by: author(0, 5), .send(MessageContent(text: "twice"))))
         #expect(other.code == .conflict)
         let sameFromOther = try world.send("twice", by: users[1], to: group, cid: 5)
         #expect(!sameFromOther.isDuplicate && sameFromOther.seq == first.seq + 1)
     }
 
-    @Test("A repeat is known before membership and limits count, until 30 days have passed")
+    @Test("A repeat is known before membership and limits count, as long as sends are remembered")
     func dedupFirst() throws {
-        var world = World()
+        var world = World { $0.dedupMs = 600_000 }
         let group = try world.group(Array(users[..<2]))
         let sent = try world.send("bye", by: users[1], to: group, cid: 5)
         try world.run(
             .changeMembers(conversation: group, by: users[1], users: [users[1]], role: nil))
         #expect(try world.send("bye", by: users[1], to: group, cid: 5).seq == sent.seq)
-        let command = Command.send(
-            conversation: group, peer: nil, by: author(1, 5), content: MessageContent(text: "bye"))
+        let command = Command.message(
+            in: group, peer: nil, by: author(1, 5), .send(MessageContent(text: "bye")))
         world.nowMs = sent.atMs + world.limits.dedupMs - 1
         guard case .sent(let late) = try world.run(command) else { throw Stop() }
         #expect(late.isDuplicate)
@@ -79,8 +96,8 @@ import Testing
     func dedupInBatch() throws {
         var world = World()
         let group = try world.group(Array(users[..<2]))
-        let command = Command.send(
-            conversation: group, peer: nil, by: author(0, 5), content: MessageContent(text: "x"))
+        let command = Command.message(
+            in: group, peer: nil, by: author(0, 5), .send(MessageContent(text: "x")))
         let results = try world.run([command, command])
         guard case .sent(let first) = results[0], case .sent(let second) = results[1] else {
             throw Stop()
@@ -96,16 +113,15 @@ import Testing
         let content = MessageContent(text: "let me in")
         let before = world.rows
         let commands: [Command] = [
-            .send(conversation: group, peer: nil, by: author(3, 1), content: content),
-            .send(conversation: group, peer: users[0], by: author(3, 2), content: content),
-            .edit(conversation: group, by: author(3, 3), target: 3, content: content),
-            .erase(conversation: group, by: author(3, 4), target: 3),
+            .message(in: group, peer: nil, by: author(3, 1), .send(content)),
+            .message(in: group, peer: users[0], by: author(3, 2), .send(content)),
+            .message(in: group, peer: nil, by: author(3, 3), .edit(3, content)),
+            .message(in: group, peer: nil, by: author(3, 4), .erase(3)),
             .mark(conversation: group, user: users[3], delivered: 1, read: 1),
             .setTitle(conversation: group, by: users[3], title: "mine"),
             .changeMembers(conversation: group, by: users[3], users: [users[3]], role: .member),
             .createDirect(conversation: group, by: users[3], peer: users[0]),
-            .send(
-                conversation: Make.conversation(77), peer: nil, by: author(0, 9), content: content),
+            .message(in: Make.conversation(77), peer: nil, by: author(0, 9), .send(content)),
         ]
         for command in commands { #expect(try world.run(command).code == .notFound) }
         #expect(world.rows == before)
@@ -135,8 +151,8 @@ import Testing
             (MessageContent(text: "x", replyTo: 3), nil),
         ]
         for (index, (content, code)) in rows.enumerated() {
-            let command = Command.send(
-                conversation: group, peer: nil, by: author(0, UInt64(index)), content: content)
+            let command = Command.message(
+                in: group, peer: nil, by: author(0, UInt64(index)), .send(content))
             #expect(try world.run(command).code == code, "row \(index)")
         }
     }
@@ -147,9 +163,8 @@ import Testing
         let group = try world.group(Array(users[..<2]))
         let item = MediaReference(blob: Make.blob(1), name: "a.png", type: "image/png", size: 4)
         let sent = try world.send("hello", by: users[0], to: group, media: [item])
-        let command = Command.edit(
-            conversation: group, by: author(0, 50), target: sent.seq,
-            content: MessageContent(text: "hallo"))
+        let command = Command.message(
+            in: group, peer: nil, by: author(0, 50), .edit(sent.seq, MessageContent(text: "hallo")))
         guard case .sent(let edit) = try world.run(command) else { throw Stop() }
         #expect(edit.seq == sent.seq + 1 && edit.m == sent.m)
         guard case .sent(let repeated) = try world.run(command) else { throw Stop() }
@@ -161,6 +176,10 @@ import Testing
         #expect(message.content.text == "hallo" && message.revision == edit.seq)
         #expect(message.editedAtMs == edit.atMs && message.content.media == [item])
         #expect(target == sent.seq && content.text == "hallo" && content.media == [item])
+        let bare = Command.message(
+            in: group, peer: nil, by: author(0, 51), .edit(sent.seq, MessageContent(text: "")))
+        #expect(try world.run(bare).code == nil, "what is left is the picture")
+        #expect(try world.text(group, sent.seq, asker: users[1]) == "")
     }
 
     @Test("Only the sender edits, only messages, only what is there")
@@ -170,15 +189,18 @@ import Testing
         let sent = try world.send("hello", by: users[0], to: group)
         let content = MessageContent(text: "x")
         func edit(_ index: Int, _ target: EntrySequence, _ cid: UInt64) -> Command {
-            .edit(conversation: group, by: author(index, cid), target: target, content: content)
+            .message(in: group, peer: nil, by: author(index, cid), .edit(target, content))
         }
         #expect(try world.run(edit(1, sent.seq, 1)).code == .permissionDenied)
         #expect(try world.run(edit(0, 1, 2)).code == .invalidArgument)
         #expect(try world.run(edit(0, sent.seq + 1, 3)).code == .notFound)
         #expect(try world.run(edit(0, 0, 4)).code == .notFound)
-        try world.run(.erase(conversation: group, by: author(0, 5), target: sent.seq))
+        let nothing = Command.message(
+            in: group, peer: nil, by: author(0, 8), .edit(sent.seq, MessageContent(text: "")))
+        #expect(try world.run(nothing).code == .invalidArgument)
+        try world.run(.message(in: group, peer: nil, by: author(0, 5), .erase(sent.seq)))
         #expect(try world.run(edit(0, sent.seq, 6)).code == .gone)
-        let erase = Command.erase(conversation: group, by: author(0, 7), target: sent.seq)
+        let erase = Command.message(in: group, peer: nil, by: author(0, 7), .erase(sent.seq))
         #expect(try world.run(erase).code == .gone)
     }
 
@@ -193,12 +215,12 @@ import Testing
             for (offset, target) in [sent.seq, other.seq].enumerated() {
                 let cid = UInt64(100 + number * 2 + offset)
                 try world.run(
-                    .edit(
-                        conversation: group, by: author(0, cid), target: target,
-                        content: MessageContent(text: target == sent.seq ? text : "fine")))
+                    .message(
+                        in: group, peer: nil, by: author(0, cid),
+                        .edit(target, MessageContent(text: target == sent.seq ? text : "fine"))))
             }
         }
-        try world.run(.erase(conversation: group, by: author(0, 7), target: sent.seq))
+        try world.run(.message(in: group, peer: nil, by: author(0, 7), .erase(sent.seq)))
         let page = try #require(try world.ask.page(of: group, asker: users[1]))
         guard case .message(let message) = page.entries[Int(sent.seq) - 1].body else {
             throw Stop()
@@ -220,9 +242,9 @@ import Testing
         let sent = try world.send("secret", by: users[0], to: group)
         let other = try world.send("other", by: users[0], to: group)
         func edit(_ target: EntrySequence, _ cid: UInt64) -> Command {
-            .edit(
-                conversation: group, by: author(0, cid), target: target,
-                content: MessageContent(text: "secret \(cid)"))
+            .message(
+                in: group, peer: nil, by: author(0, cid),
+                .edit(target, MessageContent(text: "secret \(cid)")))
         }
         for cid in 1...3 as ClosedRange<UInt64> {
             #expect(try world.run(edit(sent.seq, cid)).code == nil)
@@ -230,7 +252,7 @@ import Testing
         #expect(try world.run(edit(sent.seq, 4)).code == .conflict)
         #expect(try world.run(edit(sent.seq, 3)).code == nil, "a repeat is known first")
         #expect(try world.run(edit(other.seq, 5)).code == nil, "each message counts its own")
-        let erase = Command.erase(conversation: group, by: author(0, 7), target: sent.seq)
+        let erase = Command.message(in: group, peer: nil, by: author(0, 7), .erase(sent.seq))
         #expect(try world.run(erase).code == nil)
         #expect(try world.run(edit(sent.seq, 8)).code == .gone)
         for seq in [sent.seq, other.seq + 1, other.seq + 2, other.seq + 3] {
@@ -246,36 +268,32 @@ import Testing
 
     @Test("A question knows a repeat as well as the log does, its media by id and name alone")
     func recall() throws {
-        var world = World()
+        var world = World { $0.dedupMs = 1_000 }
         let group = try world.group(Array(users[..<2]))
         let item = MediaReference(blob: Make.blob(1), name: "a.png", type: "image/png", size: 4)
         let sent = try world.send("x", by: users[0], to: group, cid: 5, media: [item])
-        func send(_ text: String, _ cid: UInt64) -> Command {
+        func recall(_ text: String, _ cid: UInt64) throws -> Sent? {
             let bare = MediaReference(blob: Make.blob(1), name: "a.png")
-            return .send(
-                conversation: group, peer: nil, by: author(0, cid),
-                content: MessageContent(text: text, media: [bare]))
+            return try world.ask.recall(
+                .send(MessageContent(text: text, media: [bare])), by: author(0, cid), in: group)
         }
-        let end = sent.atMs + world.limits.dedupMs
         var expected = sent
         expected.isDuplicate = true
-        #expect(try world.ask.recall(send("x", 5), nowMs: end - 1) == expected)
-        #expect(try world.ask.recall(send("x", 5), nowMs: end) == nil)
-        #expect(try world.ask.recall(send("x", 6), nowMs: 0) == nil)
+        #expect(try recall("x", 6) == nil)
         #expect {
-            try world.ask.recall(send("y", 5), nowMs: 0)
+            try recall("y", 5)
         } throws: { ($0 as? ServiceError)?.code == .conflict }
-        let mark = Command.mark(conversation: group, user: users[0], delivered: 1, read: 1)
-        #expect(try world.ask.recall(mark, nowMs: 0) == nil)
-        for change in [
-            Command.edit(
-                conversation: group, by: author(0, 8), target: sent.seq,
-                content: MessageContent(text: "z")),
-            .erase(conversation: group, by: author(0, 9), target: sent.seq),
-        ] {
-            guard case .sent(var made) = try world.run(change) else { throw Stop() }
+        for (wait, answer) in [(999, expected), (1, nil)] as [(UInt64, Sent?)] {
+            world.nowMs += wait
+            _ = try world.run([])
+            #expect(try recall("x", 5) == answer, "\(wait) ms later")
+        }
+        let edit = MessageChange.edit(sent.seq, MessageContent(text: "z"))
+        for (cid, change) in [(8, edit), (9, .erase(sent.seq))] as [(UInt64, MessageChange)] {
+            let command = Command.message(in: group, peer: nil, by: author(0, cid), change)
+            guard case .sent(var made) = try world.run(command) else { throw Stop() }
             made.isDuplicate = true
-            #expect(try world.ask.recall(change, nowMs: world.nowMs) == made)
+            #expect(try world.ask.recall(change, by: author(0, cid), in: group) == made)
         }
     }
 
@@ -290,19 +308,9 @@ import Testing
         ].enumerated() {
             let by = conversation == group ? users[2] : users[1]
             let sent = try world.send("x", by: by, to: conversation)
-            let command = Command.erase(
-                conversation: conversation, by: author(index, UInt64(cid)), target: sent.seq)
+            let command = Command.message(
+                in: conversation, peer: nil, by: author(index, UInt64(cid)), .erase(sent.seq))
             #expect(try world.run(command).code == code)
         }
-    }
-
-    @Test("Stamps never go back, whatever the leader's clock says")
-    func stamps() throws {
-        var world = World()
-        let group = try world.group(users)
-        let first = try world.send("x", by: users[0], to: group)
-        world.nowMs = 5
-        let second = try world.send("y", by: users[0], to: group)
-        #expect(second.atMs == first.atMs && second.seq == first.seq + 1)
     }
 }

@@ -18,6 +18,21 @@ import Testing
         (head.seq, head.m, head.change) = (300, 200, 500)
         (head.memberCount, head.ownerCount) = (3, 1)
         let left = MemberRow.LeftMark(seq: 300, m: 200)
+        var open = head
+        open.openSince = 300
+        var healed = head
+        healed.eras.goOn(after: 200, falls: 2)
+        var back = MemberRow(role: .member, joinedSeq: 9, floor: 8, joinedM: 5)
+        back.earlier.append(2, through: 4)
+        back.earlier.append(6, through: 6)
+        var marks = MarkRow(delivered: 5, read: 3, readM: 2)
+        marks.own = 4
+        var profile = ProfileRow(name: "anna", displayName: "Anna")
+        profile.changedMs = stamp
+        var time = StampRow()
+        for ms in [stamp, stamp - 1_000_000] {
+            time = time.after(CommandBatch(stampMs: ms, level: .discreet, commands: []))
+        }
         return [
             ("head", head),
             ("member", MemberRow(role: .owner, joinedSeq: 9, floor: 8, joinedM: 5)),
@@ -54,17 +69,27 @@ import Testing
                             .init(number: 300, peerAddress: "c:1", url: ""),
                         ]))
             ),
+            ("head open", open), ("head healed", healed), ("member back", back),
+            ("marks own", marks),
+            ("erased", UserRow(id(1))), ("profile changed", profile),
+            ("device used", DeviceRow(createdAtMs: stamp, name: "phone", usedAtMs: 1760000118784)),
+            ("stamp", time),
         ]
     }()
+
+    /// Their end says what did not exist at first.
+    private static let withOptionalEnd: Set = [
+        "head open", "head healed", "member back", "marks own", "profile changed", "device used",
+        "stamp",
+    ]
 
     private func check<Row: StoredRow>(_ row: Row, _ golden: [UInt8], _ name: String) throws {
         #expect(row.encoded() == golden, "\(name)")
         #expect(try Row(decoding: golden) == row, "\(name)")
-        for length in 0..<golden.count {
-            #expect(throws: DecodeError.self, "\(name)") {
-                try Row(decoding: Array(golden[..<length]))
-            }
+        let parts = (0..<golden.count).filter { length in
+            (try? Row(decoding: Array(golden[..<length]))) != nil
         }
+        #expect(parts.count == (Self.withOptionalEnd.contains(name) ? 1 : 0), "\(name)")
         #expect(throws: DecodeError.self, "\(name)") { try Row(decoding: golden + [0]) }
         var random = SplitMix64(seed: 5)
         for _ in 0..<300 {

@@ -73,11 +73,11 @@ import Testing
         for (place, group) in groups.enumerated() {
             let author = Author(user: users[place], cid: Make.cid(round))
             let text = MessageContent(text: String(repeating: "\(round) ", count: 20))
-            commands.append(.send(conversation: group, peer: nil, by: author, content: text))
+            commands.append(.message(in: group, peer: nil, by: author, .send(text)))
             let edit = Author(user: users[place], cid: Make.cid(1_000 + round))
             if round % 3 == 0, round > 0 {
                 commands.append(
-                    .edit(conversation: group, by: edit, target: 7 + round / 2, content: text))
+                    .message(in: group, peer: nil, by: edit, .edit(7 + round / 2, text)))
             }
             commands.append(
                 .mark(conversation: group, user: users[5], delivered: .max, read: round))

@@ -22,7 +22,7 @@ struct World {
         engine = ChatEngine(shard: 3, limits: limits)
     }
 
-    var ask: ChatQueries<MemoryRows> { ChatQueries(rows, limits: limits) }
+    var ask: ChatQueries<MemoryRows> { ChatQueries(rows, limits: limits, shard: { _ in 3 }) }
 
     /// Applies commands as one batch; and once more on an engine without caches, which must come to
     /// the same bytes, results and number of events.
@@ -63,9 +63,9 @@ struct World {
         let author = Author(user: user, cid: cid.map(Make.cid) ?? Make.cid(nowMs))
         nowMs += 1
         let result = try run(
-            .send(
-                conversation: conversation, peer: nil, by: author,
-                content: MessageContent(text: text, media: media)),
+            .message(
+                in: conversation, peer: nil, by: author,
+                .send(MessageContent(text: text, media: media))),
             sourceLocation: sourceLocation)
         guard case .sent(let sent) = result else {
             Issue.record("not sent: \(result)", sourceLocation: sourceLocation)

@@ -46,7 +46,7 @@ enum Golden {
                 }
             }
             #expect(throws: DecodeError.self) { try CommandCodec.decode(bytes + [0]) }
-            for (place, value) in [(0, 0), (0, 20), (0, 255), (1, 0), (1, 2)] as [(Int, UInt8)] {
+            for (place, value) in [(0, 0), (0, 99), (0, 255), (1, 0), (1, 2)] as [(Int, UInt8)] {
                 var wrong = bytes
                 wrong[place] = value
                 #expect(throws: DecodeError.self) { try CommandCodec.decode(wrong) }
@@ -132,10 +132,14 @@ enum Golden {
             let bytes = EntryCodec.encode(
                 stored.entry, previous: stored.previous, edits: stored.edits)
             for length in 0..<bytes.count {
-                #expect(throws: DecodeError.self) {
-                    try EntryCodec.decode(
-                        Array(bytes[..<length]), conversation: conversation, seq: 1)
+                let part = Array(bytes[..<length])
+                let decoded = try? EntryCodec.decode(part, conversation: conversation, seq: 1)
+                // Only whether a history is open may be left out.
+                guard case .settings(_, nil)? = decoded?.entry.body else {
+                    #expect(decoded == nil)
+                    continue
                 }
+                #expect(length == bytes.count - 1)
             }
             #expect(throws: DecodeError.self) {
                 try EntryCodec.decode(bytes + [0], conversation: conversation, seq: 1)
@@ -156,27 +160,76 @@ enum Golden {
 }
 
 @Suite struct AudienceTests {
-    @Test("Adding and removing keep it ascending, and each member's first entry", arguments: 1...3)
-    func changes(seed: UInt64) {
+    @Test("Adding and removing keep it ascending, and what each may read", arguments: 1...3)
+    func changes(seed: UInt64) throws {
         var random = SplitMix64(seed: seed)
         var audience = Audience(ascending: [])
-        var model: [UserID: EntrySequence] = [:]
+        var model: [UserID: Set<EntrySequence>] = [:]
         for round in 1...200 as ClosedRange<EntrySequence> {
             let users = (0..<3).map { _ in
                 UserID(high: UInt64.random(in: 0..<30, using: &random), low: 1)
             }
             if Bool.random(using: &random) {
-                audience = audience.adding(users, floor: round / 20)
-                for user in users { model[user] = round / 20 }
+                let floor = 1 + round / 20
+                var earlier = Stretches()
+                if floor > 4 { earlier.append(2, through: Bool.random(using: &random) ? 2 : 3) }
+                let reach = Audience.Reach(first: floor, earlier: earlier)
+                audience = audience.adding(users.map { ($0, reach) })
+                let readable = Set((1...12).filter { $0 >= floor || earlier.contains($0) })
+                for user in users { model[user] = readable }
             } else {
                 audience = audience.removing(users[0])
                 model[users[0]] = nil
             }
             #expect(audience.members == model.keys.sorted(), "seed \(seed)")
             for user in users { #expect(audience.contains(user) == (model[user] != nil)) }
-            let (readers, newcomers) = audience.split(at: 5)
-            #expect(readers == model.filter { $0.value <= 5 }.keys.sorted())
-            #expect(newcomers == model.filter { $0.value > 5 }.keys.sorted())
+            for seq in 1...12 as ClosedRange<EntrySequence> {
+                let (readers, others) = audience.split(at: seq)
+                #expect(readers == model.filter { $0.value.contains(seq) }.keys.sorted())
+                #expect(others == model.filter { !$0.value.contains(seq) }.keys.sorted())
+            }
         }
+    }
+}
+
+@Suite struct StretchesTests {
+    @Test("Places and entries agree with a plain list", arguments: 1...20)
+    func places(seed: UInt64) throws {
+        var random = SplitMix64(seed: seed)
+        var stretches = Stretches()
+        var list: [EntrySequence] = []
+        var next: EntrySequence = 1
+        for _ in 0..<Int.random(in: 0...6, using: &random) {
+            next += .random(in: 0...3, using: &random)
+            let last = next + .random(in: 0...4, using: &random)
+            stretches.append(next, through: last)
+            list += next...last
+            next = last + 1
+        }
+        #expect(stretches.count == UInt64(list.count))
+        #expect(Stretches(stored: stretches.ranges) == stretches)
+        for seq in 0...next + 1 {
+            #expect(stretches.contains(seq) == list.contains(seq))
+            #expect(stretches.count(upTo: seq) == UInt64(list.count { $0 <= seq }))
+        }
+        for start in list.indices {
+            for end in start...list.count {
+                let found = stretches.entries(at: UInt64(start)..<UInt64(end)).flatMap { Array($0) }
+                #expect(found == Array(list[start..<end]))
+            }
+        }
+    }
+
+    @Test("Of too many the oldest are forgotten, and stored ones are looked at")
+    func bounds() {
+        var stretches = Stretches()
+        for number in 1...150 as ClosedRange<EntrySequence> {
+            stretches.append(number * 10, through: number * 10 + 1)
+        }
+        #expect(stretches.ranges.count == Stretches.countMax)
+        #expect(stretches.contains(1_500) && !stretches.contains(500))
+        #expect(Stretches(stored: [5...6, 7...8]) == nil)
+        #expect(Stretches(stored: [5...6, 2...3]) == nil)
+        #expect(Stretches(stored: [1...UInt64.max]) != nil)
     }
 }

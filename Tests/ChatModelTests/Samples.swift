@@ -29,15 +29,12 @@ enum Samples {
         .createDirect(conversation: id(5), by: id(1), peer: id(2)),
         .createGroup(
             NewGroup(conversation: id(5), creator: id(1), members: [id(2), id(3)], title: "Vögel")),
-        .send(
-            conversation: id(5), peer: nil, by: Author(user: id(1), cid: id(6)), content: content),
-        .send(
-            conversation: id(5), peer: id(2), by: Author(user: id(1), cid: id(6)),
-            content: MessageContent(text: "hi")),
-        .edit(
-            conversation: id(5), by: Author(user: id(1), cid: id(6)), target: 300,
-            content: content),
-        .erase(conversation: id(5), by: Author(user: id(1), cid: id(6)), target: .max),
+        .message(in: id(5), peer: nil, by: Author(user: id(1), cid: id(6)), .send(content)),
+        .message(
+            in: id(5), peer: id(2), by: Author(user: id(1), cid: id(6)),
+            .send(MessageContent(text: "hi"))),
+        .message(in: id(5), peer: nil, by: Author(user: id(1), cid: id(6)), .edit(300, content)),
+        .message(in: id(5), peer: nil, by: Author(user: id(1), cid: id(6)), .erase(.max)),
         .changeMembers(conversation: id(5), by: id(1), users: [id(2)], role: .admin),
         .changeMembers(conversation: id(5), by: id(1), users: [id(2)], role: nil),
         .setTitle(conversation: id(5), by: id(1), title: "new"),
@@ -65,6 +62,8 @@ enum Samples {
                 ])),
         .setKey(ClusterKey(number: 300, bytes: (0...31).map { $0 })),
         .useDevice(user: id(1), device: id(2)),
+        .setHistory(conversation: id(5), by: id(1), isOpen: true),
+        .retireBlob(id(3)),
     ]
 
     static let entries: [StoredEntry] = {
@@ -77,6 +76,7 @@ enum Samples {
             .membership(user: id(2), change: .removed, role: .owner),
             .settings(title: "new"),
             .settings(title: nil),
+            .settings(title: nil, isHistoryOpen: false), .settings(title: "", isHistoryOpen: true),
         ]
         return bodies.enumerated().map { index, body in
             let entry = Entry(

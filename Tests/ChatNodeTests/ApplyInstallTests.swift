@@ -2,11 +2,13 @@ import ChatModel
 import LSMTree
 import RaftCore
 import Replication
-import ShardStore
 import Simulation
 import Testing
 
+@testable import ChatEngine
 @testable import ChatNode
+@testable import ChatSearch
+@testable import ShardStore
 
 /// Snapshots that reach the apply lane, and what comes while they are installed.
 @Suite struct ApplyInstallTests {
@@ -28,11 +30,11 @@ import Testing
         return answer.value
     }
 
-    /// An entry behind `position`, with one who waits for it.
+    /// An entry behind `position` that changes no row, with one who waits for it.
     private func entry(
-        behind position: ShardPosition, _ heard: Box<Int>
+        behind position: ShardPosition, stampMs: Milliseconds, _ heard: Box<Int>
     ) -> ApplyLoop.Input {
-        let batch = CommandBatch(stampMs: 1, commands: [])
+        let batch = CommandBatch(stampMs: stampMs, commands: [])
         let entry = RaftCore.Entry(
             index: position.index + 1, term: position.term, kind: .command,
             payload: batch.encoded())
@@ -46,21 +48,23 @@ import Testing
         let bench = try FetchBench(seed: 51)
         bench.write(20)
         let first = try bench.state()
+        let stamp = try bench.node.store.tree.snapshot().row(
+            .meta, KeySchema.stamp(shard: UInt16(Self.shard)), StampRow.self)
         bench.write(20)
         let second = try bench.state()
         #expect(first.0.index + 1 < second.0.index)
         let heard = Box(0)
         #expect(try install(first, bench) == true)
-        bench.loop.take([entry(behind: first.0, heard)])
-        let before = bench.loop.touches.take()
-        #expect(before.isCut && before.installed.isEmpty)
+        bench.loop.take([entry(behind: first.0, stampMs: try #require(stamp).ms, heard)])
+        let before = bench.touches.take()
+        #expect(before.isCut && before.replaced.isEmpty)
         // Its rows are not there yet.
         #expect(try install(second, bench) == false)
         #expect(heard.value == 0 && bench.store.position(of: Self.shard)?.index == first.0.index)
         bench.sender.scheduler.runUntilIdle()
         #expect(heard.value == 1)
-        let after = bench.loop.touches.take()
-        #expect(after.installed == [Self.shard: first.0.index])
+        let after = bench.touches.take()
+        #expect(after.replaced == [Self.shard: first.0.index])
         #expect(after.applied[Int(Self.shard)] == first.0.index + 1)
         #expect(bench.store.position(of: Self.shard)?.index == first.0.index + 1)
         try bench.expectRows(of: bench.store, first.rows)
@@ -93,7 +97,7 @@ import Testing
         let bench = try FetchBench(seed: 53)
         bench.write(20)
         // What an earlier run may have erased is compacted first; then nothing is due.
-        bench.sender.clock.advance(nanoseconds: NodeLimits.erasedMsMax * 1_000_000)
+        bench.sender.clock.advance(nanoseconds: StoreLimits.erasedMsMax * 1_000_000)
         bench.loop.take([.tick])
         #expect(try install(try bench.state(), bench) == true)
         bench.sender.scheduler.runUntilIdle()
@@ -101,10 +105,10 @@ import Testing
         bench.loop.take([.tick])
         bench.sender.scheduler.runUntilIdle()
         #expect(tables(bench).above > 0)
-        _ = bench.loop.touches.take()
-        bench.sender.clock.advance(nanoseconds: NodeLimits.erasedMsMax * 1_000_000)
+        _ = bench.touches.take()
+        bench.sender.clock.advance(nanoseconds: StoreLimits.erasedMsMax * 1_000_000)
         bench.loop.take([.tick])
-        #expect(bench.loop.touches.take().isErasing, "the search index does the same")
+        #expect(bench.touches.take().isErasing, "the search index does the same")
         bench.sender.scheduler.runUntilIdle()
         let found = tables(bench)
         #expect(found.above == 0 && found.bottom > 0)

@@ -1,3 +1,4 @@
+import ChatEngine
 import ChatModel
 import FanOut
 import Platform
@@ -91,7 +92,7 @@ struct ContactTests {
         #expect(cluster.run { cluster.node(1)?.cluster.map.nodes.map(\.number) == [1] })
         cluster.kill(2)
         #expect(Self.voters(cluster, seenBy: 1).allSatisfy { $0 == [1] })
-        #expect(cluster.run { cluster.node(1)?.leadership.count == 3 })
+        #expect(cluster.run { cluster.node(1)?.store.leadership.count == 3 })
     }
 
     @Test("A removal that leaves no majority is refused, and so are two at a time")

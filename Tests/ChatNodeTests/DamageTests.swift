@@ -46,7 +46,7 @@ struct DamageTests {
             let text = String(repeating: "\(number) ", count: 40)
             let sent: Result<CommandResult, ServiceError>? = cluster.call(1) {
                 $0.submit(
-                    .send(.user(bob.user), cid: cid, content: .init(text: text)), by: ann,
+                    .message(.send(.user(bob.user), cid: cid, content: .init(text: text))), by: ann,
                     answer: $1)
             }
             if case .success(.sent) = sent { continue }

@@ -37,9 +37,10 @@ struct DiskTests {
         func send(_ generator: inout SplitMix64) -> ServiceError? {
             cid += 1
             let text = (0..<120).map { _ in String(generator.next(), radix: 36) }.joined()
-            let request = ChangeRequest.send(
-                .user(bob.user), cid: ClientMessageID(high: 0x8000, low: cid),
-                content: .init(text: text))
+            let request = ChangeRequest.message(
+                .send(
+                    .user(bob.user), cid: ClientMessageID(high: 0x8000, low: cid),
+                    content: .init(text: text)))
             switch world.change(request, by: ann) {
             case .success(.sent(let sent)):
                 conversation = sent.conversation
@@ -53,8 +54,8 @@ struct DiskTests {
         func erase(_ seq: EntrySequence) -> ServiceError? {
             guard let conversation else { return ServiceError(.internal, "nothing was sent") }
             cid += 1
-            let request = ChangeRequest.erase(
-                conversation, target: seq, cid: ClientMessageID(high: 0x8000, low: cid))
+            let request = ChangeRequest.message(
+                .erase(conversation, target: seq, cid: ClientMessageID(high: 0x8000, low: cid)))
             switch world.change(request, by: ann) {
             case .success(.sent(let sent)):
                 model[seq] = .some(nil)

@@ -79,7 +79,7 @@ import Testing
         let bob = try #require(world.register("bob"))
         func list(_ identity: Identity) -> ServiceError? {
             let list = world.call {
-                $0.conversations(for: identity, cursor: nil, limit: 10, answer: $1)
+                $0.conversations(for: identity, haveLeft: false, cursor: nil, limit: 10, answer: $1)
             }
             if case .failure(let error)? = list { return error }
             return nil

@@ -1,16 +1,17 @@
 import Bytes
 import ChatEngine
 import ChatModel
+import ChatSearch
 import LSMTree
 import Platform
 import RaftCore
 import Replication
 import Session
-import ShardStore
 import Simulation
 import Testing
 
 @testable import ChatNode
+@testable import ShardStore
 
 /// A place where jobs wait while a test wants them to.
 final class Gate: Sendable {
@@ -56,13 +57,13 @@ final class FetchBench {
     let bob: Identity
     let files: SimulatedFileSystem
     let store: ShardStore
+    let touches = SearchTouches(shards: 2)
     let loop: ApplyLoop
     let source: SnapshotSource
     let fetcher: SnapshotFetcher
     let pins = Gate()
     let answers = Gate()
     let installs = Gate()
-    private let applyLane: any Lane
     private let record = Box(Record())
     private var sent: UInt64 = 0
 
@@ -78,16 +79,15 @@ final class FetchBench {
         files = SimulatedFileSystem(seed: seed &+ 1)
         let (record, pins, answers, installs) = (record, pins, answers, installs)
         store = try Self.open(files, sender.scheduler)
-        applyLane = sender.scheduler.lane("apply")
-        let box = InputBox<ApplyLoop.Input>(limit: 1_000, lane: applyLane)
-        loop = Self.loop(store, node.shards, sender.clock, box)
-        box.open { [loop] in loop.take($0) }
+        loop = Self.loop(store, node.shards, sender.clock, sender.scheduler, touches)
+        store.applyBox.open { [loop] in loop.take($0) }
+        store.consensusBox.open { _ in }
         let receiver = Box<SnapshotFetcher?>(nil)
         let source = SnapshotSource(
-            shards: node.shards, clock: sender.clock, lane: sender.scheduler.lane("source"),
-            firstExport: 7,
+            shards: node.store.shards, keyspaces: KeySchema.all, clock: sender.clock,
+            lane: sender.scheduler.lane("source"), firstExport: 7,
             pin: { shard, answer in
-                pins.pass { node.apply.putCompletion(.pin(shard, answer: answer)) }
+                pins.pass { node.store.applyBox.putCompletion(.pin(shard, answer: answer)) }
             },
             send: { frame, _ in
                 record.change { $0.said.append(frame) }
@@ -95,14 +95,16 @@ final class FetchBench {
             },
             failed: { failure in record.change { $0.failures.append(failure.description) } })
         fetcher = SnapshotFetcher(
-            store: store, shards: node.shards, clock: sender.clock,
-            lane: sender.scheduler.lane("fetcher"),
+            tree: store.tree, shards: node.store.shards, keyspaces: KeySchema.all,
+            clock: sender.clock, lane: sender.scheduler.lane("fetcher"),
             ask: { cursor, _ in
                 record.change { $0.asked.append(cursor) }
                 source.ask(cursor, from: 2)
             },
-            install: { position, ingest, answer in
-                installs.pass { box.putCompletion(.install(position, ingest, answer: answer)) }
+            install: { [store] position, ingest, answer in
+                installs.pass {
+                    store.applyBox.putCompletion(.install(position, ingest, answer: answer))
+                }
             },
             notice: { text in record.change { $0.notices.append(text) } },
             failed: { failure in record.change { $0.failures.append(failure.description) } })
@@ -115,33 +117,36 @@ final class FetchBench {
     ) throws -> ShardStore {
         var tree = TreeOptions(keyspaces: KeySchema.all)
         tree.memtableBytes = 64 << 10
-        let options = ShardStoreOptions(tree: tree)
-        return try ShardStore.open(
-            fileSystem: files, directory: "/receiver", scheduler: scheduler, options: options,
+        var options = ShardStoreOptions(tree: tree)
+        options.erasableKeyspaces = [.entries, .dedup]
+        return try ShardStore(
+            fileSystem: files, directory: "/receiver", clock: scheduler.clock,
+            scheduler: scheduler, options: options,
             shards: [0, shard].map {
                 ShardPlacement(
                     shard: $0, replica: 20 + UInt64($0),
                     configuration: Configuration(voters: [20 + UInt64($0)]))
-            },
-            completed: { _ in }, installed: { _ in }, onTreeFailure: { _ in })
+            }, failed: { _ in })
     }
 
+    /// The receiver's apply lane, without the others.
     private static func loop(
         _ store: ShardStore, _ shards: ShardMap, _ clock: SimulatedClock,
-        _ box: InputBox<ApplyLoop.Input>
+        _ scheduler: SimulatedScheduler, _ touches: SearchTouches
     ) -> ApplyLoop {
-        ApplyLoop(
-            store: store, shards: shards, leadership: Leadership(), tails: TailCache(),
-            touches: SearchTouches(shards: 2), node: 2, limits: Limits(), clock: clock,
-            meters: NodeMeters(), shares: WorkShares(Limits(), clock: clock),
+        let configuration = NodeConfiguration(directory: "/receiver")
+        return ApplyLoop(
+            files: store.files, shards: store.shards,
+            erasableKeyspaces: [.entries, .dedup], clock: clock, lane: scheduler.lane("timer"),
+            meters: StoreMeters(), leadership: store.leadership,
+            machine: ChatMachine(
+                store: store, shards: shards, tails: TailCache(), touches: touches,
+                configuration: configuration, clock: clock, meters: NodeMeters(),
+                shares: WorkShares(Limits(), clock: clock)),
             outlets: ApplyLoop.Outlets(
-                applied: { _ in }, hasWork: { _ in }, writeLastSeen: { _ in },
-                checkPresence: { _ in }, recheckWatch: { _, _, _ in }, checkWatch: { _, _ in },
-                failed: { _ in },
-                installed: { box.putCompletion(.resume($0.shard)) }, tellPresence: { _ in },
-                tellMarks: { _ in }, verified: { _ in }, mapChanged: { _ in }, readMeta: {},
-                keyChanged: { _ in },
-                reached: { _ in }))
+                applied: { _ in }, failed: { _ in },
+                installed: { [store] in store.applyBox.putCompletion(.resume($0.shard)) },
+                tellMarks: { _ in }, verified: { _ in }))
     }
 
     // MARK: What happens
@@ -206,7 +211,7 @@ final class FetchBench {
     /// The shard's rows, packed, range after range in each keyspace.
     func rows(_ snapshot: Snapshot) throws -> [[UInt8]] {
         try KeySchema.all.flatMap { options in
-            try SnapshotRanges.of(Self.shard, node.shards).map { range in
+            try node.shards.ranges(of: Self.shard).map { range in
                 try snapshot.rows(
                     options.keyspace, from: range.lower, to: range.upper, bytesMax: .max
                 ).packed
@@ -221,7 +226,7 @@ final class FetchBench {
 
     /// A sender's state as a sealed ingest of the receiver.
     func ingest(_ rows: [[UInt8]]) throws -> TreeIngest {
-        let ranges = SnapshotRanges.of(Self.shard, node.shards)
+        let ranges = node.shards.ranges(of: Self.shard)
         let ingest = try store.tree.beginIngest(ranges: ranges)
         for (place, rows) in rows.enumerated() {
             try ingest.add(KeySchema.all[place / ranges.count].keyspace, packed: rows)
@@ -250,7 +255,7 @@ final class FetchBench {
     func restartReceiver() throws -> ShardStore {
         fetcher.stop()
         installs.open()
-        applyLane.stop()
+        store.stop()
         store.close()
         return try Self.open(files, sender.scheduler)
     }

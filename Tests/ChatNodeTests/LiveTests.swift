@@ -1,3 +1,4 @@
+import ChatEngine
 import ChatModel
 import FanOut
 import Session
@@ -68,9 +69,10 @@ import Testing
         _ = people.world.change(
             .changeMember(group, user: people.eve.user, role: .member), by: people.ann)
         _ = people.world.change(
-            .edit(
-                group, target: old.seq, cid: ClientMessageID(high: 0x8000, low: 2),
-                content: .init(text: "canary!")), by: people.ann)
+            .message(
+                .edit(
+                    group, target: old.seq, cid: ClientMessageID(high: 0x8000, low: 2),
+                    content: .init(text: "canary!"))), by: people.ann)
         people.world.pass(.seconds(1))
         func edits(_ slot: UInt64) -> [String] {
             people.inbox.bodies(slot).compactMap { body in
@@ -133,7 +135,8 @@ import Testing
         #expect(world.send("hi", to: .user(people.ann.user), by: people.bob, cid: 2) != nil)
         let watched = people.socket(2, people.bob)
         let first = world.call {
-            $0.watch(watcher, conversations: [], users: [people.bob.user], answer: $1)
+            $0.watch(
+                watcher, conversations: [], users: [people.bob.user], for: people.ann, answer: $1)
         }
         #expect((try? first?.get())?.first?.state == .online)
         let leftMs = world.clock.wallMilliseconds()
@@ -169,9 +172,11 @@ import Testing
         world.pass(.seconds(1))
         let bobs = people.socket(2, people.bob)
         let eves = people.socket(3, people.eve)
-        for (endpoint, other) in [(bobs, people.eve), (eves, people.bob)] {
+        for (endpoint, own, other) in [
+            (bobs, people.bob, people.eve), (eves, people.eve, people.bob),
+        ] {
             let seen = world.call {
-                $0.watch(endpoint, conversations: [], users: [other.user], answer: $1)
+                $0.watch(endpoint, conversations: [], users: [other.user], for: own, answer: $1)
             }
             #expect((try? seen?.get())?.first?.state == .online)
         }
@@ -205,7 +210,7 @@ import Testing
         let pair = try #require(
             world.node?.names.newPair(people.ann.user, people.bob.user))
         let watch = world.call {
-            $0.watch(stranger, conversations: [pair], users: [], answer: $1)
+            $0.watch(stranger, conversations: [pair], users: [], for: people.eve, answer: $1)
         }
         guard case .failure(let error)? = watch else {
             Issue.record("a stranger watches")

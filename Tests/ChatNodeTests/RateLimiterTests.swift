@@ -117,9 +117,10 @@ import Testing
         }
         let answers = Box(0)
         for number in 0..<10 {
-            let request = ChangeRequest.send(
-                .conversation(group), cid: ClientMessageID(high: 0x8000, low: UInt64(number)),
-                content: .init(text: "hello"))
+            let request = ChangeRequest.message(
+                .send(
+                    .conversation(group), cid: ClientMessageID(high: 0x8000, low: UInt64(number)),
+                    content: .init(text: "hello")))
             node.submit(request, by: ann) { _ in answers.change { $0 += 1 } }
         }
         world.stop()

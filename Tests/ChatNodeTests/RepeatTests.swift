@@ -36,7 +36,7 @@ import Testing
         ) -> Result<CommandResult, ServiceError>? {
             let cid = ClientMessageID(high: 0x8000, low: cid)
             return world.change(
-                .send(.conversation(group), cid: cid, content: content), by: identity)
+                .message(.send(.conversation(group), cid: cid, content: content)), by: identity)
         }
 
         func upload() throws -> BlobID {
@@ -79,7 +79,7 @@ import Testing
         let first = try #require(sent(people.send(content, to: group, by: people.ann, cid: 1)))
         let cid = ClientMessageID(high: 0x8000, low: 2)
         let other = MessageContent(text: "twice")
-        let edit = ChangeRequest.edit(group, target: first.seq, cid: cid, content: other)
+        let edit = ChangeRequest.message(.edit(group, target: first.seq, cid: cid, content: other))
         let edited = try #require(sent(people.world.change(edit, by: people.ann)))
         for cid in 5...8 as ClosedRange<UInt64> {
             _ = people.send(other, to: group, by: people.ann, cid: cid)
@@ -107,7 +107,7 @@ import Testing
             sent(people.send(content, to: elsewhere, by: people.bob, cid: 2)))
         for (number, made) in [shown, passedOn].enumerated() {
             let cid = ClientMessageID(high: 0x8000, low: UInt64(10 + number))
-            let erase = ChangeRequest.erase(made.conversation, target: made.seq, cid: cid)
+            let erase = ChangeRequest.message(.erase(made.conversation, target: made.seq, cid: cid))
             #expect(sent(people.world.change(erase, by: people.ann)) != nil)
         }
         #expect(code(people.send(content, to: elsewhere, by: people.bob, cid: 3)) == .notFound)

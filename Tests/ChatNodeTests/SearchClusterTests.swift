@@ -1,4 +1,5 @@
 import ChatModel
+import ChatSearch
 import Replication
 import Session
 import Simulation
@@ -24,9 +25,10 @@ struct SearchClusterTests {
     ) throws {
         let answer: Result<CommandResult, ServiceError>? = cluster.call(node) {
             $0.submit(
-                .send(
-                    .user(peer.user), cid: ClientMessageID(high: 0x8000, low: number),
-                    content: .init(text: text)), by: user, answer: $1)
+                .message(
+                    .send(
+                        .user(peer.user), cid: ClientMessageID(high: 0x8000, low: number),
+                        content: .init(text: text))), by: user, answer: $1)
         }
         if case .success(.sent)? = answer { return }
         Issue.record("message \(number): \(String(describing: answer))")

@@ -1,5 +1,6 @@
 import Bytes
 import ChatModel
+import ChatSearch
 import Session
 import ShardStore
 import Simulation
@@ -15,22 +16,64 @@ struct Asked {
         let words: [String]
         let content: MessageContent
         var hasLink: Bool { content.text.contains("https://") }
+
+        /// Whether the words stand in it in a row.
+        func has(_ phrase: [String]) -> Bool {
+            words.indices.contains { words[$0...].starts(with: phrase) }
+        }
+    }
+
+    /// What `in:` names.
+    struct Place {
+        let id: ConversationID
+        let written: String
+        /// By a title, which only those know who may read something there.
+        let isTitle: Bool
     }
 
     var query = SearchQuery(text: "")
     var words: [String] = []
+    /// What the text asks for.
     var tests: [(Candidate) -> Bool] = []
+    /// What the other fields ask for.
+    var filters: [(Candidate) -> Bool] = []
     /// Of several senders or conversations in the text one is enough.
     var senders: [UserID] = []
-    var places: [ConversationID] = []
+    var places: [Place] = []
 
-    func matches(_ entry: Entry) -> Bool {
+    /// Those of ``places`` that say nothing to one who may read in `known`: they are words.
+    func misread(_ known: Set<ConversationID>) -> [Place] {
+        places.filter { place in
+            place.isTitle
+                && (!known.contains(place.id) || query.conversation.map { $0 != place.id } ?? false)
+        }
+    }
+
+    func matches(_ entry: Entry, _ known: Set<ConversationID>) -> Bool {
         guard case .message(let message) = entry.body, !message.isErased else { return false }
-        let words = message.content.text.split { !$0.isLetter && !$0.isNumber }.map(String.init)
-        let candidate = Candidate(entry: entry, words: words, content: message.content)
-        return tests.allSatisfy { $0(candidate) }
-            && (senders.isEmpty || senders.contains(entry.from))
-            && (places.isEmpty || places.contains(entry.conversation))
+        let candidate = Candidate(
+            entry: entry, words: Self.words(message.content.text), content: message.content)
+        guard filters.allSatisfy({ $0(candidate) }) else { return false }
+        return isCopied(from: message.content.text)
+            || tests.allSatisfy { $0(candidate) } && misread(known).isEmpty
+                && (senders.isEmpty || senders.contains(entry.from))
+                && (places.isEmpty || places.contains { $0.id == entry.conversation })
+    }
+
+    static func words(_ text: String) -> [String] {
+        text.split { !$0.isLetter && !$0.isNumber }.map(String.init)
+    }
+
+    /// Whether the text of the query stands in another, not from the middle of a word on.
+    private func isCopied(from text: String) -> Bool {
+        let wanted = Array(query.text.split(separator: " ").joined(separator: " "))
+        let text = Array(text)
+        guard let first = wanted.first else { return false }
+        return text.indices.contains { start in
+            text[start...].starts(with: wanted)
+                && (start == 0 || !first.isLetter
+                    || !(text[start - 1].isLetter || text[start - 1].isNumber))
+        }
     }
 }
 
@@ -45,6 +88,8 @@ final class SearchModel {
     /// With the users who ever were members.
     private(set) var conversations: [(id: ConversationID, title: String, members: Set<Int>)] = []
     private var cid: UInt64 = 10_000
+    /// Texts that somebody may copy.
+    private var said: [String] = []
     /// Answers that the index cannot be read, of which there may be some after its files were
     /// harmed.
     var unreadable = 0
@@ -107,14 +152,16 @@ final class SearchModel {
         var words = (0..<(1 + number(8))).map { _ in word() }
         if number(4) == 0 { words.append(Self.canary(place)) }
         if number(8) == 0 { words.append("https://example.org/\(word())") }
+        if number(6) == 0 { words.insert("-\(word())", at: number(words.count)) }
         var content = MessageContent(text: words.joined(separator: " "))
+        said.append(content.text)
         if number(8) == 0 { content.mentions = [users[number(users.count)].user] }
         return content
     }
 
     /// The tree makes a cut, as when its memtable is full.
     func cut() {
-        if world.node?.store.cut() == true { world.node?.touches.noteCut() }
+        world.node?.store.cut()
     }
 
     /// One random change; refusals are part of life.
@@ -125,15 +172,15 @@ final class SearchModel {
         let target = UInt64(1 + number(40))
         switch number(12) {
         case 0...6:
-            let request = ChangeRequest.send(
-                .conversation(conversation), cid: nextID, content: content(place))
+            let request = ChangeRequest.message(
+                .send(.conversation(conversation), cid: nextID, content: content(place)))
             _ = world.change(request, by: users[members.sorted()[number(members.count)]])
         case 7, 8:
-            let request = ChangeRequest.edit(
-                conversation, target: target, cid: nextID, content: content(place))
+            let request = ChangeRequest.message(
+                .edit(conversation, target: target, cid: nextID, content: content(place)))
             for user in users { _ = world.change(request, by: user) }
         case 9:
-            let request = ChangeRequest.erase(conversation, target: target, cid: nextID)
+            let request = ChangeRequest.message(.erase(conversation, target: target, cid: nextID))
             _ = world.change(request, by: user)
         case 10 where !title.isEmpty:
             let other = number(users.count)
@@ -174,8 +221,9 @@ final class SearchModel {
             asked.senders.append(users[place].user)
         case 7:
             let (id, title, _) = conversations[number(conversations.count)]
-            asked.words.append("in:" + (title.isEmpty ? "\(id)" : title.uppercased()))
-            asked.places.append(id)
+            let written = "in:" + (title.isEmpty ? "\(id)" : title.uppercased())
+            asked.words.append(written)
+            asked.places.append(.init(id: id, written: written, isTitle: !title.isEmpty))
         default:
             let isLink = number(2) == 0
             asked.words.append(isLink ? "has:link" : "has:mention")
@@ -185,12 +233,25 @@ final class SearchModel {
         }
     }
 
+    /// Some words of a message, with whatever stands among them.
+    private func copy(_ asked: inout Asked) {
+        let words = said[number(said.count)].split(separator: " ").map(String.init)
+        let start = number(words.count)
+        asked.words = Array(words[start...(start + number(words.count - start))])
+        for word in asked.words {
+            let isExcluded = word.hasPrefix("-")
+            let parts = Asked.words(word)
+            asked.tests.append { $0.has(parts) != isExcluded }
+        }
+    }
+
     /// A random search; its last word may be the beginning of one.
     func search() -> Asked {
         var asked = Asked()
-        for _ in 0..<(1 + number(3)) { item(&asked) }
+        let isCopy = !said.isEmpty && number(5) == 0
+        if isCopy { copy(&asked) } else { for _ in 0..<(1 + number(3)) { item(&asked) } }
         var end = " "
-        if number(3) == 0 {
+        if !isCopy, number(3) == 0 {
             let prefix = String(word().prefix(2))
             asked.words.append(prefix)
             asked.tests.append { $0.words.contains { $0.hasPrefix(prefix) } }
@@ -201,26 +262,26 @@ final class SearchModel {
         if number(6) == 0 {
             let moment = nowMs - UInt64(number(20_000))
             asked.query.beforeMs = moment
-            asked.tests.append { $0.entry.atMs < moment }
+            asked.filters.append { $0.entry.atMs < moment }
         }
         if number(6) == 0 {
             let moment = nowMs - UInt64(number(20_000))
             asked.query.afterMs = moment
-            asked.tests.append { $0.entry.atMs > moment }
+            asked.filters.append { $0.entry.atMs > moment }
         }
         if number(6) == 0 {
             let user = users[number(users.count)].user
             asked.query.from = user
-            asked.tests.append { $0.entry.from == user }
+            asked.filters.append { $0.entry.from == user }
         }
         if number(8) == 0 { asked.query.has = [.link] }
         if asked.query.has == [.link] {
-            asked.tests.append { $0.hasLink }
+            asked.filters.append { $0.hasLink }
         }
         if number(5) == 0 {
             let id = conversations[number(conversations.count)].id
             asked.query.conversation = id
-            asked.tests.append { $0.entry.conversation == id }
+            asked.filters.append { $0.entry.conversation == id }
         }
         if number(3) == 0 { asked.query.sort = .relevance }
         asked.query.limit = 1 + number(number(2) == 0 ? 6 : 100)
@@ -267,7 +328,9 @@ extension SearchModel {
     func compare(_ comment: String = "") {
         let asked = search()
         let user = users[number(users.count)]
-        let expected = readable(by: user).filter(asked.matches)
+        let readable = readable(by: user)
+        let known = Set(readable.map(\.conversation))
+        let expected = readable.filter { asked.matches($0, known) }
         let mayRead =
             asked.query.conversation.map { !world.entries($0, for: user).isEmpty } ?? true
         var query = asked.query
@@ -279,6 +342,9 @@ extension SearchModel {
                 return
             }
             #expect(!view.isPartial, "seed \(seed), \(comment): \(asked.query)")
+            #expect(
+                view.notUnderstood == asked.misread(known).map(\.written),
+                "seed \(seed), \(comment): \(asked.query)")
             hits += view.hits
             let known = query.cursor == nil ? 0 : hits.count - view.hits.count
             #expect(
@@ -310,10 +376,13 @@ extension SearchModel {
     /// A message of some words of a search.
     private func sendSame(_ asked: Asked) {
         let (conversation, _, members) = conversations[number(conversations.count)]
-        let words = asked.words.filter { $0.allSatisfy { $0.isLetter || $0.isNumber } }
-        let request = ChangeRequest.send(
-            .conversation(conversation), cid: nextID,
-            content: .init(text: (words + [word()]).joined(separator: " ")))
+        let words = asked.words.filter {
+            $0.allSatisfy { $0.isLetter || $0.isNumber } && !$0.hasPrefix("canary")
+        }
+        let request = ChangeRequest.message(
+            .send(
+                .conversation(conversation), cid: nextID,
+                content: .init(text: (words + [word()]).joined(separator: " "))))
         _ = world.change(request, by: users[members.sorted()[number(members.count)]])
     }
 

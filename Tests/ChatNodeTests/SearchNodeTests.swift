@@ -1,4 +1,5 @@
 import ChatModel
+import ChatSearch
 import Session
 import Simulation
 import Testing
@@ -63,7 +64,7 @@ struct SearchNodeTests {
         world.stop()
     }
 
-    @Test("Right after leaving nothing later is found, and what was there before is")
+    @Test("Members find what was said while they were members, also after coming back")
     func leaving() throws {
         let world = SimulatedNode(seed: 2)
         #expect(world.boot())
@@ -88,7 +89,34 @@ struct SearchNodeTests {
         #expect(Self.find("plan", world, ann) == ["plan two", "plan one"])
         _ = world.change(.changeMember(group, user: bob.user, role: .member), by: ann)
         #expect(world.send("plan three", to: .conversation(group), by: ann, cid: 3) != nil)
-        #expect(Self.find("plan", world, bob) == ["plan three"], "from where they came back")
+        #expect(Self.find("plan", world, bob) == ["plan three", "plan one"])
+        world.stop()
+    }
+
+    @Test(
+        "The newest are first and found by their day when a clock was put right",
+        arguments: [2, 24, 8_766 * 3])
+    func clock(hours: Int64) throws {
+        let world = SimulatedNode(seed: 5)
+        #expect(world.boot())
+        let ann = try #require(world.register("ann"))
+        let bob = try #require(world.register("bob"))
+        #expect(world.send("plan one", to: .user(bob.user), by: ann, cid: 1) != nil)
+        world.machineClock.jump(milliseconds: hours * 3_600_000)
+        #expect(world.send("plan two", to: .user(bob.user), by: ann, cid: 2) != nil)
+        #expect(Self.find("plan", world, bob) == ["plan two", "plan one"])
+        world.machineClock.jump(milliseconds: -hours * 3_600_000)
+        #expect(world.send("plan three", to: .user(bob.user), by: ann, cid: 3) != nil)
+        // The index is made anew, and answers say so meanwhile.
+        var isWhole = false
+        for _ in 0..<100 where !isWhole {
+            let answer = world.call { $0.search(SearchQuery(text: "plan"), for: bob, answer: $1) }
+            isWhole = try #require(answer).get().isIndexing == false
+            world.pass(.milliseconds(100))
+        }
+        #expect(Self.find("plan", world, bob) == ["plan three", "plan two", "plan one"])
+        #expect(Self.find("plan on:today", world, bob).count == 3)
+        #expect(Self.find("plan after:today", world, bob).isEmpty)
         world.stop()
     }
 
@@ -225,10 +253,11 @@ struct SearchNodeTests {
             let cid = ClientMessageID(high: 0x8000, low: 1_000 + UInt64(place))
             let request: ChangeRequest =
                 place > 0
-                ? .erase(message.conversation, target: message.seq, cid: cid)
-                : .edit(
-                    message.conversation, target: message.seq, cid: cid,
-                    content: .init(text: "okapi"))
+                ? .message(.erase(message.conversation, target: message.seq, cid: cid))
+                : .message(
+                    .edit(
+                        message.conversation, target: message.seq, cid: cid,
+                        content: .init(text: "okapi")))
             _ = world.change(request, by: ann)
         }
         #expect(Self.find("quagga", world, bob) == [])
@@ -245,9 +274,10 @@ struct SearchNodeTests {
         // What is in the tail alone when it is to leave goes with the tail's commit.
         let okapi = sent[7]
         _ = world.change(
-            .erase(
-                okapi.conversation, target: okapi.seq,
-                cid: ClientMessageID(high: 0x8000, low: 2_000)), by: ann)
+            .message(
+                .erase(
+                    okapi.conversation, target: okapi.seq,
+                    cid: ClientMessageID(high: 0x8000, low: 2_000))), by: ann)
         world.node?.touches.noteErasing()
         world.pass(.seconds(5))
         #expect(!isThere("okapi"))

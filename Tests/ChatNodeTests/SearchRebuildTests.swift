@@ -1,11 +1,13 @@
 import Bytes
 import ChatModel
+import ChatSearch
 import Platform
 import Session
 import Simulation
 import Testing
 
 @testable import ChatNode
+@testable import SearchIndex
 
 /// What becomes of an index whose files are lost, rotten, old, or cannot be written.
 @Suite("A search index that is lost or damaged")
@@ -111,8 +113,12 @@ struct SearchRebuildTests {
             for _ in 0..<12 where model.unreadable == 0 { model.compare("search") }
             #expect(model.unreadable > 0, "seed \(seed): a search met it")
         case .edit:
-            for _ in 0..<40 { model.change() }
-            model.cut()
+            // Until one is of a message that a segment has.
+            for _ in 0..<10 where !Self.isMadeAnew(model.world) {
+                for _ in 0..<40 { model.change() }
+                model.cut()
+                model.world.pass(.seconds(5))
+            }
         }
         model.world.pass(.seconds(5))
         #expect(Self.isMadeAnew(model.world), "seed \(seed)")
@@ -140,6 +146,34 @@ struct SearchRebuildTests {
         for (path, bytes) in before { model.world.files.setContents("/" + path, bytes) }
         Self.start(model, "old")
         #expect(Self.isMadeAnew(model.world, because: "it lacks messages"))
+        model.world.stop()
+    }
+
+    @Test("With terms of older rules: it is made anew, and answers say so until it is")
+    func oldTerms() throws {
+        let model = try SearchModel(seed: 12)
+        for _ in 0..<1_500 { model.change() }
+        model.world.stop()
+        for path in Self.indexFiles(model.world) where path.hasSuffix(SearchManifestFormat.name) {
+            let bytes = try #require(model.world.files.contents("/" + path))
+            let stored = try SearchManifestFormat.decode(bytes)
+            #expect(stored.tokens == .current)
+            let old = TokenVersion(tokenizer: 1, unicode: stored.tokens.unicode)
+            model.world.files.setContents(
+                "/" + path, SearchManifestFormat.encode(stored.manifest, tokens: old))
+        }
+        #expect(model.world.boot())
+        var answers: [Bool] = []
+        while answers.last != false, answers.count < 10_000 {
+            let query = SearchQuery(text: "")
+            let answer = model.world.call { $0.search(query, for: model.users[0], answer: $1) }
+            answers.append(try #require(answer).get().isIndexing)
+            model.world.pass(.milliseconds(2))
+        }
+        #expect(answers.first == true && answers.last == false)
+        #expect(Self.isMadeAnew(model.world, because: "index of tokenizer 1"))
+        model.world.stop()
+        Self.start(model, "kept")
         model.world.stop()
     }
 

@@ -18,7 +18,8 @@ import Testing
         world.node?.attach(SessionEndpoint(loop: inbox, slot: 1), ann)
         let blob = BlobID(high: 1, low: 2)
         let stolen = try #require(world.node?.mint.token(for: ann))
-        let link = try #require(world.node?.links.url(for: blob))
+        let place = MediaPlace.message(ConversationID(high: 3, low: 4), 5)
+        let link = try #require(world.node?.links.url(for: blob, in: place))
         let proof = try #require(world.node?.secret(for: "operator"))
         let told = Box(0)
         world.node?.whenSecretsChange { told.change { $0 += 1 } }
@@ -36,7 +37,7 @@ import Testing
         world.node?.attach(SessionEndpoint(loop: inbox, slot: 2), ann)
         world.pass(.milliseconds(10))
         #expect(inbox.bodies(2) == [.closed(.deviceRevoked)])
-        #expect(world.node?.links.url(for: blob) != link)
+        #expect(world.node?.links.url(for: blob, in: place) != link)
         #expect(world.node?.secret(for: "operator") != proof)
         #expect(inbox.bodies(1).contains(.closed(.deviceRevoked)))
         #expect(told.value == 1)

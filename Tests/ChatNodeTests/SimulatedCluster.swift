@@ -5,6 +5,7 @@ import Platform
 import Replication
 import Secrets
 import Session
+import ShardStore
 import Simulation
 import Testing
 
@@ -61,7 +62,7 @@ final class SimulatedCluster {
         configuration.cluster = ClusterConfiguration(
             name: "test", node: number,
             nodes: listed(by: number).map {
-                ClusterNode(number: $0, peerAddress: "n\($0):1", url: "")
+                ClusterMap.Node(number: $0, peerAddress: "n\($0):1", url: "")
             }, isExposed: isExposed)
         return configuration
     }

@@ -32,6 +32,8 @@ final class SimulatedNode {
     }
 
     var clock: SimulatedClock { scheduler.clock }
+    /// The machine's own, which can be set.
+    private(set) lazy var machineClock = MachineClock(base: clock)
 
     /// Opens the node and runs until it is ready; false when it could not be opened.
     @discardableResult
@@ -49,7 +51,7 @@ final class SimulatedNode {
         configuration.limits.isRateLimited = false
         configure(&configuration)
         let seams = NodeSeams(
-            fileSystem: files, clock: clock, random: SimulatedRandom(seed: seed ^ boots),
+            fileSystem: files, clock: machineClock, random: SimulatedRandom(seed: seed ^ boots),
             scheduler: machine)
         let state = Box<(isReady: Bool, failure: String?)>((false, nil))
         let hooks = ChatNode.Hooks(
@@ -140,8 +142,8 @@ final class SimulatedNode {
     }
 
     func send(_ text: String, to target: SendTarget, by identity: Identity, cid: UInt64) -> Sent? {
-        let request = ChangeRequest.send(
-            target, cid: ClientMessageID(high: 0x8000, low: cid), content: .init(text: text))
+        let request = ChangeRequest.message(
+            .send(target, cid: ClientMessageID(high: 0x8000, low: cid), content: .init(text: text)))
         guard case .success(.sent(let sent)) = change(request, by: identity) else { return nil }
         return sent
     }

@@ -1,10 +1,10 @@
 import ChatEngine
 import LSMTree
-import ShardStore
 import Simulation
 import Testing
 
 @testable import ChatNode
+@testable import ShardStore
 
 /// A shard on its way from one node to another.
 @Suite struct SnapshotFetcherTests {
@@ -158,6 +158,7 @@ import Testing
         #expect(again.position(of: FetchBench.shard)?.index == bench.position?.index)
         #expect(again.position(of: FetchBench.shard)?.hash == bench.position?.hash)
         try bench.expectRows(of: again, rows)
+        again.stop()
         again.close()
         bench.source.stop()
         bench.sender.stop()
@@ -171,10 +172,11 @@ import Testing
         bench.offer()
         bench.run { bench.installs.waiting == 1 }
         #expect(!FetchBench.tables(bench.files).isEmpty)
-        while bench.store.canInstall { bench.store.cut() }
+        while bench.store.files.canInstall { _ = bench.loop.cut() }
         let again = try bench.restartReceiver()
         #expect(again.position(of: FetchBench.shard)?.index == 0)
         #expect(FetchBench.tables(bench.files).isEmpty)
+        again.stop()
         again.close()
         bench.source.stop()
         bench.sender.stop()

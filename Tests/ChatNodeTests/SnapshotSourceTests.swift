@@ -1,12 +1,13 @@
+import ChatEngine
 import ChatModel
 import LSMTree
 import RaftCore
 import Replication
-import ShardStore
 import Simulation
 import Testing
 
 @testable import ChatNode
+@testable import ShardStore
 
 /// What a node gives to one that fetches a shard.
 @Suite struct SnapshotSourceTests {
@@ -18,8 +19,8 @@ import Testing
         _ world: SimulatedNode, _ node: ChatNode, _ peer: Peer, _ gate: Gate = Gate()
     ) -> SnapshotSource {
         SnapshotSource(
-            shards: node.shards, clock: world.clock, lane: world.scheduler.lane("source"),
-            firstExport: 7,
+            shards: node.store.shards, keyspaces: KeySchema.all, clock: world.clock,
+            lane: world.scheduler.lane("source"), firstExport: 7,
             pin: { shard, answer in
                 gate.pass {
                     answer(node.store.position(of: shard).map { (node.store.tree.snapshot(), $0) })

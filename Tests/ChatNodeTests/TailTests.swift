@@ -31,13 +31,14 @@ import Testing
             let request: ChangeRequest
             switch number(12) {
             case 0...5:
-                request = .send(
-                    .conversation(conversation), cid: id,
-                    content: .init(text: "\(cid)"))
+                request = .message(
+                    .send(.conversation(conversation), cid: id, content: .init(text: "\(cid)")))
             case 6:
-                request = .edit(
-                    conversation, target: target, cid: id, content: .init(text: "edited \(cid)"))
-            case 7: request = .erase(conversation, target: target, cid: id)
+                request = .message(
+                    .edit(
+                        conversation, target: target, cid: id, content: .init(text: "edited \(cid)")
+                    ))
+            case 7: request = .message(.erase(conversation, target: target, cid: id))
             case 8: request = .setTitle(conversation, "title \(cid)")
             case 9:
                 request = .changeMember(

@@ -8,6 +8,7 @@ import Simulation
 import Testing
 
 @testable import ChatNode
+@testable import ChatSearch
 
 /// Conversations that feeds do not list yet.
 @Suite("Unlisted conversations")

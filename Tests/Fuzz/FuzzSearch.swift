@@ -198,11 +198,15 @@ enum FuzzSearch {
 
     // MARK: Texts
 
+    /// As words and operators say, or with a copy of the query.
     private static func expression(_ query: String) -> SearchExpression {
-        QueryCompiler(
+        var compiler = QueryCompiler(
             senders: { [SearchID(high: 1, low: UInt64($0.utf8.count))] },
-            conversations: { [SearchID(high: UInt64($0.utf8.count), low: 7)] }, offset: 0
-        ).expression(QueryParser.parse(query))
+            conversations: { [SearchID(high: UInt64($0.utf8.count), low: 7)] }, offset: 0,
+            now: 1_700_000_000_000)
+        let meaning = compiler.meaning(of: query)
+        precondition(meaning.notUnderstood.allSatisfy(query.contains), "told as it was written")
+        return meaning.copy.map { .any([meaning.expression, $0]) } ?? meaning.expression
     }
 
     /// Input: a number of bytes, so many of a query, the rest is a text.
@@ -234,6 +238,7 @@ enum FuzzSearch {
         let rows = [
             ("tea", texts[0]), ("\"hot tea\" OR sess.opts -x", "hot tea, sess.opts"),
             ("東", texts[2]), ("학교", texts[2]), ("ete has:link", texts[3]),
+            ("te on:18.5.24 -x", "te on:18.5.24 -x"), ("on:\"May 6th, 2024\"", texts[1]),
             ("te on:2024-05-06", String(repeating: "long text 😀 ", count: 40) + "tea"),
         ]
         return rows.map { query, text in

@@ -126,19 +126,21 @@ final class FakeNode: NodePort {
         _ change: ChangeRequest, by identity: Identity, answer: @escaping Answer<CommandResult>
     ) {
         switch change {
-        case .send(.conversation(let conversation), let cid, let content):
-            guard conversation == Self.conversation else {
+        case .message(let message):
+            guard let conversation = message.conversation, conversation == Self.conversation,
+                let content = message.change.content
+            else {
                 return reply(
                     answer, .success(.refused(ServiceError(.notFound, "no such conversation"))))
             }
-            let entry = append(conversation, cid, content, by: identity.user)
+            let entry = append(conversation, message.cid, content, by: identity.user)
             reply(
                 answer,
                 .success(
                     .sent(
                         Sent(
                             conversation: conversation, seq: entry.seq, m: entry.m,
-                            atMs: entry.atMs, cid: cid, isDuplicate: false))))
+                            atMs: entry.atMs, cid: message.cid, isDuplicate: false))))
             publish(.entry(entry))
         case .createDirect, .createGroup:
             reply(answer, .success(.conversation(Self.conversation, isNew: true)))
@@ -209,7 +211,7 @@ final class FakeNode: NodePort {
     }
 
     func conversations(
-        for identity: Identity, cursor: String?, limit: Int,
+        for identity: Identity, haveLeft: Bool, cursor: String?, limit: Int,
         answer: @escaping Answer<ListView<ConversationView>>
     ) {
         let view = state.withLock { conversationView($0) }
@@ -313,10 +315,12 @@ final class FakeNode: NodePort {
 
     func watch(
         _ endpoint: SessionEndpoint, conversations: [ConversationID], users: [UserID],
-        answer: @escaping Answer<[PresenceView]>
+        for identity: Identity, answer: @escaping Answer<[PresenceView]>
     ) {
         reply(answer, .success([]))
     }
+
+    func repeatProfiles(since ms: Milliseconds, for identity: Identity) {}
 
     func unwatch(_ endpoint: SessionEndpoint, conversations: [ConversationID], users: [UserID]) {}
 
@@ -330,11 +334,11 @@ final class FakeNode: NodePort {
         let id: BlobID
         var expiry: Milliseconds?
         switch access {
-        case .signed(let blob, let expiresAtMs, let signature):
+        case .signed(let link, let signature):
             guard signature == "signed" else {
                 return reply(answer, .failure(ServiceError(.permissionDenied, "the URL expired")))
             }
-            (id, expiry) = (blob, expiresAtMs)
+            (id, expiry) = (link.blob, link.expiresAtMs)
         case .user(let blob, _): id = blob
         }
         guard let blob = state.withLock({ $0.blobs[id] }) else {
@@ -347,7 +351,7 @@ final class FakeNode: NodePort {
 }
 
 struct FakeLinks: MediaLinks {
-    func url(for blob: BlobID) -> String {
+    func url(for blob: BlobID, in place: MediaPlace) -> String {
         "/media/\(blob)?e=\(FakeHost.wallMs + 7_200_000)&s=signed"
     }
 }
@@ -373,7 +377,10 @@ final class FakeUpload: UploadPort {
             high: 0x0042_0000_0000_8000, low: 0x8000_0000_0000_0000 | UInt64(content.count))
         node.state.withLock { $0.blobs[id] = (type, content) }
         let view = BlobView(
-            blob: id, url: FakeLinks().url(for: id), size: UInt64(content.count), type: type,
+            blob: id,
+            url: FakeLinks().url(
+                for: id, in: .message(FakeNode.conversation, 1)),
+            size: UInt64(content.count), type: type,
             contentHash: Array(repeating: 0xAB, count: 32))
         Task { answer(.success(view)) }
     }

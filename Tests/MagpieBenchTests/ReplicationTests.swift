@@ -62,8 +62,10 @@ private struct Bench {
             text: String(decoding: Bodies.body(0x1234_5678), as: UTF8.self))
         let expected = ClientFrame(
             id: "0000000012345678",
-            body: .send(
-                .conversation(conversation), cid: MagpieLink.cid(0x1234_5678), content: content))
+            body: .message(
+                .send(
+                    .conversation(conversation), cid: MagpieLink.cid(0x1234_5678), content: content)
+            ))
         #expect(Array(frame.readableBytesView) == ClientFrameEncoder.encode(expected, .binary))
         #expect(content.text.utf8.count == Bodies.bytes)
     }

@@ -13,7 +13,7 @@ struct ClientCoreTests {
 
     static func cid(_ number: UInt64) -> ClientMessageID { ClientMessageID(high: 9, low: number) }
 
-    static func send(_ number: UInt64, to room: ConversationID = room) -> ClientFrameBody {
+    static func send(_ number: UInt64, to room: ConversationID = room) -> MessageRequest {
         .send(.conversation(room), cid: cid(number), content: MessageContent(text: "\(number)"))
     }
 
@@ -192,9 +192,9 @@ struct ClientCoreTests {
         let (first, actions1) = core.submit(Self.send(1))
         let (second, actions2) = core.submit(Self.send(2))
         let (_, actions3) = core.submit(Self.send(3, to: Self.other))
-        #expect(Self.frames(actions1).map(\.body) == [Self.send(1)])
+        #expect(Self.frames(actions1).map(\.body) == [.message(Self.send(1))])
         #expect(actions2.isEmpty)
-        #expect(Self.frames(actions3).map(\.body) == [Self.send(3, to: Self.other)])
+        #expect(Self.frames(actions3).map(\.body) == [.message(Self.send(3, to: Self.other))])
         let answer = core.received(.sent(Self.sent(1, 1)), id: String(first))
         #expect(answer.contains(.resolve(first, .success(Self.sent(1, 1)))))
         #expect(Self.frames(answer).map(\.id) == [String(second)])
@@ -207,7 +207,7 @@ struct ClientCoreTests {
         #expect(early.isEmpty)
         for _ in 0..<3 {
             let actions = Self.connect(&core)
-            #expect(Self.frames(actions).map(\.body) == [Self.send(1)])
+            #expect(Self.frames(actions).map(\.body) == [.message(Self.send(1))])
             _ = core.socketLost(reason: "x", closeCode: nil)
         }
         Self.connect(&core)
@@ -229,7 +229,8 @@ struct ClientCoreTests {
             return
         }
         #expect(wait >= .milliseconds(700))
-        #expect(Self.frames(core.timerFired(.retry(number))).map(\.body) == [Self.send(1)])
+        #expect(
+            Self.frames(core.timerFired(.retry(number))).map(\.body) == [.message(Self.send(1))])
         let conflict = ServiceError(.conflict, "other content")
         #expect(
             core.received(.error(conflict), id: String(number))

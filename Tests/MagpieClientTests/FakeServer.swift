@@ -136,8 +136,8 @@ final class FakeServer: Sendable {
             case .auth(_, let resume):
                 server.state.withLock { $0.resumes.append(resume) }
                 write(ClientCoreTests.ready(), frame.id, context)
-            case .send(_, let cid, _):
-                let (step, sent) = server.take(cid)
+            case .message(let message):
+                let (step, sent) = server.take(message.cid)
                 switch step {
                 case .answer:
                     if let sent { write(.sent(sent), frame.id, context) }
@@ -164,5 +164,5 @@ final class FakeServer: Sendable {
 }
 
 struct NoLinks: MediaLinks {
-    func url(for blob: BlobID) -> String { "" }
+    func url(for blob: BlobID, in place: MediaPlace) -> String { "" }
 }

@@ -164,7 +164,7 @@ struct HTTPClientTests {
     @Test("a problem becomes the error it tells of")
     func problem() async throws {
         try await served { client, _ in
-            let body = SessionBody(username: "a", password: "b", deviceName: "")
+            let body = SignInRequest(username: "a", password: "b", deviceName: "")
             do {
                 _ = try await APIClient(client).signIn(body)
                 Issue.record("signed in")

@@ -138,7 +138,7 @@ import WireProtocol
         let http = try server.client()
         let api = APIClient(http, encoding)
         func register(_ name: String) async throws -> SignedIn {
-            let body = AccountBody(
+            let body = Registration(
                 username: name, password: "a good password", displayName: nil, deviceName: "")
             return try await api.register(body).session
         }

@@ -96,6 +96,8 @@ import Testing
             proxy.text == "data: d\nregistration: closed\npublicUrl: https://chat.example.org\n")
         #expect(proxy.mode == .behindProxy && proxy.ports == [8080])
         #expect(try change(proxy.text) == proxy)
+        let below = "data: d\nregistration: closed\npublicUrl: https://chat.example.org/talk\n"
+        #expect(try change(below).text == below && change(below, .behindProxy).text == below)
         let back = try change(proxy.text, .acme(directory: nil, authority: nil, email: "a@b.org"))
         #expect(
             back.text == """

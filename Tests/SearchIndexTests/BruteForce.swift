@@ -103,13 +103,18 @@ extension MessageMaker {
         }
     }
 
-    /// Stretches of some conversations, and of some that are not there.
+    /// Stretches of some conversations, one or several of each, and of some that are not there.
     mutating func spans() -> [SearchSpan] {
         let ids = (0..<(conversations + 2)).filter { _ in below(2) == 0 }.map { Self.id($0) }
-        return ids.sorted().map { id in
-            let first = UInt64(below(60))
-            let last = below(3) == 0 ? UInt64.max : first + UInt64(below(60))
-            return SearchSpan(conversation: id, seqs: first...last)
+        return ids.sorted().flatMap { id in
+            var spans: [SearchSpan] = []
+            var first = UInt64(below(60))
+            repeat {
+                let last = below(3) == 0 ? UInt64.max - 20 : first + UInt64(below(60))
+                spans.append(SearchSpan(conversation: id, seqs: first...last))
+                first = last + 1 + UInt64(below(10))
+            } while below(2) == 0 && first < 1_000
+            return spans
         }
     }
 

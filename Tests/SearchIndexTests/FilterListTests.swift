@@ -30,7 +30,7 @@ struct FilterListTests {
                     message.document.time =
                         model[message.key]?.document.time ?? message.document.time
                     for (index, flag) in DocumentFlags.each.enumerated()
-                    where maker.below([2, 8, 60, 300][index]) == 0 {
+                    where maker.below([2, 8, 60, 300, 4, 20, 100][index]) == 0 {
                         message.document.flags.insert(flag)
                     }
                     builder.put(message)

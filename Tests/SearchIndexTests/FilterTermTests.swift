@@ -14,11 +14,11 @@ struct FilterTermTests {
             #expect(FilterTerm(Array(term.bytes.dropLast())) == nil)
             #expect(FilterTerm(term.bytes + [0]) == nil)
         }
-        #expect(Hex.encode(terms[4].bytes) == "0002010203040506070800000000000000f0")
+        #expect(Hex.encode(terms[7].bytes) == "0002010203040506070800000000000000f0")
         let bytes = terms.map(\.bytes)
         #expect(zip(bytes, bytes.dropFirst()).allSatisfy { $0.lexicographicallyPrecedes($1) })
         for other: [UInt8] in [
-            [], [0], [0, 1, 0], [0, 1, 3], [0, 1, 16], [0, 3, 1], [1, 1, 1],
+            [], [0], [0, 1, 0], [0, 1, 3], [0, 1, 128], [0, 3, 1], [1, 1, 1],
         ] {
             #expect(FilterTerm(other) == nil, "\(other)")
         }

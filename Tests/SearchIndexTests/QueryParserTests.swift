@@ -9,6 +9,14 @@ struct QueryParserTests {
         .word(text, isUnfinished: isUnfinished)
     }
 
+    private static func condition(
+        _ name: QueryCondition.Name, _ value: String, _ written: String, isLoose: Bool = false
+    ) -> QueryNode {
+        var condition = QueryCondition(name, value, written: written)
+        condition.isLoose = isLoose
+        return .condition(condition)
+    }
+
     private static let rows: [(String, [QueryNode])] = [
         ("", []),
         ("  ", []),
@@ -22,7 +30,7 @@ struct QueryParserTests {
         ("\u{201C}a b\u{201D} c", [.phrase("a b", isUnfinished: false), word("c", true)]),
         ("-spam ham", [.not(word("spam")), word("ham", true)]),
         ("ham -spam", [word("ham", true), .not(word("spam"))]),
-        ("ham has:link ", [word("ham", true), .condition(.has(.link))]),
+        ("ham has:link ", [word("ham", true), condition(.has, "link", "has:link")]),
         ("- x", [word("-"), word("x", true)]),
         ("-\"a b\"", [.not(.phrase("a b", isUnfinished: false))]),
         ("x -\"a b", [word("x", true), .not(.phrase("a b", isUnfinished: false))]),
@@ -36,17 +44,25 @@ struct QueryParserTests {
         ("a OR OR b", [.any([word("a"), word("b", true)])]),
         ("a OR OR", [word("a")]),
         ("a or b", [word("a"), word("or"), word("b", true)]),
-        ("from:ann hi", [.condition(.from("ann")), word("hi", true)]),
-        ("FROM:ann", [.condition(.from("ann"))]),
-        ("from:\"Ann Lee\" x", [.condition(.from("Ann Lee")), word("x", true)]),
+        ("from:ann hi", [condition(.from, "ann", "from:ann"), word("hi", true)]),
+        ("FROM:ann", [condition(.from, "ann", "FROM:ann")]),
+        (
+            "from:\"Ann Lee\" x",
+            [condition(.from, "Ann Lee", "from:\"Ann Lee\""), word("x", true)]
+        ),
         ("from:", [word("from:", true)]),
-        ("from: ann", [word("from:"), word("ann", true)]),
-        ("-in:general", [.not(.condition(.inside("general")))]),
-        ("has:link", [.condition(.has(.link))]),
-        ("has:Image has:soul", [.condition(.has(.image)), word("has:soul", true)]),
+        ("from: ann x", [condition(.from, "ann", "from: ann", isLoose: true), word("x", true)]),
+        ("from:  ", [word("from:")]),
+        ("from: \"ann\"", [word("from:"), .phrase("ann", isUnfinished: false)]),
+        ("-in:general", [.not(condition(.inside, "general", "in:general"))]),
+        ("has\u{FF1A}link", [condition(.has, "link", "has\u{FF1A}link")]),
+        ("from:\"\"", [word("from:", true)]),
+        (
+            "during:today has:soul",
+            [condition(.on, "today", "during:today"), condition(.has, "soul", "has:soul")]
+        ),
         ("x:y http://a.b/c", [word("x:y"), word("http://a.b/c", true)]),
-        ("before:soon", [word("before:soon", true)]),
-        ("before:2024-02-30", [word("before:2024-02-30", true)]),
+        ("before:soon", [condition(.before, "soon", "before:soon")]),
     ]
 
     @Test("reads what users write", arguments: rows.indices)
@@ -55,31 +71,21 @@ struct QueryParserTests {
         #expect(QueryParser.parse(text) == .all(expected), "\(text)")
     }
 
-    @Test("days are those of the calendar")
-    func days() throws {
-        #expect(try #require(CalendarDay("1970-01-01")).number == 0)
-        #expect(try #require(CalendarDay("2000-02-29")).number == 11_016)
-        #expect(try #require(CalendarDay("2024-12-31")).number == 20_088)
-        for text in [
-            "2023-02-29", "1969-12-31", "2024-1-01", "2024-13-01", "+024-01-01", "2024-01",
-        ] {
-            #expect(CalendarDay(text) == nil, "\(text)")
-        }
-        let day = try #require(CalendarDay("1970-01-02"))
-        #expect(day.start(offset: 3_600_000) == 82_800_000 && day.end(offset: 0) == 172_800_000)
-    }
-
     private static var compiler: QueryCompiler {
         QueryCompiler(
             senders: { $0 == "ann" ? [MessageMaker.id(1)] : [] },
-            conversations: { $0 == "general" ? [MessageMaker.id(2)] : [] }, offset: 0)
+            conversations: { $0 == "general" ? [MessageMaker.id(2)] : [] }, offset: 0,
+            now: 1_700_000_000_000)
+    }
+
+    private static func meaning(_ text: String) -> QueryMeaning {
+        var compiler = compiler
+        return compiler.meaning(of: text)
     }
 
     @Test("words become words, several in one become a phrase, the last a prefix")
     func compiles() {
-        func compile(_ text: String) -> SearchExpression {
-            Self.compiler.expression(QueryParser.parse(text))
-        }
+        func compile(_ text: String) -> SearchExpression { Self.meaning(text).expression }
         func bytes(_ text: String) -> [UInt8] { Array(text.utf8) }
         #expect(compile("") == .all([]))
         #expect(compile("--- !") == .all([.any([])]))
@@ -95,7 +101,7 @@ struct QueryParserTests {
                     ])
                 ]))
         #expect(
-            compile("from:ann from:bob -in:general ")
+            compile("from:ann from:ann -in:general ")
                 == .all([
                     .not(.matching(SearchFilter(conversations: [MessageMaker.id(2)]))),
                     .matching(SearchFilter(senders: [MessageMaker.id(1)])),
@@ -107,6 +113,40 @@ struct QueryParserTests {
         #expect(
             compile("after:1970-01-01 ")
                 == .all([.matching(SearchFilter(times: 86_400_000...UInt64.max))]))
+    }
+
+    @Test(
+        "what makes no sense is told as it was written, and searched for as words",
+        arguments: [
+            "from:nobody-here", "in:\"No Where\"", "has:blurb", "on:tomorow", "before:03/04/2026",
+            "AFTER:2024-02-30", "during:soon",
+        ])
+    func misread(operator written: String) throws {
+        let meaning = Self.meaning("plan \(written) from:ann ")
+        #expect(meaning.notUnderstood == [written])
+        guard case .all(let parts) = meaning.expression, case .phrase(let words) = parts[1] else {
+            Issue.record("\(meaning.expression)")
+            return
+        }
+        #expect(words.map(\.bytes) == tokens(written).map(\.bytes))
+    }
+
+    @Test("a text without conditions finds its copies by itself; a long one is a copy")
+    func copies() {
+        for text in ["two words", "\"quoted\" x", "a OR b", "from: ", "x:y"] {
+            #expect(Self.meaning(text).copy == nil, "\(text)")
+        }
+        for text in [
+            "run --rm -it", "from:ann plan", "from: Anna to: Bob", "has:blurb -x", "on:today",
+        ] {
+            #expect(Self.meaning(text).copy != nil, "\(text)")
+        }
+        let long = Self.meaning(String(repeating: "word -and ", count: 1_600))
+        guard case .phrase(let words)? = long.copy else {
+            Issue.record("\(long)")
+            return
+        }
+        #expect(long.expression == .any([]) && words.count == 64)
     }
 
     @Test("any text is a search", arguments: Long.seeds(0, 10))
@@ -124,9 +164,12 @@ struct QueryParserTests {
             let text = (0..<maker.below(80)).map { _ in pieces[maker.below(pieces.count)] }.joined()
             let node = QueryParser.parse(text)
             #expect(node == QueryParser.parse(text))
-            let expression = Self.compiler.expression(node)
-            let answer = try snapshot.search(SearchRequest(expression, limit: 5))
-            #expect(answer.hits.count <= 5, "seed \(seed), \(text)")
+            let meaning = Self.meaning(text)
+            for expression in [meaning.expression, meaning.copy].compactMap({ $0 }) {
+                let answer = try snapshot.search(SearchRequest(expression, limit: 5))
+                #expect(answer.hits.count <= 5, "seed \(seed), \(text)")
+            }
+            #expect(meaning.notUnderstood.allSatisfy(text.contains), "seed \(seed), \(text)")
         }
         let long = String(repeating: "-\"x ", count: 10_000)
         guard case .all(let nodes) = QueryParser.parse(long) else {

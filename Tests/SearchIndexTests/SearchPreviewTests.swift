@@ -30,6 +30,28 @@ struct SearchPreviewTests {
         }
     }
 
+    @Test("of one conversation several stretches let through what lies in one of them")
+    func stretches() throws {
+        var builder = SegmentBuilder(memoryMax: 1 << 20)
+        for conversation in 1...2 as ClosedRange<UInt64> {
+            for seq in 1...9 as ClosedRange<UInt64> {
+                let key = DocumentKey(conversation: SearchID(high: 0, low: conversation), seq: seq)
+                builder.put(
+                    SearchDocument(key: key, time: seq, sender: MessageMaker.id(9), flags: [])
+                ) { _ in }
+            }
+        }
+        var filter = SearchFilter()
+        filter.spans = [2...3, 5...5, 6...6, 9...UInt64.max].map {
+            SearchSpan(conversation: SearchID(high: 0, low: 1), seqs: $0)
+        }
+        filter.spans?.append(SearchSpan(conversation: SearchID(high: 0, low: 2), seqs: 1...1))
+        let snapshot = try SearchSnapshot.empty.preview(builder, tokens: Segments.tokens)
+        let found = try snapshot.search(SearchRequest(.all([]), filter: filter, limit: 20)).hits
+        #expect(found.map(\.document.key.seq) == [9, 6, 5, 3, 2, 1])
+        #expect(found.last?.document.key.conversation == SearchID(high: 0, low: 2))
+    }
+
     @Test("stretches of conversations let through what lies in them", arguments: Long.seeds(20, 8))
     func spans(seed: UInt64) throws {
         let files = SimulatedFileSystem(seed: seed)

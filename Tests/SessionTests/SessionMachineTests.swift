@@ -204,8 +204,10 @@ struct SessionMachineTests {
         socket.signIn()
         let mark = MarkRequest(conversation: one, delivered: 5, read: 5)
         socket.say(.mark([mark]))
-        let send = ClientFrameBody.send(
-            .conversation(one), cid: ClientMessageID(high: 1, low: 1), content: .init(text: "x"))
+        let send = ClientFrameBody.message(
+            .send(
+                .conversation(one), cid: ClientMessageID(high: 1, low: 1), content: .init(text: "x")
+            ))
         socket.say(send, id: "s")
         #expect(socket.questions.first?.question == .submit(.mark(mark), socket.identity))
         #expect(socket.questions.count == 2)

@@ -227,7 +227,9 @@ private struct RandomRun {
         let questions = taken.questions.count
         body(&taken, before)
         for asked in taken.questions.dropFirst(questions) {
-            if case .submit(.send(_, let cid, _), _) = asked.question { waitingCIDs.insert(cid) }
+            if case .submit(.message(let message), _) = asked.question {
+                waitingCIDs.insert(message.cid)
+            }
         }
         socket = taken
     }
@@ -286,15 +288,16 @@ private struct RandomRun {
             return .page(node.page(conversation, after: seq, limit: limit))
         case .search(let query, _):
             return .results(Make.results(query.limit ?? 20, bytes: 3_000))
-        case .submit(.send(.conversation(let conversation), let cid, _), _):
+        case .submit(.message(let message), _):
+            guard let conversation = message.conversation else { break }
             let (entry, events) = node.append(
-                Int(conversation.low), from: Socket.me, cid: cid)
+                Int(conversation.low), from: Socket.me, cid: message.cid)
             publish(events)
             return .result(
                 .sent(
                     Sent(
                         conversation: conversation, seq: entry.seq, m: entry.m, atMs: entry.atMs,
-                        cid: cid, isDuplicate: false)))
+                        cid: message.cid, isDuplicate: false)))
         default: break
         }
         return .failure(ServiceError(.internal, "not in this play"))

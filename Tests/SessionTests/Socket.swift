@@ -127,9 +127,10 @@ enum Make {
     }
 
     static func send(_ conversation: UInt64, _ number: UInt64) -> ClientFrameBody {
-        .send(
-            .conversation(Make.conversation(conversation)), cid: cid(number),
-            content: MessageContent(text: "hi"))
+        .message(
+            .send(
+                .conversation(Make.conversation(conversation)), cid: cid(number),
+                content: MessageContent(text: "hi")))
     }
 
     static func view(

@@ -20,27 +20,28 @@ import Testing
         for life in 0..<3 {
             let node = try StoreNode(disk, seed: seed + UInt64(life))
             // Only the first command ever writes to the second keyspace.
-            node.makeBatch = { number, shard in
+            node.numbers.makeBatch = { number, shard in
                 let batch = Commands.batch(number, shard: shard)
                 return number == 1 ? batch : Self.only(Commands.first, of: batch)
             }
-            node.settle()
+            try node.settle()
             if life == 0 {
                 number += 1
                 #expect(node.propose(0, number))
                 #expect(node.propose(2, number), "and nothing else goes to this shard")
-                node.settle()
+                try node.settle()
             }
             for _ in 0..<60 {
                 for _ in 0..<4 {
                     number += 1
                     #expect(node.propose(1, number))
                 }
-                node.settle()
+                try node.settle()
             }
-            #expect(node.installed.count > 10, "seed \(seed), life \(life)")
+            #expect(node.numbers.cuts > 10, "seed \(seed), life \(life)")
             let segments = disk.paths.filter { $0.hasSuffix(".log") }
             #expect(segments.count <= 8, "seed \(seed), life \(life): \(segments)")
+            node.store.stop()
             node.store.close()
             node.machine.kill()
         }

@@ -68,8 +68,8 @@ private struct StoreRun {
     var released: UInt64 = 0
     /// Numbers of decided commands of each shard, in order.
     private var decided: [[UInt64]] = [[], [], []]
-    /// Entries by shard and index: the command's number, or nil for an entry without one.
-    private var entries: [[LogIndex: UInt64?]] = [[:], [:], [:]]
+    /// Entries by shard and index: the numbers of their commands.
+    private var entries: [[LogIndex: [UInt64]]] = [[:], [:], [:]]
     /// Hash chain at each index.
     private var hashes: [[LogIndex: UInt64]] = [[:], [:], [:]]
     private var nextNumber: UInt64 = 1
@@ -100,54 +100,45 @@ private struct StoreRun {
         }
         defer { node.machine.kill() }
         if !disk.isDown { try checkCut(node) }
-        var seen: [(ShardID, LogIndex, UInt64?)] = []
-        node.onCommitted = { committed in
-            let entry = committed.entry
-            let number = entry.kind == .command ? Commands.number(entry.payload) : nil
-            seen.append((committed.group, entry.index, number))
-        }
-        node.settle()
-        take(&seen)
+        try node.settle()
+        take(node)
         if !disk.isDown { try checkRecovered(node) }
-        for _ in 0..<40 where !disk.isDown && problems.isEmpty {
+        for _ in 0..<60 where !disk.isDown && problems.isEmpty {
             for _ in 0..<(generator.next() % 5) {
                 if node.propose(ShardID(generator.next() % 3), nextNumber) { nextNumber += 1 }
             }
-            node.turn()
-            take(&seen)
-            for _ in 0..<(generator.next() % 5) { node.scheduler.step() }
-            node.nowMs += generator.next() % 100
-            node.turn()
-            take(&seen)
+            for _ in 0..<(generator.next() % 12) { node.scheduler.step() }
+            node.scheduler.clock.advance(nanoseconds: generator.next() % 100 * 1_000_000)
+            take(node)
             noteHashes(node)
         }
-        node.settle()
-        take(&seen)
+        try node.settle()
+        take(node)
         noteHashes(node)
-        cuts += node.installed.count
+        cuts += node.numbers.cuts
         let segments = disk.paths.filter { $0.hasSuffix(".log") }
             .compactMap { $0.split(separator: "/").last?.prefix(16) }
         released = segments.compactMap { UInt64($0, radix: 16) }.min() ?? 0
         if !disk.isDown {
-            if let failure = node.logFailure { problems.append("log: \(failure)") }
-            if let failure = node.treeFailures.first { problems.append("tree: \(failure)") }
+            problems += node.failures.map(\.description)
             if plan == nil { try checkRecovered(node) }
         }
     }
 
     /// Takes what came out decided: acknowledged from now on. An entry that came out before must be
     /// the same.
-    private mutating func take(_ seen: inout [(ShardID, LogIndex, UInt64?)]) {
-        for (shard, index, number) in seen {
-            let place = Int(shard)
-            if let known = entries[place][index] {
-                if known != number { problems.append("shard \(shard), entry \(index) changed") }
+    private mutating func take(_ node: StoreNode) {
+        for entry in node.numbers.takeDecided() {
+            let place = Int(entry.shard)
+            if let known = entries[place][entry.index] {
+                if known != entry.numbers {
+                    problems.append("shard \(entry.shard), entry \(entry.index) changed")
+                }
                 continue
             }
-            entries[place][index] = .some(number)
-            if let number { decided[place].append(number) }
+            entries[place][entry.index] = entry.numbers
+            decided[place] += entry.numbers
         }
-        seen = []
     }
 
     private mutating func noteHashes(_ node: StoreNode) {
@@ -165,7 +156,7 @@ private struct StoreRun {
         var model = StoreModel()
         for (place, shard) in StoreNode.shards.enumerated() {
             for index in entries[place].keys.sorted() where index <= upTo(shard.shard) {
-                if let number = entries[place][index] ?? nil {
+                for number in entries[place][index] ?? [] {
                     model.apply(Commands.batch(number, shard: shard.shard))
                 }
             }

@@ -1,4 +1,5 @@
 import Bytes
+import ChatModel
 import LSMTree
 import Platform
 import RaftCore
@@ -92,17 +93,49 @@ struct StoreModel: Equatable {
     }
 }
 
-/// A node of one: a store on a simulated disk, its owner's lanes played by the test.
-final class StoreNode {
-    private final class Mail: Sendable {
-        struct Content {
-            var completions: [LogCompletion] = []
-            var installed: [InstalledCut] = []
-            var failures: [TreeError] = []
-        }
-        let content = Mutex(Content())
+/// Applies numbers as commands, and notes what came out decided.
+final class NumberMachine: StateMachine {
+    /// An entry of a shard's log, with the numbers of its commands.
+    struct Decided {
+        let shard: ShardID
+        let index: LogIndex
+        let numbers: [UInt64]
     }
 
+    /// The rows of a command.
+    var makeBatch: (UInt64, ShardID) -> WriteBatch = { Commands.batch($0, shard: $1) }
+    /// Commands that erase something.
+    var erasing: Set<UInt64> = []
+    /// What was decided since somebody looked.
+    private var decided: [Decided] = []
+    private(set) var cuts = 0
+    /// Shards whose rows came as a snapshot.
+    private(set) var replaced: [ShardID] = []
+
+    func apply(_ entry: DecidedBatch) {
+        let numbers = entry.batch.commands.map(Commands.number)
+        decided.append(Decided(shard: entry.shard, index: entry.index, numbers: numbers))
+        var rows = WriteBatch()
+        for number in numbers { rows.append(makeBatch(number, entry.shard)) }
+        entry.write(rows, isErasing: !erasing.isDisjoint(with: numbers))
+        entry.answer(numbers.map { _ in .done })
+    }
+
+    func skip(_ shard: ShardID, _ index: LogIndex) {
+        decided.append(Decided(shard: shard, index: index, numbers: []))
+    }
+
+    func didReplace(_ shard: ShardID, _ index: LogIndex) { replaced.append(shard) }
+    func didCut() { cuts += 1 }
+
+    func takeDecided() -> [Decided] {
+        defer { decided = [] }
+        return decided
+    }
+}
+
+/// A node of one: a store on a simulated disk and scheduler.
+final class StoreNode {
     static let shards: [ShardPlacement] = [(0, 11), (1, 12), (2, 13)].map {
         ShardPlacement(
             shard: $0.0, replica: $0.1, configuration: Configuration(voters: [$0.1]))
@@ -111,18 +144,11 @@ final class StoreNode {
     let store: ShardStore
     let scheduler: SimulatedScheduler
     let machine: SimulatedMachine
-    private let mail = Mail()
-    /// Called for every decided entry before it is applied.
-    var onCommitted: (CommittedEntry) -> Void = { _ in }
-    private(set) var installed: [InstalledCut] = []
-    private(set) var treeFailures: [TreeError] = []
-    private(set) var logFailure: LogError?
-    var nowMs: UInt64 = 0
-    /// The rows of a command.
-    var makeBatch: (UInt64, ShardID) -> WriteBatch = { Commands.batch($0, shard: $1) }
-    /// Commands that erase something.
-    var erasing: Set<UInt64> = []
+    let numbers = NumberMachine()
+    private let failed = Failures()
+    private var isStarted = false
 
+    /// Opens the store; it starts with the first ``settle()``.
     init(
         _ disk: SimulatedFileSystem, seed: UInt64, tiny: Bool = true,
         segmentBytes: Int? = nil, shards: [ShardPlacement] = StoreNode.shards,
@@ -148,62 +174,40 @@ final class StoreNode {
         options.replication.hasPeers = hasPeers
         options.logBytesMax = tiny ? 2500 : 1 << 20
         options.dirtyMsMax = 1000
-        let mail = mail
-        store = try ShardStore.open(
-            fileSystem: disk, directory: "/data", scheduler: machine, options: options,
-            shards: shards, isOwn: isOwn,
-            completed: { done in mail.content.withLock { $0.completions.append(done) } },
-            installed: { cut in mail.content.withLock { $0.installed.append(cut) } },
-            onTreeFailure: { error in mail.content.withLock { $0.failures.append(error) } })
+        store = try ShardStore(
+            fileSystem: disk, directory: "/data", clock: scheduler.clock, scheduler: machine,
+            options: options, shards: shards, isOwn: isOwn,
+            failed: { [failed] failure in failed.all.withLock { $0.append(failure) } })
+    }
+
+    var failures: [StoreFailure] { failed.all.withLock { $0 } }
+
+    func start() throws {
+        if isStarted { return }
+        isStarted = true
+        try store.start(numbers)
     }
 
     func propose(_ shard: ShardID, _ number: UInt64) -> Bool {
-        let result = store.replicator.propose(group: shard, payload: Commands.payload(number))
-        if case .accepted = result { return true }
-        return false
+        store.submit(Commands.payload(number), to: shard) { _ in }
     }
 
-    /// One turn of both owner lanes.
-    func turn() {
-        let content = mail.content.withLock { content in
-            defer { content = Mail.Content() }
-            return content
-        }
-        for completion in content.completions { store.replicator.completed(completion) }
-        for cut in content.installed {
-            installed.append(cut)
-            store.release(cut)
-        }
-        treeFailures += content.failures
-        var output: ReplicatorOutput
-        repeat {
-            output = store.replicator.drain()
-            if let failure = output.failure { logFailure = failure }
-            for committed in output.committed { apply(committed) }
-        } while output.hasMore
-        store.cutIfNeeded(nowMs: nowMs)
+    /// A message from a shard's leader, on another node.
+    func receive(_ shard: ShardID, _ message: RaftCore.Message) throws {
+        try start()
+        store.replicator.receive(shard, message)
+        store.beat(shard)
+        scheduler.runUntilIdle()
     }
 
-    private func apply(_ committed: CommittedEntry) {
-        onCommitted(committed)
-        let entry = committed.entry
-        let batch =
-            entry.kind == .command
-            ? makeBatch(Commands.number(entry.payload), committed.group) : WriteBatch()
-        store.apply(
-            shard: committed.group, index: entry.index, term: entry.term,
-            payloadBytes: entry.payload.count, batch,
-            isErasing: entry.kind == .command && erasing.contains(Commands.number(entry.payload)))
-        store.replicator.applied(group: committed.group, through: entry.index)
+    /// Runs what there is to do, without that time passes.
+    func settle() throws {
+        try start()
+        scheduler.runUntilIdle()
     }
+}
 
-    /// Turns and background work until nothing moves.
-    func settle() {
-        for _ in 0..<1000 {
-            turn()
-            scheduler.runUntilIdle()
-            if mail.content.withLock({ $0.completions.isEmpty && $0.installed.isEmpty }) { break }
-        }
-        turn()
-    }
+/// What went wrong on a store's lanes.
+private final class Failures: Sendable {
+    let all = Mutex<[StoreFailure]>([])
 }

@@ -1,4 +1,5 @@
 import Bytes
+import ChatModel
 import LSMTree
 import Platform
 import RaftCore
@@ -47,13 +48,15 @@ import Testing
     private static func append(
         after previous: LogIndex, _ previousTerm: Term, _ count: LogIndex, term: Term,
         commit: LogIndex
-    ) -> Message {
+    ) -> RaftCore.Message {
         let entries = (1...count).map { offset in
-            Entry(
+            RaftCore.Entry(
                 index: previous + offset, term: term, kind: .command,
-                payload: Commands.payload(100 + previous + offset))
+                payload: CommandBatch(
+                    stampMs: 0, commands: [Commands.payload(100 + previous + offset)]
+                ).encoded())
         }
-        return Message(
+        return RaftCore.Message(
             from: 98, to: 12, term: term,
             body: .append(
                 previousIndex: previous, previousTerm: previousTerm, entries: entries,
@@ -79,6 +82,19 @@ import Testing
         return ingest
     }
 
+    /// Gives a snapshot's rows to the apply lane; what that answers.
+    private static func install(_ ingest: TreeIngest, _ node: StoreNode) -> Bool? {
+        let answer = Answered()
+        node.store.applyBox.putCompletion(
+            .install(snapshot, ingest) { taken in answer.isTaken.withLock { $0 = taken } })
+        node.scheduler.runUntilIdle()
+        return answer.isTaken.withLock { $0 }
+    }
+
+    private final class Answered: Sendable {
+        let isTaken = Mutex<Bool?>(nil)
+    }
+
     /// What a life of the script was told.
     private struct Life {
         /// The snapshot's rows are durable.
@@ -93,31 +109,25 @@ import Testing
         var life = Life()
         guard let node = try? Self.node(disk) else { return life }
         defer { node.machine.kill() }
-        node.settle()
+        try node.settle()
         for number in 1...6 as ClosedRange<UInt64> { _ = node.propose(0, number) }
-        node.store.replicator.receive(
+        try node.receive(
             Self.shard, Self.append(after: 0, 0, 12, term: 1, commit: 6))
-        node.settle()
+        try node.settle()
         node.store.cut()
-        node.settle()
-        node.store.replicator.receive(
+        try node.settle()
+        try node.receive(
             Self.shard, Self.append(after: 12, 1, 3, term: 1, commit: 9))
-        node.settle()
+        try node.settle()
         life.applied = node.store.position(of: Self.shard)?.index ?? 0
         guard !disk.isDown, let ingest = try? Self.ingest(node.store) else { return life }
-        let done = Mutex(false)
-        let isTaken = node.store.install(Self.snapshot, ingest) { done.withLock { $0 = true } }
-        #expect(isTaken && node.store.position(of: Self.shard)?.index == 40)
-        node.settle()
-        life.isInstalled = done.withLock { $0 }
+        #expect(Self.install(ingest, node) == true)
+        #expect(node.store.position(of: Self.shard)?.index == 40)
+        life.isInstalled = node.numbers.replaced == [Self.shard]
         guard life.isInstalled, !disk.isDown else { return life }
-        #expect(
-            node.store.replicator.install(
-                Self.shard, index: 40, term: 3, configuration: Self.configuration))
-        node.settle()
-        node.store.replicator.receive(
+        try node.receive(
             Self.shard, Self.append(after: 40, 3, 5, term: 3, commit: 43))
-        node.settle()
+        try node.settle()
         life.applied = node.store.position(of: Self.shard)?.index ?? 0
         return life
     }
@@ -160,8 +170,8 @@ import Testing
                 if position.index == 40 { #expect(position.hash == 0xABCD, comment) }
                 #expect(log.lastIndex == position.index || log.lastTerm == 3, comment)
             }
-            node.settle()
-            #expect(node.logFailure == nil && node.treeFailures.isEmpty, comment)
+            try node.settle()
+            #expect(node.failures.isEmpty, comment)
         }
         #expect(old > 10 && new > 5, "\(old) with old rows, \(new) with new ones")
     }
@@ -171,15 +181,14 @@ import Testing
         let disk = SimulatedFileSystem(seed: 5)
         let node = try Self.node(disk)
         defer { node.machine.kill() }
-        node.store.replicator.receive(
+        try node.receive(
             Self.shard, Self.append(after: 0, 0, 45, term: 1, commit: 45))
-        node.settle()
+        try node.settle()
         #expect(node.store.position(of: Self.shard)?.index == 45)
         let before = try rows(node)
         let ingest = try Self.ingest(node.store)
-        #expect(!node.store.install(Self.snapshot, ingest) {})
-        ingest.abandon()
-        node.settle()
+        #expect(Self.install(ingest, node) == true, "it is of no use any more")
+        try node.settle()
         #expect(try rows(node) == before && before == Self.rows(at: 0).with(1...45, Self.shard))
         #expect(node.store.position(of: Self.shard)?.index == 45)
     }
@@ -188,13 +197,13 @@ import Testing
     func formerIncarnation() throws {
         let disk = SimulatedFileSystem(seed: 6)
         let node = try StoreNode(disk, seed: 1, tiny: false)
-        node.settle()
+        try node.settle()
         for number in 1...9 as ClosedRange<UInt64> {
             _ = node.propose(number % 3 == 0 ? 0 : 1, number)
         }
-        node.settle()
+        try node.settle()
         node.store.cut()
-        node.settle()
+        try node.settle()
         let positions = StoreNode.shards.map { node.store.position(of: $0.shard) }
         let rows = try StoreModel.read(node.store.tree)
         node.machine.kill()

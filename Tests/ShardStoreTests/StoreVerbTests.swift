@@ -22,11 +22,11 @@ import Testing
     private static func open(
         _ disk: SimulatedFileSystem, _ scheduler: SimulatedScheduler, directory: String = "/data",
         isCheckpoint: Bool = false, _ change: (inout ShardStoreOptions) -> Void = { _ in }
-    ) throws -> ShardStore {
+    ) throws -> StoreFiles {
         var options = ShardStoreOptions(tree: TreeOptions(keyspaces: Commands.keyspaces))
         options.replication.log.segmentBytes = 1 << 16
         change(&options)
-        return try ShardStore.open(
+        return try StoreFiles.open(
             fileSystem: disk, directory: directory, scheduler: scheduler, options: options,
             shards: StoreNode.shards, isOwn: { $0 < 20 }, isCheckpoint: isCheckpoint,
             completed: { _ in }, installed: { _ in },
@@ -34,7 +34,7 @@ import Testing
     }
 
     private static func apply(
-        _ store: ShardStore, _ index: UInt64, _ fill: (inout WriteBatch) -> Void
+        _ store: StoreFiles, _ index: UInt64, _ fill: (inout WriteBatch) -> Void
     ) {
         var batch = WriteBatch()
         fill(&batch)
@@ -88,12 +88,12 @@ import Testing
     func checkpoint() throws {
         let disk = SimulatedFileSystem(seed: 2)
         let node = try StoreNode(disk, seed: 2)
-        node.settle()
+        try node.settle()
         var number: UInt64 = 1
         for _ in 0..<60 {
             _ = node.propose(ShardID(number % 3), number)
             number += 1
-            node.settle()
+            try node.settle()
         }
         let expected = try StoreModel.read(node.store.tree)
         let positions = StoreNode.shards.compactMap { node.store.position(of: $0.shard) }
@@ -103,7 +103,7 @@ import Testing
         for _ in 0..<20 {
             _ = node.propose(ShardID(number % 3), number)
             number += 1
-            node.settle()
+            try node.settle()
         }
         let made = try #require(try box.value?.get())
         #expect(try CutStateFormat.decode(made.state ?? []) == positions)
@@ -170,7 +170,7 @@ import Testing
         #expect(seen == seen.sorted())
         #expect(seen.filter { $0 > 0 && $0 < 1 }.count > 5)
         #expect(
-            ShardStore.slope(3, from: 1, to: 2) == 1 && ShardStore.slope(0, from: 1, to: 2) == 0)
+            StoreFiles.slope(3, from: 1, to: 2) == 1 && StoreFiles.slope(0, from: 1, to: 2) == 0)
         store.cut()
         scheduler.runUntilIdle()
         #expect(store.pressure == 0)

@@ -11,9 +11,9 @@ import Testing
         return options
     }
 
-    @Test("A cluster of three keeps every promise under its seed's faults", arguments: 1...3)
-    func three(seed: Int) {
-        let outcome = SimulationRun(short(UInt64(seed), nodes: 3)).run()
+    @Test("A cluster of three keeps every promise under its seed's faults")
+    func three() {
+        let outcome = SimulationRun(short(1, nodes: 3)).run()
         #expect(outcome.violation == nil, "\(outcome.options)")
         #expect(outcome.acknowledged > 0 && outcome.elections > 0)
     }

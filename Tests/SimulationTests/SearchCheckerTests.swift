@@ -191,7 +191,7 @@ import Testing
         #expect(world.verdict.violation?.invariant == .search)
     }
 
-    @Test("Who was put out finds what was said until then; who came back, what was said since")
+    @Test("Who was put out finds what was said until then; who came back, what was said since, too")
     func away() {
         func entries(_ removed: EntrySequence, _ joined: EntrySequence) -> [Entry] {
             [(removed, MembershipChange.removed), (joined, .joined)].map { seq, change in
@@ -210,7 +210,8 @@ import Testing
         }
         #expect(found(2, entries(3, 20)) == nil)
         #expect(found(5, entries(3, 20)) == .search, "said while bob was away")
-        #expect(found(2, entries(3, 6)) == .search, "from before bob came back")
+        #expect(found(5, entries(3, 7)) == .search, "said while bob was away")
+        #expect(found(2, entries(3, 6)) == nil, "from before bob went")
         #expect(found(7, entries(3, 6)) == nil)
     }
 }

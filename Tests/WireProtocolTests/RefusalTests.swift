@@ -91,7 +91,7 @@ struct RefusalTests {
         (#"{"id":"7","activity":{"active":"yes"}}"#, "activity.active"),
         (#"{"id":"7","typing":{}}"#, "typing.conversation"),
         (#"{"id":"7","ping":{},"activity":{}}"#, "frame"),
-        (#"{"id":"7","react":{"emoji":"x"}}"#, "frame"),
+        (#"{"id":"7","wave":{"at":"x"}}"#, "frame"),
     ]
 
     @Test("the field is named and the id kept", arguments: rows)
@@ -120,8 +120,8 @@ struct RefusalTests {
             #"{"id":"1","new":{"deep":[[[{}]]]},"typing":{"conversation":"\#(Self.c)","x":null}}"#
         let frame = try ClientFrameDecoder.decode(Array(line.utf8), .json, Limits())
         #expect(frame.body == .typing(WireSamples.conversation))
-        let react = Array(#"{"react":{"emoji":"x"}}"#.utf8)
-        #expect(try ClientFrameDecoder.decode(react, .json, Limits()).body == nil)
+        let wave = Array(#"{"wave":{"at":"x"}}"#.utf8)
+        #expect(try ClientFrameDecoder.decode(wave, .json, Limits()).body == nil)
     }
 
     @Test("numbers may come as numbers or as text")
@@ -142,7 +142,8 @@ struct RefusalTests {
         func send(_ content: MessageContent) -> ErrorCode? {
             let frame = ClientFrame(
                 id: "1",
-                body: .send(.user(WireSamples.peer), cid: WireSamples.cid, content: content))
+                body: .message(
+                    .send(.user(WireSamples.peer), cid: WireSamples.cid, content: content)))
             do throws(RejectedFrame) {
                 _ = try ClientFrameDecoder.decode(
                     ClientFrameEncoder.encode(frame, .binary), .binary, limits)

@@ -37,19 +37,19 @@ struct RoundTripTests {
         let limits = Limits()
         let options: [(String?, String?)] = [(nil, nil), ("", ""), ("Ada", "k7fq-2m9x")]
         for (displayName, invite) in options {
-            let account = AccountBody(
+            let account = Registration(
                 username: "ada", password: "secret one", displayName: displayName, deviceName: "d",
                 invite: invite)
             let bytes = HTTPBodyEncoder.account(account, encoding)
             #expect(try HTTPBodyDecoder.account(bytes, encoding, limits) == account)
         }
-        let session = SessionBody(username: "ada", password: "secret one", deviceName: "")
+        let session = SignInRequest(username: "ada", password: "secret one", deviceName: "")
         #expect(
             try HTTPBodyDecoder.session(
                 HTTPBodyEncoder.session(session, encoding), encoding, limits) == session)
         for profile in [
-            ProfileBody(), ProfileBody(displayName: "", avatar: "", isLastSeenVisible: false),
-            ProfileBody(
+            ProfileRequest(), ProfileRequest(displayName: "", avatar: "", isLastSeenVisible: false),
+            ProfileRequest(
                 avatar: WireSamples.blob.description, password: "new one 2",
                 currentPassword: "secret one", isLastSeenVisible: true),
         ] {
@@ -57,26 +57,28 @@ struct RoundTripTests {
             #expect(try HTTPBodyDecoder.profile(bytes, encoding, limits) == profile)
         }
         for body in [
-            ConversationBody.direct(peer: WireSamples.peer),
-            .group(members: [], title: "", cid: nil),
-            .group(members: [WireSamples.peer], title: "three", cid: WireSamples.cid),
+            ChangeRequest.createDirect(peer: WireSamples.peer),
+            .createGroup(members: [], title: "", cid: nil),
+            .createGroup(members: [WireSamples.peer], title: "three", cid: WireSamples.cid),
         ] {
             let bytes = HTTPBodyEncoder.conversation(body, encoding)
             #expect(try HTTPBodyDecoder.conversation(bytes, encoding, limits) == body)
         }
-        for title in [nil, "", "new"] {
-            let bytes = HTTPBodyEncoder.conversationPatch(title: title, encoding)
-            #expect(try HTTPBodyDecoder.conversationPatch(bytes, encoding, limits) == title)
+        for (title, isOpen) in [(nil, true), ("", nil), ("new", false)] as [(String?, Bool?)] {
+            let bytes = HTTPBodyEncoder.conversationPatch(
+                title: title, isHistoryOpen: isOpen, encoding)
+            let patch = try HTTPBodyDecoder.conversationPatch(bytes, encoding, limits)
+            #expect(patch == (title, isOpen))
         }
         for role in [Role.member, .admin, .owner] {
             #expect(
                 try HTTPBodyDecoder.role(HTTPBodyEncoder.role(role, encoding), encoding) == role)
         }
-        let send = SendBody(cid: WireSamples.cid, content: WireSamples.content)
+        let (conversation, cid) = (WireSamples.conversation, WireSamples.cid)
+        let sent = HTTPBodyEncoder.send(WireSamples.content, cid: cid, encoding)
         #expect(
-            try HTTPBodyDecoder.send(
-                HTTPBodyEncoder.send(send, encoding), encoding, to: WireSamples.conversation,
-                idempotencyKey: nil, limits) == send)
+            try HTTPBodyDecoder.send(sent, encoding, to: conversation, idempotencyKey: nil, limits)
+                == .send(.conversation(conversation), cid: cid, content: WireSamples.content))
     }
 
     @Test("HTTP answers read back as they were", arguments: WireEncoding.allCases)

@@ -26,13 +26,17 @@ enum WireSamples {
                 resume: Resume(
                     epoch: 7, feed: 1 << 60, have: [HaveMark(conversation: conversation, seq: 9)]))
         ),
-        ClientFrame(id: "3", body: .send(.conversation(conversation), cid: cid, content: content)),
         ClientFrame(
-            id: nil, body: .send(.user(peer), cid: cid, content: MessageContent(text: "hi"))),
+            id: "3",
+            body: .message(.send(.conversation(conversation), cid: cid, content: content))),
+        ClientFrame(
+            id: nil,
+            body: .message(.send(.user(peer), cid: cid, content: MessageContent(text: "hi")))),
         ClientFrame(
             id: "4",
-            body: .edit(conversation, target: 5, cid: cid, content: MessageContent(text: "new"))),
-        ClientFrame(id: "5", body: .erase(conversation, target: 5, cid: cid)),
+            body: .message(
+                .edit(conversation, target: 5, cid: cid, content: MessageContent(text: "new")))),
+        ClientFrame(id: "5", body: .message(.erase(conversation, target: 5, cid: cid))),
         ClientFrame(
             id: "6",
             body: .mark([
@@ -155,5 +159,5 @@ enum WireSamples {
 
 /// Links that are easy to recognise.
 struct SampleLinks: MediaLinks {
-    func url(for blob: BlobID) -> String { "/media/\(blob)?s=1" }
+    func url(for blob: BlobID, in place: MediaPlace) -> String { "/media/\(blob)?s=1" }
 }

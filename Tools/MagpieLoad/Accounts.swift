@@ -43,7 +43,7 @@ final class Accounts: Sendable {
     /// A fresh token, when the old one is refused.
     func signInAgain(_ index: Int) async throws {
         let username = self[index].username
-        let body = SessionBody(username: username, password: password, deviceName: "magpie-load")
+        let body = SignInRequest(username: username, password: password, deviceName: "magpie-load")
         let answer = try await context.persist { try await $0.signIn(body) }
         accounts.withLock { $0[index].token = answer.session.token }
     }
@@ -54,7 +54,7 @@ final class Accounts: Sendable {
         do {
             return try await context.persist { api in
                 try await api.register(
-                    AccountBody(
+                    Registration(
                         username: username, password: password, displayName: nil,
                         deviceName: "magpie-load"))
             }
@@ -62,7 +62,7 @@ final class Accounts: Sendable {
             do {
                 return try await context.persist { api in
                     try await api.signIn(
-                        SessionBody(
+                        SignInRequest(
                             username: username, password: password, deviceName: "magpie-load"))
                 }
             } catch let error as ServiceError where error.code == .unauthenticated {

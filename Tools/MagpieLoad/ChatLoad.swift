@@ -77,7 +77,7 @@ final class ChatLoad: Sendable {
         rooms = try await Parallel.map(Array(0..<plan.conversations), parallelism: 16) { index in
             let members = Self.members(of: index, plan)
             let founder = accounts[members[0]]
-            let body = ConversationBody.group(
+            let body = ChangeRequest.createGroup(
                 members: members.dropFirst().map { accounts[$0].id }, title: "load \(index)",
                 cid: Self.cid(runID, 1, UInt64(index)))
             let group = try await context.persist {
@@ -154,7 +154,7 @@ final class ChatLoad: Sendable {
         _ connection: ClientConnection, _ dueNs: UInt64, _ progress: ProgressLine
     ) {
         tally.withLock { $0.due[cid] = dueNs }
-        let change = ClientFrameBody.send(.conversation(room), cid: cid, content: content)
+        let change = MessageRequest.send(.conversation(room), cid: cid, content: content)
         connection.submit(change).whenComplete { result in
             let now = self.context.clock.monotonicNanoseconds()
             self.tally.withLock { tally in

@@ -38,7 +38,7 @@ final class Replayer: Sendable {
         let others = conversation.members.dropFirst().map { accounts[$0].id }
         // A call names at most 1,000 members.
         let first = Array(others.prefix(1_000))
-        let body = ConversationBody.group(
+        let body = ChangeRequest.createGroup(
             members: first, title: String(conversation.name.prefix(60)),
             cid: names.groupID(conversation.name))
         let group = try await context.persist {

@@ -51,7 +51,7 @@ struct Verifier: Sendable {
                     }
                     number += 1
                 case .membership, .settings: continue
-                case .edit, .erase: return "seq \(seq) is a change that nobody made"
+                default: return "seq \(seq) is a change that nobody made"
                 }
             }
             if !page.hasMore { break }

@@ -47,8 +47,6 @@ final class Torture {
     var generator: SplitMix64
     /// The life under way, from 1 on.
     var life: UInt64 = 0
-    /// Workers started so far: each has a number that no other had, to know its own entries by.
-    private var workers: UInt64 = 0
     /// How long a start took lately, from the first word to the rows.
     var openNanoseconds: UInt64 = 20_000_000
     /// The rows of the checkpoint that may be on the disk.
@@ -97,10 +95,9 @@ final class Torture {
 
     /// Arguments that every worker gets.
     func arguments(_ directory: String, sizes: UInt64) -> [String] {
-        workers += 1
         let lie = options.lie.map { ["--tell", $0.rawValue] } ?? []
         return [
-            "worker", "--store", directory, "--workload", "\(options.seed)", "--life", "\(workers)",
+            "worker", "--store", directory, "--workload", "\(options.seed)",
             "--sizes", "\(sizes)",
         ] + lie
     }

@@ -19,8 +19,6 @@ struct Worker: ParsableCommand {
     var directory: String
     @Option(name: .customLong("workload"))
     var seed: UInt64
-    @Option(help: "Number of this process; never used twice on a store.")
-    var life: UInt64
     @Option(help: "What the sizes of the store are drawn from.")
     var sizes: UInt64
     @Option(help: "The first batch to be written; none: show the rows and end.")
@@ -46,7 +44,7 @@ struct Worker: ParsableCommand {
         if let checkpoint, first == nil { return try show(checkpoint, reporter) }
         let (workload, lie) = (Workload(seed: seed), lie)
         let store = try WorkerStore(
-            directory: directory, options: StoreSizes.draw(sizes), life: life, reporter: reporter,
+            directory: directory, options: StoreSizes.draw(sizes), reporter: reporter,
             makeBatch: { number in
                 let batch = workload.batch(number)
                 return lie?.change(batch, number) ?? batch
@@ -157,12 +155,15 @@ final class Looker: @unchecked Sendable {
 
     /// The rows of the store in a checkpoint.
     static func read(_ directory: String, seed: UInt64) throws -> StoreReading {
-        let store = try ShardStore.open(
-            fileSystem: LinuxFileSystem(), directory: directory, scheduler: ThreadScheduler(),
-            options: StoreSizes.draw(0), shards: [WorkerStore.placement],
-            isOwn: { _ in true }, isCheckpoint: true, completed: { _ in }, installed: { _ in },
-            onTreeFailure: { _ in })
-        defer { store.close() }
+        let store = try ShardStore(
+            fileSystem: LinuxFileSystem(), directory: directory, clock: LinuxClock(),
+            scheduler: ThreadScheduler(), options: StoreSizes.draw(0),
+            shards: [WorkerStore.placement], isOwn: { _ in true }, isCheckpoint: true,
+            failed: { _ in })
+        defer {
+            store.stop()
+            store.close()
+        }
         // A tree that was just opened has no horizon.
         return try StoreReading(store.tree, seed: seed, horizon: 0)
     }

@@ -140,7 +140,7 @@ enum CodeRules {
                 findings.append(
                     Finding(
                         path: file.path, line: index + 1,
-                        message: "print is for executables: return or throw, or log at rank 5"))
+                        message: "print is for executables: return or throw, or log at rank 6"))
             }
             if debts.contains(where: { file.lines[index].contains("// " + $0) }) {
                 findings.append(

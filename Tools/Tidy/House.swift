@@ -17,92 +17,91 @@ enum House {
     /// Modules of the toolchain that any target may import.
     static let standard: Set<String> = ["Swift", "Synchronization"]
 
-    private static let nio: Set<String> = [
-        "NIOCore", "NIOPosix", "NIOHTTP1", "NIOConcurrencyHelpers", "NIOEmbedded",
-    ]
-    private static let storage: Set<String> = [
-        "Platform", "RecordLog", "RaftCore", "Replication", "LSMTree", "SortedTable",
-    ]
-
-    /// The rows of the design's table that stand today.
+    /// The table, by rank.
     static let rooms: [String: Room] = [
         "Bytes": room(0, [], ["CLZ4", "CXXHash"]),
         "Platform": room(0, [], ["Glibc"]),
         "RaftCore": room(0),
-        "ChatModel": room(1),
-        "Secrets": room(1, [], ["CCrypto"]),
-        "RecordLog": room(1, ["Platform"]),
-        "SortedTable": room(1, ["Platform"]),
         "BlobStore": room(1, ["Platform"]),
-        "LSMTree": room(2, ["Platform", "RecordLog", "SortedTable"]),
-        "Replication": room(2, ["Platform", "RecordLog", "RaftCore"]),
-        "Presence": room(2, ["ChatModel"]),
-        "SearchIndex": room(2, ["Platform"]),
+        "ChatModel": room(1),
+        "RecordLog": room(1, ["Platform"]),
+        "Secrets": room(1, [], ["CCrypto"]),
+        "SortedTable": room(1, ["Platform"]),
         "FanOut": room(2, ["ChatModel"]),
-        "WireProtocol": room(
-            2, ["ChatModel"], ["SwiftProtobuf", "Foundation", "FoundationEssentials"]),
+        "LSMTree": room(2, ["Platform", "RecordLog", "SortedTable"]),
+        "Presence": room(2, ["ChatModel"]),
+        "Replication": room(2, ["Platform", "RaftCore", "RecordLog"]),
+        "SearchIndex": room(2, ["Platform"]),
         "WebSocketCodec": room(2, [], ["NIOCore"]),
-        "ShardStore": room(
-            3, ["Platform", "RecordLog", "RaftCore", "Replication", "LSMTree", "SortedTable"]),
-        "ChatEngine": room(3, ["ChatModel", "LSMTree"]),
+        "WireProtocol": room(2, ["ChatModel"], ["SwiftProtobuf"]),
+        "ChatEngine": room(3, ["ChatModel", "Secrets", "LSMTree"]),
         "Session": room(3, ["ChatModel", "FanOut"]),
-        "ChatNode": room(
-            4,
-            storage.union([
-                "ChatModel", "Secrets", "BlobStore", "Presence", "FanOut", "SearchIndex",
-                "ShardStore", "ChatEngine", "Session",
-            ])),
-        "Gateway": room(
-            4, ["ChatModel", "WireProtocol", "WebSocketCodec", "Session", "FanOut"],
-            nio.union([
-                "Hummingbird", "HummingbirdCore", "HTTPTypes", "Logging", "ServiceLifecycle",
-                "Foundation", "FoundationEssentials", "SwiftProtobuf", "NIOHTTPTypes",
-                "NIOHTTPTypesHTTP1", "NIOSSL",
-            ])),
-        "PeerLink": room(
-            4, ["Replication"], nio.union(["NIOSSL", "Logging"])),
+        "ShardStore": room(
+            3, ["Platform", "RaftCore", "ChatModel", "RecordLog", "LSMTree", "Replication"]),
         "ACME": room(
             4, ["Platform", "Secrets"],
-            nio.union(["AsyncHTTPClient", "NIOSSL", "Logging", "Foundation"])),
-        "MagpieDump": room(
+            ["AsyncHTTPClient", "Foundation", "Logging", "NIOCore", "NIOHTTP1", "NIOSSL"]),
+        "ChatSearch": room(
+            4,
+            [
+                "Platform", "RaftCore", "ChatModel", "LSMTree", "Replication", "SearchIndex",
+                "ChatEngine", "ShardStore",
+            ]),
+        "Gateway": room(
+            4, ["ChatModel", "FanOut", "WebSocketCodec", "WireProtocol", "Session"],
+            [
+                "HTTPTypes", "Hummingbird", "HummingbirdCore", "Logging", "NIOCore", "NIOHTTP1",
+                "NIOHTTPTypes", "NIOHTTPTypesHTTP1", "NIOPosix", "NIOSSL", "ServiceLifecycle",
+            ]),
+        "PeerLink": room(4, ["Replication"], ["Logging", "NIOCore", "NIOPosix", "NIOSSL"]),
+        "ChatNode": room(
+            5,
+            [
+                "Platform", "RaftCore", "BlobStore", "ChatModel", "RecordLog", "Secrets", "FanOut",
+                "LSMTree", "Presence", "Replication", "SearchIndex", "ChatEngine", "Session",
+                "ShardStore", "ChatSearch",
+            ]),
+        "MagpieClient": room(
+            5, ["Platform", "ChatModel", "WebSocketCodec", "WireProtocol"],
+            ["NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL"]),
+        "MagpieServer": room(
             6,
             [
-                "Platform", "ChatModel", "ChatEngine", "RecordLog", "RaftCore", "SortedTable",
-                "SearchIndex", "LSMTree", "Replication", "ShardStore",
-            ], ["ArgumentParser", "Glibc"]),
+                "Platform", "ChatModel", "RecordLog", "Secrets", "LSMTree", "Session", "ShardStore",
+                "ACME", "ChatSearch", "Gateway", "PeerLink", "ChatNode",
+            ],
+            [
+                "CZlib", "Configuration", "Foundation", "Logging", "NIOCore", "NIOPosix",
+                "ServiceLifecycle", "UnixSignals", "Yams",
+            ]),
         "MagpieBench": room(
-            6,
-            storage.union([
-                "ChatModel", "ChatEngine", "ShardStore", "WireProtocol", "WebSocketCodec",
-                "MagpieClient", "SearchIndex",
+            7,
+            [
+                "Platform", "RaftCore", "ChatModel", "SortedTable", "LSMTree", "SearchIndex",
+                "WebSocketCodec", "WireProtocol", "ChatEngine", "ShardStore", "MagpieClient",
+            ],
+            [
+                "ArgumentParser", "CLevelDB", "CRocksDB", "Foundation", "Glibc", "Histogram",
+                "NIOCore", "NIOPosix",
             ]),
-            nio.union([
-                "ArgumentParser", "Histogram", "Foundation", "Glibc", "CRocksDB", "CLevelDB",
-            ])),
+        "MagpieDump": room(
+            7,
+            [
+                "Platform", "RaftCore", "ChatModel", "RecordLog", "SortedTable", "LSMTree",
+                "Replication", "SearchIndex", "ChatEngine", "ShardStore",
+            ], ["ArgumentParser", "Glibc"]),
         "MagpieLoad": room(
-            6, ["Platform", "ChatModel", "WireProtocol", "MagpieClient"],
-            nio.union(["ArgumentParser", "Foundation", "Histogram"])),
+            7, ["Platform", "ChatModel", "WireProtocol", "MagpieClient"],
+            ["ArgumentParser", "Foundation", "Histogram", "NIOCore", "NIOPosix"]),
         "MagpieTorture": room(
-            6, storage.union(["ShardStore"]), ["ArgumentParser", "Foundation", "Glibc"]),
+            7,
+            [
+                "Platform", "RaftCore", "ChatModel", "RecordLog", "LSMTree", "Replication",
+                "ShardStore",
+            ], ["ArgumentParser", "Foundation", "Glibc"]),
         "magpie": room(
-            6, ["MagpieServer"],
-            ["ArgumentParser", "AsyncHTTPClient", "Logging", "Foundation", "NIOCore", "NIOSSL"]),
-        "MagpieServer": room(
-            5,
-            storage.union([
-                "ChatModel", "Secrets", "BlobStore", "Presence", "FanOut", "ShardStore",
-                "ChatEngine", "Session", "ChatNode", "Gateway", "PeerLink", "WireProtocol",
-                "ACME",
-            ]),
-            nio.union([
-                "Logging", "ServiceLifecycle", "UnixSignals", "Foundation",
-                "Configuration", "CZlib",
-                "Yams", "NIOSSL",
-            ])),
-        "MagpieClient": room(
-            5,
-            ["Platform", "ChatModel", "RecordLog", "Secrets", "WireProtocol", "WebSocketCodec"],
-            nio.union(["NIOSSL"])),
+            7, ["MagpieServer"],
+            ["ArgumentParser", "AsyncHTTPClient", "Foundation", "Logging", "NIOCore", "NIOSSL"]),
     ]
 
     /// What `module` may not be imported for, or nil when `target` may import it.

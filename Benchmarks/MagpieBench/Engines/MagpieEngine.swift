@@ -12,8 +12,8 @@ import SortedTable
 /// apply, as in a node. What a node does beside storage (rules, sessions) is left out.
 final class MagpieEngine: StorageEngine {
     private static let plain = Keyspace(rawValue: 1)
-    private let pipeline: CommitPipeline
-    private var tree: Tree { pipeline.store.tree }
+    private let store: BenchStore
+    private var tree: Tree { store.tree }
 
     init(_ setup: EngineSetup) throws {
         let keyspaces =
@@ -27,7 +27,7 @@ final class MagpieEngine: StorageEngine {
             memtableBytes: setup.tableBytes ?? setup.budget.writeBufferBytes / buffers)
         tree.blockCacheBytes = setup.budget.blockCacheBytes
         if let bytes = setup.tableBytes { tree.tableBytes = bytes }
-        pipeline = try CommitPipeline(
+        store = try BenchStore(
             directory: setup.directory, options: ShardStoreOptions(tree: tree),
             makeRows: setup.layout == .plain ? Self.plainRow : Self.chatRows())
     }
@@ -37,7 +37,7 @@ final class MagpieEngine: StorageEngine {
     /// A command is the length of the key in one byte, the key and the value.
     func put(_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws {
         let size = 1 + key.count + value.count
-        try pipeline.send(
+        try store.send(
             [UInt8](unsafeUninitializedCapacity: size) { target, count in
                 target[0] = UInt8(key.count)
                 let raw = UnsafeMutableRawBufferPointer(target)
@@ -48,7 +48,7 @@ final class MagpieEngine: StorageEngine {
             })
     }
 
-    private static let plainRow: CommitPipeline.RowMaker = { command, batch in
+    private static let plainRow: BenchStore.RowMaker = { command, batch in
         if command.isEmpty { return }
         command.withUnsafeBytes { raw in
             let end = 1 + Int(raw[0])
@@ -69,7 +69,7 @@ final class MagpieEngine: StorageEngine {
 
     // MARK: Chat rows
 
-    func makeWriter() -> MagpieWriter { MagpieWriter(pipeline) }
+    func makeWriter() -> MagpieWriter { MagpieWriter(store) }
 
     func page(
         _ conversation: ConversationName, below seq: UInt64, rows: Int
@@ -113,10 +113,10 @@ final class MagpieEngine: StorageEngine {
 
     /// A command of a conversation's shared bytes alone: no message is as short.
     func drop(_ conversation: ConversationName) throws {
-        try pipeline.send(conversation.prefix)
+        try store.send(conversation.prefix)
     }
 
-    private static func chatRows() -> CommitPipeline.RowMaker {
+    private static func chatRows() -> BenchStore.RowMaker {
         // Confined to the apply lane.
         nonisolated(unsafe) let builder = ChatRowBuilder()
         return { command, batch in
@@ -139,16 +139,16 @@ final class MagpieEngine: StorageEngine {
 
     // MARK: Life
 
-    func drain() throws { try pipeline.drain() }
+    func drain() throws { try store.drain() }
 
     /// An empty command is behind all that the log holds: when it is visible, so are they.
-    func awaitRecovery() throws { try pipeline.commit([], CommitTicket()) }
+    func awaitRecovery() throws { try store.commit([], CommitTicket()) }
 
-    func flush() throws { try pipeline.cut() }
+    func flush() throws { try store.cut() }
 
     /// The cut is on its way when the checkpoint is asked for: the tree takes it first.
     func checkpoint(to directory: String) throws {
-        try pipeline.cut()
+        try store.cut()
         let promise = Promise<Result<Checkpoint, TreeError>>()
         tree.checkpoint(to: directory) { promise.fulfil($0) }
         _ = try promise.wait().get()
@@ -164,20 +164,20 @@ final class MagpieEngine: StorageEngine {
     /// Misses of the block cache by any thread; compaction passes the cache by.
     var blockReads: UInt64? { tree.statistics.cache.misses }
 
-    func settle() throws { try pipeline.settle() }
-    func close() { pipeline.close() }
+    func settle() throws { try store.settle() }
+    func close() { store.close() }
 }
 
 /// Appends messages; what a command holds is written at ``encode(_:)``.
 final class MagpieWriter: ChatWriter {
     private static let headerBytes = 64
-    private let pipeline: CommitPipeline
+    private let store: BenchStore
     private let ticket = CommitTicket()
 
-    init(_ pipeline: CommitPipeline) { self.pipeline = pipeline }
+    init(_ store: BenchStore) { self.store = store }
 
-    func commit(_ message: ChatMessage) throws { try pipeline.commit(Self.encode(message), ticket) }
-    func load(_ message: ChatMessage) throws { try pipeline.send(Self.encode(message)) }
+    func commit(_ message: ChatMessage) throws { try store.commit(Self.encode(message), ticket) }
+    func load(_ message: ChatMessage) throws { try store.send(Self.encode(message)) }
 
     /// 16 bytes for the conversation, 8 seq, 16 user, 16 cid, 8 time, then the body: as much as a
     /// node's command has.

@@ -74,7 +74,7 @@ final class MagpieCluster: ReplicaCluster, @unchecked Sendable {
                     let answer = try await register("sender\(index)", api)
                     var conversations: [ConversationID] = []
                     for _ in 0..<setting.conversations {
-                        let body = ConversationBody.group(members: others, title: "", cid: nil)
+                        let body = ChangeRequest.createGroup(members: others, title: "", cid: nil)
                         let view = try await api.createConversation(
                             body, token: answer.session.token)
                         conversations.append(view.state.conversation)
@@ -93,7 +93,7 @@ final class MagpieCluster: ReplicaCluster, @unchecked Sendable {
         _ name: String, _ api: APIClient
     ) async throws -> SignedInAnswer {
         try await api.register(
-            AccountBody(
+            Registration(
                 username: name, password: "correct horse battery", displayName: nil,
                 deviceName: "magpie-bench"))
     }

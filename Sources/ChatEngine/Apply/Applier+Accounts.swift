@@ -91,6 +91,8 @@ extension Applier {
             after.avatar = avatar
         }
         if let isVisible = change.isLastSeenVisible { after.isLastSeenVisible = isVisible }
+        let isShown = (after.displayName, after.avatar) != (before.displayName, before.avatar)
+        if isShown, level >= .discreet { noteProfile(user, &after) }
         if after != before { rows.put(.accounts, KeySchema.profile(user), after) }
         if before.isLastSeenVisible, !after.isLastSeenVisible { events.append(.hidden(user: user)) }
         if let credential = change.credential {
@@ -99,12 +101,25 @@ extension Applier {
         return .done
     }
 
-    /// Last seen never goes back, and is never in the future.
+    /// Those who share a conversation with the user hear of it, and those who are away when they
+    /// come back.
+    private mutating func noteProfile(_ user: UserID, _ profile: inout ProfileRow) {
+        if let before = profile.changedMs {
+            rows.delete(.meta, KeySchema.changedProfile(shard, at: before, user))
+        }
+        profile.changedMs = stampMs
+        rows.put(.meta, KeySchema.changedProfile(shard, at: stampMs, user), [])
+        events.append(.profile(user: user))
+    }
+
+    /// Last seen goes back only from a time that is still to come, and is never in the future.
     mutating func setLastSeen(_ user: UserID, atMs: Milliseconds) throws -> CommandResult {
         let key = KeySchema.lastSeen(user)
         let before = try rows.row(.presence, key, NumberRow.self)?.value ?? 0
         let after = min(atMs, stampMs)
-        if after > before { rows.put(.presence, key, NumberRow(after)) }
+        if after > before || (before > stampMs && level >= .discreet) {
+            rows.put(.presence, key, NumberRow(after))
+        }
         return .done
     }
 
@@ -113,12 +128,6 @@ extension Applier {
             throw ServiceError(.notFound, "no such user")
         }
         return row
-    }
-
-    private func checkName(_ name: String, _ field: String) throws {
-        if name.utf8.count > limits.nameBytes {
-            throw ServiceError(.invalidArgument, "\(field): more than \(limits.nameBytes) bytes")
-        }
     }
 }
 

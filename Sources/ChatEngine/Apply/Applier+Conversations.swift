@@ -7,31 +7,40 @@ extension Applier {
         _ conversation: ConversationID, by user: UserID, peer: UserID
     ) throws -> CommandResult {
         if try rows.head(conversation) != nil {
-            _ = try access(conversation, user)
+            var (head, member) = try access(conversation, user)
+            if level >= .discreet, !member.hasTakenPart, head.m == 0 {
+                member.hasTakenPart = true
+                rows.put(.conversations, KeySchema.member(conversation, user), member)
+                noteChange(conversation, &head, cameOrWent: [user], isQuiet: true)
+            }
             return .conversation(conversation, isNew: false)
         }
         var head = try openDirect(conversation, by: user, peer: peer)
-        noteChange(conversation, &head)
+        // Nobody has a conversation in their list in which nothing was said to them.
+        noteChange(conversation, &head, cameOrWent: [user], isQuiet: level >= .discreet)
         return .conversation(conversation, isNew: true)
     }
 
-    /// Writes the rows of a new direct conversation. It begins empty: its two members never change,
-    /// so no entry tells of them.
+    /// Writes the rows of a new direct conversation, or of somebody's notes to themselves. It
+    /// begins empty: its members never change, so no entry tells of them.
     @discardableResult
     mutating func openDirect(
         _ conversation: ConversationID, by user: UserID, peer: UserID
     ) throws -> HeadRow {
-        guard user != peer else {
+        guard user != peer || level >= .discreet else {
             throw ServiceError(.invalidArgument, "user: a direct conversation needs another user")
         }
         var head = HeadRow(kind: .direct, createdBy: user, lastAtMs: stampMs, title: "")
-        head.memberCount = 2
+        head.eras = EntryEras(falls: clockFalls)
+        let members = unique([user, peer]).sorted()
+        head.memberCount = UInt64(members.count)
         rows.put(.conversations, KeySchema.head(conversation), head)
-        var member = MemberRow(role: .member, joinedSeq: 1, floor: 1, joinedM: 0)
-        rows.put(.conversations, KeySchema.member(conversation, user), member)
-        member.hasTakenPart = level < .discreet
-        rows.put(.conversations, KeySchema.member(conversation, peer), member)
-        audiences.set(conversation, Audience(ascending: [user, peer].sorted()))
+        for one in members {
+            var member = MemberRow(role: .member, joinedSeq: 1, floor: 1, joinedM: 0)
+            member.hasTakenPart = one == user || level < .discreet
+            rows.put(.conversations, KeySchema.member(conversation, one), member)
+        }
+        audiences.set(conversation, Audience(ascending: members))
         return head
     }
 
@@ -45,12 +54,13 @@ extension Applier {
             }
             return .conversation(conversation, isNew: false)
         }
-        try checkTitle(group.title)
+        try checkName(group.title, "title")
         try checkUsersOfCall(group.members)
         let others = unique(group.members).filter { $0 != group.creator }
         try checkMembers(0, adding: others.count + 1)
         var head = HeadRow(
             kind: .group, createdBy: group.creator, lastAtMs: stampMs, title: group.title)
+        head.eras = EntryEras(falls: clockFalls)
         let everyone = [group.creator] + others
         let audience = Audience(ascending: everyone.sorted())
         audiences.set(conversation, audience)
@@ -76,7 +86,7 @@ extension Applier {
         guard head.kind == .group, member.role >= .admin else {
             throw ServiceError(.permissionDenied, "only an admin of a group sets its title")
         }
-        try checkTitle(title)
+        try checkName(title, "title")
         if title == head.title { return .done }
         if level >= .discreet {
             // Who left before sees it still.
@@ -87,6 +97,28 @@ extension Applier {
         append(
             .settings(title: title), from: user, to: conversation, &head,
             hears: try audience(conversation))
+        noteChange(conversation, &head)
+        return .done
+    }
+
+    /// Opens or closes a group's history to those who join from now on. What was said before,
+    /// nobody thought of showing.
+    mutating func setHistory(
+        _ conversation: ConversationID, by user: UserID, isOpen: Bool
+    ) throws -> CommandResult {
+        guard level >= .discreet else {
+            throw ServiceError(.unavailable, "not every node runs this release yet")
+        }
+        var (head, member) = try access(conversation, user)
+        guard head.kind == .group, member.role == .owner else {
+            throw ServiceError(
+                .permissionDenied, "only an owner of a group opens its history to newcomers")
+        }
+        if isOpen == (head.openSince != nil) { return .done }
+        let entry = append(
+            .settings(title: nil, isHistoryOpen: isOpen), from: user, to: conversation, &head,
+            hears: try audience(conversation))
+        head.openSince = isOpen ? entry.seq : nil
         noteChange(conversation, &head)
         return .done
     }
@@ -103,9 +135,10 @@ extension Applier {
         after.delivered = max(before.delivered, min(delivered, head.seq), after.read)
         if after == before { return .done }
         if after.read != before.read {
+            let isAtHead = after.read == head.seq
             after.readM =
-                after.read == head.seq
-                ? head.m : try rows.messageNumber(conversation, at: after.read)
+                isAtHead ? head.m : try rows.messageNumber(conversation, at: after.read)
+            after.own = try ownMessages(of: user, in: conversation, head, before, upTo: after.read)
         }
         let isShared = isSmall(head)
         let audience = isShared ? try audience(conversation) : nil
@@ -118,9 +151,26 @@ extension Applier {
         return .done
     }
 
-    func checkTitle(_ title: String) throws {
-        if title.utf8.count > limits.nameBytes {
-            throw ServiceError(.invalidArgument, "title: more than \(limits.nameBytes) bytes")
+    /// A member's own messages above a new read mark. Counts on the side where there is less to
+    /// count: who was away for long may have a great deal on the other.
+    private func ownMessages(
+        of user: UserID, in conversation: ConversationID, _ head: HeadRow, _ before: MarkRow,
+        upTo read: EntrySequence
+    ) throws -> UInt64 {
+        if before.own == 0 || read == head.seq { return 0 }
+        func count(_ seqs: ClosedRange<EntrySequence>) throws -> UInt64 {
+            min(before.own, try rows.messages(of: user, in: conversation, seqs))
+        }
+        return head.seq - read < read - before.read
+            ? try count((read + 1)...head.seq)
+            : before.own - (try count((before.read + 1)...read))
+    }
+
+    /// Names of people, groups, devices and files.
+    func checkName(_ name: String, _ field: String) throws {
+        let bytesMax = level < .discreet ? 256 : limits.nameBytes
+        if name.utf8.count > bytesMax {
+            throw ServiceError(.invalidArgument, "\(field): more than \(bytesMax) bytes")
         }
     }
 

@@ -59,6 +59,11 @@ extension Applier {
         rows.put(.media, key, BlobRow(record))
         return .done
     }
+
+    mutating func retireBlob(_ blob: BlobID) -> CommandResult {
+        if level >= .discreet { rows.put(.media, KeySchema.retired(blob), []) }
+        return .done
+    }
 }
 
 extension RowView {

@@ -57,15 +57,18 @@ extension Applier {
             throw ServiceError(.conflict, "role: the last owner must name another owner first")
         }
         let (floor, joinedM) = (head.seq + 1, head.m)
-        let audience = try audience(conversation).adding(joining, floor: floor)
+        let earlier = try joining.map { try self.earlier(of: $0, in: conversation, head) }
+        let audience = try audience(conversation).adding(
+            zip(joining, earlier).map { ($0, Audience.Reach(first: floor, earlier: $1)) })
         audiences.set(conversation, audience)
-        for user in joining {
+        for (user, earlier) in zip(joining, earlier) {
             let entry = append(
                 .membership(user: user, change: .joined, role: role), from: actor,
                 to: conversation, &head, hears: audience)
             var row = MemberRow(
                 role: role, joinedSeq: entry.seq, floor: floor, joinedM: joinedM)
             row.hasTakenPart = level < .discreet
+            row.earlier = earlier
             rows.put(.conversations, KeySchema.member(conversation, user), row)
         }
         for (user, row) in changing {
@@ -75,6 +78,21 @@ extension Applier {
         let wasSmall = isSmall(before)
         noteChange(conversation, &head, wasSmall: wasSmall, cameOrWent: wasSmall ? [] : joining)
         return .done
+    }
+
+    /// What somebody who joins may read of the time before: what they could read when they left,
+    /// and what was said since the history is open.
+    private func earlier(
+        of user: UserID, in conversation: ConversationID, _ head: HeadRow
+    ) throws -> Stretches {
+        guard level >= .discreet else { return Stretches() }
+        var earlier =
+            try rows.anyMember(conversation, user)?.stretches(upTo: head.seq) ?? Stretches()
+        if let openSince = head.openSince {
+            let known = earlier.ranges.last?.upperBound ?? 0
+            earlier.append(max(openSince, known &+ 1), through: head.seq)
+        }
+        return earlier
     }
 
     private mutating func setRole(

@@ -3,18 +3,32 @@ import LSMTree
 
 /// Messages: send, edit, erase, and the memory that makes each happen once.
 extension Applier {
-    mutating func send(
-        _ conversation: ConversationID, peer: UserID?, by author: Author, _ content: MessageContent
+    /// Does to messages what somebody asks for, once: a repeat gets the first answer.
+    mutating func change(
+        _ conversation: ConversationID, peer: UserID?, by author: Author, _ change: MessageChange
     ) throws -> CommandResult {
-        let digest = SendDigest(conversation, author, .send, content)
-        if let earlier = try rows.recall(digest, atMs: stampMs) { return .sent(earlier) }
+        let digest = SendDigest(conversation, author, change)
+        if let earlier = try rows.recall(digest, atMs: innerMs) { return .sent(earlier) }
+        let entry =
+            switch change {
+            case .send(let content): try send(conversation, peer: peer, by: author, content)
+            case .edit(let target, let content):
+                try edit(conversation, by: author, target: target, content)
+            case .erase(let target): try erase(conversation, by: author, target: target)
+            }
+        return .sent(remember(digest, entry))
+    }
+
+    private mutating func send(
+        _ conversation: ConversationID, peer: UserID?, by author: Author, _ content: MessageContent
+    ) throws -> Entry {
         let isNew = try peer != nil && rows.head(conversation) == nil
         if isNew, let peer {
-            try check(content, floor: 1, head: 0)
+            try check(content, answering: Stretches())
             try openDirect(conversation, by: author.user, peer: peer)
         }
         var (head, member) = try access(conversation, author.user)
-        if !isNew { try check(content, floor: member.floor, head: head.seq) }
+        if !isNew { try check(content, answering: member.stretches(upTo: head.seq)) }
         if !member.hasTakenPart {
             member.hasTakenPart = true
             rows.put(.conversations, KeySchema.member(conversation, author.user), member)
@@ -28,21 +42,23 @@ extension Applier {
         if hadReadAll {
             let own = MarkRow(delivered: entry.seq, read: entry.seq, readM: entry.m)
             rows.put(.conversations, KeySchema.marks(conversation, author.user), own)
+        } else if level >= .discreet {
+            var own = marks
+            own.own += 1
+            rows.put(.conversations, KeySchema.marks(conversation, author.user), own)
         }
         for item in content.media {
             rows.put(.media, KeySchema.shown(conversation, item.blob, at: entry.seq), [])
         }
         noteChange(conversation, &head)
-        return .sent(remember(digest, entry))
+        return entry
     }
 
     /// An edit gives a message new text and mentions; what it answers and its media stand.
-    mutating func edit(
+    private mutating func edit(
         _ conversation: ConversationID, by author: Author, target: EntrySequence,
         _ content: MessageContent
-    ) throws -> CommandResult {
-        let digest = SendDigest(conversation, author, .edit(target), content)
-        if let earlier = try rows.recall(digest, atMs: stampMs) { return .sent(earlier) }
+    ) throws -> Entry {
         var (head, member) = try access(conversation, author.user)
         var (stored, message) = try targetMessage(conversation, target, head, member)
         guard stored.entry.from == author.user else {
@@ -55,7 +71,7 @@ extension Applier {
         var edited = content
         edited.replyTo = message.content.replyTo
         edited.media = message.content.media
-        try check(edited, floor: 1, head: head.seq)
+        try check(edited, answering: nil)
         let isForgetting = level >= .discreet
         if isForgetting { try forget(stored.entry, newest: message.revision, isErased: false) }
         // The message says it; readers get it from there.
@@ -72,15 +88,12 @@ extension Applier {
             .entries, KeySchema.entry(conversation, target),
             EntryCodec.encode(stored.entry, edits: stored.edits + 1))
         noteChange(conversation, &head)
-        return .sent(remember(digest, entry))
+        return entry
     }
 
-    mutating func erase(
+    private mutating func erase(
         _ conversation: ConversationID, by author: Author, target: EntrySequence
-    ) throws -> CommandResult {
-        let nothing = MessageContent(text: "")
-        let digest = SendDigest(conversation, author, .erase(target), nothing)
-        if let earlier = try rows.recall(digest, atMs: stampMs) { return .sent(earlier) }
+    ) throws -> Entry {
         var (head, member) = try access(conversation, author.user)
         var (stored, message) = try targetMessage(conversation, target, head, member)
         let isModerator = head.kind == .group && member.role >= .admin
@@ -91,10 +104,15 @@ extension Applier {
         for item in message.content.media {
             rows.delete(.media, KeySchema.shown(conversation, item.blob, at: target))
         }
+        if level >= .discreet {
+            // Nobody has it to read any more.
+            rows.put(
+                .conversations, KeySchema.erased(conversation, target), UserRow(stored.entry.from))
+        }
         let entry = append(
             .erase(target: target), from: author.user, cid: author.cid, to: conversation, &head,
             hears: try audience(conversation))
-        message.content = nothing
+        message.content = MessageContent(text: "")
         message.isErased = true
         message.revision = entry.seq
         stored.entry.body = .message(message)
@@ -102,15 +120,15 @@ extension Applier {
             .entries, KeySchema.entry(conversation, target),
             EntryCodec.encode(stored.entry, edits: stored.edits))
         noteChange(conversation, &head)
-        return .sent(remember(digest, entry))
+        return entry
     }
 
-    /// The message an edit or erase is about, if the member may read it and it still has content.
+    /// The message that a change is about, if the member may read it and it still has content.
     private func targetMessage(
         _ conversation: ConversationID, _ target: EntrySequence, _ head: HeadRow,
         _ member: MemberRow
     ) throws -> (StoredEntry, Message) {
-        guard target >= member.floor, target <= head.seq else {
+        guard member.stretches(upTo: head.seq).contains(target) else {
             throw ServiceError(.notFound, "target: no such message")
         }
         let stored = try rows.existingEntry(conversation, target)
@@ -161,17 +179,16 @@ extension Applier {
     private func forgetHash(of entry: Entry) throws -> (key: [UInt8], row: DedupRow)? {
         guard let cid = entry.cid else { return nil }
         let key = KeySchema.dedup(entry.conversation, Author(user: entry.from, cid: cid))
-        guard var row: DedupRow = try rows.row(.dedup, key), row.expiryMs > stampMs,
+        guard var row: DedupRow = try rows.row(.dedup, key), row.expiryMs > innerMs,
             row.seq == entry.seq
         else { return nil }
         row.contentHash = DedupRow.forgotten
         return (key, row)
     }
 
-    /// The limits of PROTOCOL on what a sender wrote.
-    private func check(
-        _ content: MessageContent, floor: EntrySequence, head: EntrySequence
-    ) throws {
+    /// Checks the limits of what a sender wrote, and that it answers something they may read;
+    /// nil: what it answers was checked before.
+    private func check(_ content: MessageContent, answering readable: Stretches?) throws {
         if content.text.isEmpty, content.media.isEmpty {
             throw ServiceError(.invalidArgument, "text: must not be empty without media")
         }
@@ -185,11 +202,8 @@ extension Applier {
         if content.media.count > limits.mediaPerMessage {
             throw ServiceError(.invalidArgument, "media: more than \(limits.mediaPerMessage)")
         }
-        for item in content.media where item.name.utf8.count > limits.nameBytes {
-            throw ServiceError(
-                .invalidArgument, "media: a name of more than \(limits.nameBytes) bytes")
-        }
-        if let replyTo = content.replyTo, replyTo < floor || replyTo > head {
+        for item in content.media { try checkName(item.name, "media.name") }
+        if let readable, let replyTo = content.replyTo, !readable.contains(replyTo) {
             throw ServiceError(.invalidArgument, "replyTo: no such entry")
         }
     }
@@ -198,7 +212,7 @@ extension Applier {
 extension Applier {
     /// One client message id, one entry: what was sent is known for ``Limits/dedupMs``.
     private func remember(_ digest: SendDigest, _ entry: Entry) -> Sent {
-        let (expiryMs, isBeyond) = stampMs.addingReportingOverflow(limits.dedupMs)
+        let (expiryMs, isBeyond) = innerMs.addingReportingOverflow(limits.dedupMs)
         let row = DedupRow(
             expiryMs: isBeyond ? .max : expiryMs, seq: entry.seq, m: entry.m, atMs: entry.atMs,
             contentHash: digest.contentHash)

@@ -6,17 +6,29 @@ import LSMTree
 /// Each command checks everything before it writes anything, so that a refusal leaves no trace.
 struct Applier {
     let rows: RowTransaction
+    let shard: UInt16
     let limits: Limits
+    /// The time that people see.
     let stampMs: Milliseconds
+    /// The time by which things expire.
+    let innerMs: Milliseconds
     let level: ShardLevel
+    /// How often the clock fell so far.
+    let clockFalls: UInt64
     var audiences: AudienceCache
     var events: [Event] = []
 
-    init(rows: RowTransaction, limits: Limits, stamp: StampRow, audiences: AudienceCache) {
+    init(
+        rows: RowTransaction, shard: UInt16, limits: Limits, stamp: StampRow,
+        audiences: AudienceCache
+    ) {
         self.rows = rows
+        self.shard = shard
         self.limits = limits
         stampMs = stamp.ms
+        innerMs = stamp.innerMs
         level = stamp.level
+        clockFalls = stamp.falls.count
         self.audiences = audiences
     }
 
@@ -43,22 +55,21 @@ struct Applier {
         case .createDirect(let conversation, let by, let peer):
             try createDirect(conversation, by: by, peer: peer)
         case .createGroup(let group): try createGroup(group)
-        case .send(let conversation, let peer, let by, let content):
-            try send(conversation, peer: peer, by: by, content)
-        case .edit(let conversation, let by, let target, let content):
-            try edit(conversation, by: by, target: target, content)
-        case .erase(let conversation, let by, let target):
-            try erase(conversation, by: by, target: target)
+        case .message(let conversation, let peer, let by, let change):
+            try self.change(conversation, peer: peer, by: by, change)
         case .changeMembers(let conversation, let by, let users, let role):
             try changeMembers(conversation, by: by, users: users, role: role)
         case .setTitle(let conversation, let by, let title):
             try setTitle(conversation, by: by, title: title)
+        case .setHistory(let conversation, let by, let isOpen):
+            try setHistory(conversation, by: by, isOpen: isOpen)
         case .mark(let conversation, let user, let delivered, let read):
             try mark(conversation, user, delivered: delivered, read: read)
         case .touchFeed(let user, let touch): try touchFeed(user, touch)
         case .clearWork(let conversation, let work, let change):
             try clearWork(conversation, work, change: change)
         case .registerBlob(let blob): try registerBlob(blob)
+        case .retireBlob(let blob): retireBlob(blob)
         case .setLastSeen(let user, let atMs): try setLastSeen(user, atMs: atMs)
         case .setMap(let map): try setMap(map)
         case .setKey(let key): try setKey(key)
@@ -96,6 +107,7 @@ struct Applier {
         to conversation: ConversationID, _ head: inout HeadRow, hears audience: Audience,
         previous: EntrySequence = 0, storing stored: EntryBody? = nil
     ) -> Entry {
+        head.eras.goOn(after: head.seq, falls: clockFalls)
         head.seq += 1
         if case .message = body { head.m += 1 }
         head.lastAtMs = stampMs
@@ -114,14 +126,14 @@ struct Applier {
     /// Writes the head of a conversation that changed, and the dirty marks of those whose feeds
     /// must hear of it: all members of a small group, or of one that was small before the change,
     /// so that they learn that they must look at it themselves; and `users` (who came or went) of
-    /// any.
+    /// any. Of a quiet change only these hear.
     mutating func noteChange(
         _ conversation: ConversationID, _ head: inout HeadRow, wasSmall: Bool = false,
-        cameOrWent users: [UserID] = []
+        cameOrWent users: [UserID] = [], isQuiet: Bool = false
     ) {
         head.change += 1
         rows.put(.conversations, KeySchema.head(conversation), head)
-        let isForAll = wasSmall || isSmall(head)
+        let isForAll = !isQuiet && (wasSmall || isSmall(head))
         let change = NumberRow(head.change)
         if isForAll { rows.put(.work, KeySchema.work(conversation, .feeds), change) }
         for user in users {

@@ -34,12 +34,12 @@ package struct ChatEngine {
     package mutating func apply(_ batch: CommandBatch, view: some RowView) throws -> Applied {
         let rows = RowTransaction(over: view)
         let stampKey = KeySchema.stamp(shard: shard)
-        let last = try rows.row(.meta, stampKey, StampRow.self) ?? StampRow(ms: 0, level: .first)
-        let stamp = StampRow(
-            ms: max(batch.stampMs, last.ms), level: max(batch.level, last.level))
+        let last = try rows.row(.meta, stampKey, StampRow.self) ?? StampRow()
+        let stamp = last.after(batch)
         guard stamp.level <= newest else { throw LaterRelease() }
         if stamp != last { rows.put(.meta, stampKey, stamp) }
-        var applier = Applier(rows: rows, limits: limits, stamp: stamp, audiences: audiences)
+        var applier = Applier(
+            rows: rows, shard: shard, limits: limits, stamp: stamp, audiences: audiences)
         // Until the batch is through, the engine has no cache: a throw leaves nothing half told.
         audiences.removeAll()
         var results: [CommandResult] = []
@@ -49,8 +49,9 @@ package struct ChatEngine {
         }
         audiences = applier.audiences
         return Applied(
-            batch: rows.batch(), results: results, events: applier.events, stampMs: stamp.ms,
-            level: stamp.level)
+            batch: rows.batch(), results: results, events: applier.events,
+            innerMs: stamp.innerMs, level: stamp.level,
+            hasOtherTimes: stamp.hasOtherTimes(than: last))
     }
 
     /// Forgets what was cached: after rows came in another way than through ``apply(_:view:)``, or
@@ -81,8 +82,10 @@ package struct Applied: Sendable {
     package var results: [CommandResult]
     /// In the order in which they happened; to be told once the rows are in the tree.
     package var events: [Event]
-    /// The time the batch was applied under.
-    package var stampMs: Milliseconds
+    /// What has expired by then may leave the disk.
+    package var innerMs: Milliseconds
     /// By which rules.
     package var level: ShardLevel
+    /// A clock was put right: much that was written before has quite another time now.
+    package var hasOtherTimes: Bool
 }

@@ -24,7 +24,10 @@ extension ChatQueries {
         let sight = try view.sight(of: member, in: conversation, head)
         return ConversationView(
             kind: head.kind, title: sight.title, memberCount: sight.memberCount, members: members,
-            role: member.role, state: state, lastAtMs: state.last?.atMs ?? head.lastAtMs)
+            role: member.role, state: state,
+            lastAtMs: try state.last?.atMs
+                ?? times(of: conversation, head).shown(head.lastAtMs, of: head.seq),
+            isHistoryOpen: member.left == nil && head.openSince != nil)
     }
 
     /// The part of a conversation that changes often, or nil. One who left sees it as it was then.
@@ -55,13 +58,35 @@ extension ChatQueries {
             }
         }
         let last =
-            seq < sight.first
+            seq < sight.floor
             ? [] : try present([try view.existingEntry(conversation, seq).entry], to: sight)
         return ChangedView(
             conversation: conversation, head: seq, m: m, floor: member.floor,
-            unread: m > own.readM ? m - own.readM : 0, delivered: min(own.delivered, seq),
+            unread: try unread(conversation, asker, own, upTo: seq, m),
+            delivered: min(own.delivered, seq),
             read: min(own.read, seq), marks: marks,
-            last: last.first.map(sight.shown), hasLeft: sight.hasLeft)
+            last: try last.first.map { try times(of: conversation, head).shown(sight.shown($0)) },
+            hasLeft: sight.hasLeft)
+    }
+
+    /// Messages above a member's mark that are still there to be read, and not the member's own.
+    private func unread(
+        _ conversation: ConversationID, _ asker: UserID, _ marks: MarkRow, upTo last: EntrySequence,
+        _ m: MessageNumber
+    ) throws -> UInt64 {
+        guard m > marks.readM, m - marks.readM > marks.own else { return 0 }
+        var left = m - marks.readM - marks.own
+        try view.scan(
+            .conversations, from: KeySchema.erased(conversation, marks.read &+ 1),
+            to: KeySchema.erased(conversation, last &+ 1), isReversed: false
+        ) { key, value in
+            let sender = try view.decode(.conversations, [UInt8](key)) {
+                try UserRow(decoding: [UInt8](value)).user
+            }
+            if sender != asker { left -= 1 }
+            return left > 0
+        }
+        return left
     }
 
     /// Whether a user is a member now.

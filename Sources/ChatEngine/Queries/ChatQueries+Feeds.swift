@@ -2,7 +2,7 @@ import Bytes
 package import ChatModel
 import LSMTree
 
-/// A user's feed: what changed, and the list of conversations.
+/// A user's feed: what changed.
 extension ChatQueries {
     /// The last position of a user's feed; 0 before the first.
     package func feedPosition(_ user: UserID) throws -> FeedPosition {
@@ -43,7 +43,11 @@ extension ChatQueries {
                 position = place.position
                 isStale = try isBehindFeed(of: user, place.conversation)
                 if isStale { return false }
-                if let state = try self.changed(place.conversation, asker: user) {
+                if let head = try view.head(place.conversation),
+                    let member = try view.anyMember(place.conversation, user),
+                    isListed(head, member),
+                    let state = try self.changed(place.conversation, asker: user)
+                {
                     changed.append(state)
                 }
                 return true
@@ -87,39 +91,6 @@ extension ChatQueries {
         let dated = try found.map { (atMs: try view.head($0)?.lastAtMs ?? 0, id: $0) }
         let newest = dated.sorted { ($0.atMs, $1.id) > ($1.atMs, $0.id) }
         return newest.prefix(limits.changedMax).map(\.id)
-    }
-
-    /// Part of the conversations a user is a member of, the one that changed last first. The cursor
-    /// is the feed position below which the next part lies.
-    package func conversations(
-        of user: UserID, cursor: String? = nil, limit: Int? = nil
-    ) throws -> ListView<ConversationView> {
-        var below = FeedPosition.max
-        if let cursor {
-            guard let position = FeedPosition(cursor, radix: 36) else {
-                throw ServiceError(.invalidArgument, "cursor: is not one of ours")
-            }
-            below = position
-        }
-        let count = clamp(limit)
-        var items: [ConversationView] = []
-        var next: FeedPosition?
-        var position = below
-        try view.scan(
-            .feeds, from: KeySchema.feedIndex(user),
-            to: KeySchema.feedIndex(user, from: below), isReversed: true
-        ) { key, _ in
-            if items.count == count {
-                next = position
-                return false
-            }
-            let place = try feedPlace(key)
-            position = place.position
-            let view = try conversation(place.conversation, asker: user)
-            if let view, !view.state.hasLeft { items.append(view) }
-            return true
-        }
-        return ListView(items: items, cursor: next.map { String($0, radix: 36) })
     }
 }
 

@@ -2,6 +2,14 @@ package import ChatModel
 
 /// What live sessions need to know beside pages and lists.
 extension ChatQueries {
+    /// Whether the others hear that somebody types: not before something was said to them.
+    package func mayType(_ user: UserID, in conversation: ConversationID) throws -> Bool {
+        guard let head = try view.head(conversation), head.kind == .group || head.m > 0 else {
+            return false
+        }
+        return try isMember(user, of: conversation)
+    }
+
     /// The members of a small conversation that `asker` belongs to; nil for strangers and for
     /// conversations above ``Limits/smallGroupMembers``, where only watchers hear ephemeral events.
     package func smallAudience(

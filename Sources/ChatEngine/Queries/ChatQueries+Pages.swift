@@ -4,46 +4,48 @@ import LSMTree
 
 /// Pages of a conversation's log.
 extension ChatQueries {
-    /// Entries around an anchor, as they are now, ascending; nil for strangers. What lies outside
-    /// floor…head (for one who left: their own last membership entry) is not there.
+    /// Entries around an anchor, as they are now, ascending; nil for strangers. What the asker may
+    /// not read is not there; below their floor that leaves holes.
     package func page(
         of conversation: ConversationID, asker: UserID, anchor: PageAnchor = .newest,
         limit: Int? = nil
     ) throws -> PageView? {
         guard let (head, member) = try place(of: asker, in: conversation) else { return nil }
         let sight = try view.sight(of: member, in: conversation, head)
-        let span = sight.span(anchor, UInt64(clamp(limit)))
+        let places = sight.places(anchor, UInt64(clamp(limit)))
+        let spans = sight.stretches.entries(at: places)
         let entries: [Entry]
-        if let tails, let span, span.upperBound == head.seq, span.count <= TailCache.tailMax {
+        if let tails, let span = spans.first, spans.count == 1, span.upperBound == head.seq,
+            span.count <= TailCache.tailMax
+        {
             entries = try tails.newest(of: conversation, change: head.change, span: span) {
                 try read(conversation, span)
             }
         } else {
-            entries = try read(conversation, span, of: sight)
+            entries = try spans.flatMap { try read(conversation, $0, of: sight) }
         }
-        let hasMoreBefore = span.map { $0.lowerBound > sight.first } ?? sight.isBelow(anchor)
-        let hasMoreAfter = span.map { $0.upperBound < sight.last } ?? sight.isAbove(anchor)
+        let hasMoreBefore = places.lowerBound > 0
+        let hasMoreAfter = places.upperBound < sight.stretches.count
         let hasMore =
             switch anchor {
             case .newest, .before: hasMoreBefore
             case .after: hasMoreAfter
             case .around: hasMoreBefore || hasMoreAfter
             }
+        let times = try times(of: conversation, head)
+        let shown = entries.map { times.shown(sight.shown($0)) }
         return PageView(
-            conversation: conversation, entries: entries.map(sight.shown), hasMore: hasMore,
+            conversation: conversation, entries: shown, hasMore: hasMore,
             hasMoreBefore: hasMoreBefore, hasMoreAfter: hasMoreAfter, floor: member.floor)
     }
 
     /// The entries of a span: the log is dense, so every one must be there.
     private func read(
-        _ conversation: ConversationID, _ span: ClosedRange<EntrySequence>?,
+        _ conversation: ConversationID, _ span: ClosedRange<EntrySequence>,
         of sight: Sight? = nil
     ) throws -> [Entry] {
-        guard let span, let count = Int(exactly: span.upperBound - span.lowerBound) else {
-            return []
-        }
         var entries: [Entry] = []
-        entries.reserveCapacity(count + 1)
+        entries.reserveCapacity(span.count)
         var next = span.lowerBound
         try view.scan(
             .entries, from: KeySchema.entry(conversation, span.lowerBound),

@@ -11,7 +11,7 @@ extension ChatQueries {
     ) throws -> Sight? {
         guard let (head, member) = try place(of: asker, in: conversation) else { return nil }
         let sight = try view.sight(of: Self.searcher(member), in: conversation, head)
-        return sight.first <= sight.last ? sight : nil
+        return sight.stretches.ranges.isEmpty ? nil : sight
     }
 
     /// Whose rights a search has.
@@ -62,7 +62,8 @@ extension ChatQueries {
     package func entry(
         _ conversation: ConversationID, _ seq: EntrySequence
     ) throws -> Entry? {
-        try view.entry(conversation, seq)?.entry
+        guard let entry = try view.entry(conversation, seq)?.entry else { return nil }
+        return try times(of: conversation)?.shown(entry) ?? entry
     }
 
     /// Visits each seq of a stretch of a conversation with the entry that stands there now, if any.
@@ -71,6 +72,7 @@ extension ChatQueries {
         _ body: (EntrySequence, Entry?) throws -> Void
     ) throws {
         var next = seqs.lowerBound
+        let times = try times(of: conversation)
         try view.scan(
             .entries, from: KeySchema.entry(conversation, seqs.lowerBound),
             to: KeySchema.entry(conversation, seqs.upperBound &+ 1), isReversed: false
@@ -80,7 +82,7 @@ extension ChatQueries {
                 try body(next, nil)
                 next += 1
             }
-            try body(entry.seq, entry)
+            try body(entry.seq, times?.shown(entry) ?? entry)
             next += 1
             return true
         }
@@ -98,6 +100,7 @@ extension ChatQueries {
     ) throws -> [UInt8]? {
         let bounds = KeySchema.bounds(slots: slots)
         var left = limit
+        var times: (of: ConversationID, ShownTimes?)?
         var following: [UInt8]?
         try view.scan(
             .entries, from: key ?? bounds.lower, to: bounds.upper, isReversed: false
@@ -107,7 +110,11 @@ extension ChatQueries {
                 return false
             }
             left -= 1
-            try body(try storedEntry(key, value))
+            let entry = try storedEntry(key, value)
+            if times?.of != entry.conversation {
+                times = (entry.conversation, try self.times(of: entry.conversation))
+            }
+            try body(times?.1?.shown(entry) ?? entry)
             return true
         }
         return following

@@ -12,14 +12,21 @@ package struct ChatQueries<View: RowView> {
     package let view: View
     let limits: Limits
     let tails: TailCache?
+    let shard: (Slot) -> UInt16
 
     /// Questions to `view`.
     ///
-    /// - Parameter tails: newest pages of the same rows; nil: every page is looked up.
-    package init(_ view: View, limits: Limits = Limits(), tails: TailCache? = nil) {
+    /// - Parameters:
+    ///   - tails: newest pages of the same rows; nil: every page is looked up.
+    ///   - shard: the one that owns a slot.
+    package init(
+        _ view: View, limits: Limits = Limits(), tails: TailCache? = nil,
+        shard: @escaping (Slot) -> UInt16 = { _ in 0 }
+    ) {
         self.view = view
         self.limits = limits
         self.tails = tails
+        self.shard = shard
     }
 
     /// The change counter of a conversation; nil when there is none.
@@ -71,72 +78,17 @@ package struct ChatQueries<View: RowView> {
         return try view.row(.presence, KeySchema.lastSeen(user), NumberRow.self)?.value
     }
 
-    /// What is kept about an upload, or nil.
-    package func blob(_ blob: BlobID) throws -> BlobRecord? {
-        try view.row(.media, KeySchema.blob(blob), BlobRow.self)?.record
-    }
-
-    /// What an earlier try of a send, edit or erase came to, while that is remembered; nil for
-    /// other commands. The media of its content need no more than ids and names.
+    /// What an earlier try of a change came to, while that is remembered. The media of its content
+    /// need no more than ids and names.
     ///
-    /// - Parameter nowMs: milliseconds since 1970.
     /// - Throws: ``ServiceError`` `conflict` when the client's id was used for other content.
-    package func recall(_ command: Command, nowMs: Milliseconds) throws -> Sent? {
-        guard let digest = SendDigest(command) else { return nil }
-        return try view.recall(digest, atMs: nowMs)
-    }
-
-    /// Whether a user may put a blob into a message: they uploaded it, or an entry they may read
-    /// shows it. Looks through at most ``ChatQueries/scanMax`` of their conversations.
-    package func mayAttach(_ user: UserID, _ blob: BlobID) throws -> Bool {
-        guard let record = try self.blob(blob) else { return false }
-        if record.uploader == user { return true }
-        var isShown = false
-        try scanFeed(of: user) { conversation, _ in
-            guard let sight = try view.sight(of: user, in: conversation) else { return true }
-            try view.scan(
-                .media, from: KeySchema.shown(conversation, blob, at: sight.first),
-                to: KeySchema.shown(conversation, blob, at: sight.last &+ 1), isReversed: false
-            ) { _, _ in
-                isShown = true
-                return false
-            }
-            return !isShown
-        }
-        return isShown
-    }
-
-    /// Those of `others` who share a direct conversation or a small group with a user and have
-    /// taken part in it: who was only put into one shows nobody whether they are there. Goes
-    /// through at most ``ChatQueries/scanMax`` of the user's conversations, and once however many
-    /// are asked about.
-    package func contacts(of user: UserID, among others: Set<UserID>) throws -> Set<UserID> {
-        var strangers = others
-        guard !strangers.isEmpty else { return [] }
-        try scanFeed(of: user) { conversation, leftSeq in
-            guard leftSeq == nil, let head = try view.head(conversation), isSmall(head),
-                try view.member(conversation, user) != nil
-            else { return true }
-            // Rows side by side cost little; past members have some, too, and there may be many.
-            var left = strangers.count * 4
-            var isWhole = true
-            try view.scanMembers(conversation) { member, row in
-                if row.isContact { strangers.remove(member) }
-                left -= 1
-                isWhole = left > 0
-                return isWhole
-            }
-            if !isWhole {
-                strangers = try strangers.filter { try !isContact($0, in: conversation) }
-            }
-            return !strangers.isEmpty
-        }
-        return others.subtracting(strangers)
-    }
-
-    /// Whether a member has taken part in a conversation: then others in it see them come and go.
-    package func isContact(_ user: UserID, in conversation: ConversationID) throws -> Bool {
-        try view.anyMember(conversation, user)?.isContact ?? false
+    package func recall(
+        _ change: MessageChange, by author: Author, in conversation: ConversationID
+    ) throws -> Sent? {
+        let stamp: StampRow? = try view.row(
+            .meta, KeySchema.stamp(shard: shard(conversation.slot)))
+        let digest = SendDigest(conversation, author, change)
+        return try view.recall(digest, atMs: stamp?.innerMs ?? 0)
     }
 
     /// Conversations of one user that a search through all of them looks at, newest first.

@@ -3,14 +3,17 @@ package import ChatModel
 /// What one who is or was a member may see of a conversation. Pages, lists, resumes, searches and
 /// files all ask this; live events have the same bounds in their ``Audience``.
 ///
-/// Who came later sees nothing from before. Who went sees what stood when they went.
+/// People see what was said while they were members, and whatever a group opened to newcomers. Who
+/// went sees what stood when they went.
 package struct Sight: Equatable, Sendable {
     /// Of which conversation.
     package let conversation: ConversationID
-    /// The first seq they may read.
-    package let first: EntrySequence
-    /// The last one; below `first` when there is nothing to read.
-    package let last: EntrySequence
+    /// All that they may read.
+    package let stretches: Stretches
+    /// The first seq of their last membership: from there on nothing is missing.
+    let floor: EntrySequence
+    /// The last entry of it.
+    let last: EntrySequence
     /// Shown to people; empty for direct ones.
     package let title: String
     let m: MessageNumber
@@ -22,7 +25,8 @@ package struct Sight: Equatable, Sendable {
         _ conversation: ConversationID, _ head: HeadRow, _ member: MemberRow, formerTitle: String?
     ) {
         self.conversation = conversation
-        first = member.floor
+        stretches = member.stretches(upTo: head.seq)
+        floor = member.floor
         last = member.left?.seq ?? head.seq
         title = formerTitle ?? head.title
         m = member.left?.m ?? head.m
@@ -30,63 +34,46 @@ package struct Sight: Equatable, Sendable {
         hasLeft = member.left != nil
     }
 
-    /// Whether a message says now what it said in their time.
-    package func sees(_ message: Message) -> Bool { message.revision <= last }
+    /// Whether every message says what it said when they could read it: nothing was changed while
+    /// they were away.
+    package var isWhole: Bool { !hasLeft && stretches.ranges.count <= 1 }
 
-    /// An entry as they may see it. The edit of a message from before their time is there, since
-    /// seqs have no holes, but says nothing. What was changed after their time is not kept as it
-    /// was, so for them it is erased.
+    /// Whether a message says now what it said in their time.
+    package func sees(_ message: Message) -> Bool { stretches.contains(message.revision) }
+
+    /// An entry as they may see it. A change to a message that they may not read is there, since
+    /// seqs have no holes, but says nothing. What was changed when they were not there is not kept
+    /// as it was, so for them it is erased.
     func shown(_ entry: Entry) -> Entry {
-        switch entry.body {
-        case .edit(let target, _) where target < first:
-            return entry.withoutContent
-        case .message(let message) where !sees(message):
-            var entry = entry
+        guard case .message(let message) = entry.body else {
+            let isHidden = entry.body.target.map { !stretches.contains($0) } ?? false
+            return isHidden ? entry.withoutContent : entry
+        }
+        var entry = entry
+        if !sees(message) {
             entry.body = .message(
                 Message(content: MessageContent(text: ""), isErased: true, revision: entry.seq))
-            return entry
-        default: return entry
         }
+        return entry
     }
 
-    /// The page's seqs; nil when it is empty.
-    func span(_ anchor: PageAnchor, _ count: UInt64) -> ClosedRange<EntrySequence>? {
-        guard first <= last else { return nil }
+    /// Which of the entries that they may read a page shows, counted from 0.
+    func places(_ anchor: PageAnchor, _ count: UInt64) -> Range<UInt64> {
+        let all = stretches.count
+        func back(from end: UInt64) -> Range<UInt64> { (end > count ? end - count : 0)..<end }
         switch anchor {
-        case .newest:
-            return back(from: last, count)
-        case .before(let seq):
-            return seq <= first ? nil : back(from: min(seq - 1, last), count)
+        case .newest: return back(from: all)
+        case .before(let seq): return back(from: seq == 0 ? 0 : stretches.count(upTo: seq - 1))
         case .after(let seq):
-            return seq >= last ? nil : forth(from: max(seq + 1, first), count)
+            let start = stretches.count(upTo: seq)
+            return start..<min(all, start + count)
         case .around(let seq):
+            guard all > 0 else { return 0..<0 }
             // Half of the page below the middle; what one side lacks the other gets.
-            let middle = min(max(seq, first), last)
-            let below = min(count / 2, middle - first)
-            let above = min(count - 1 - below, last - middle)
-            let lower = back(from: middle, count - above).lowerBound
-            return lower...(middle + above)
+            let middle = min(seq == 0 ? 0 : stretches.count(upTo: seq - 1), all - 1)
+            let below = min(count / 2, middle)
+            return back(from: min(all, middle - below + count))
         }
-    }
-
-    /// Whether readable entries lie before an empty page.
-    func isBelow(_ anchor: PageAnchor) -> Bool {
-        if case .after = anchor { return first <= last }
-        return false
-    }
-
-    /// Whether readable entries lie after an empty page.
-    func isAbove(_ anchor: PageAnchor) -> Bool {
-        if case .before = anchor { return first <= last }
-        return false
-    }
-
-    private func back(from end: EntrySequence, _ count: UInt64) -> ClosedRange<EntrySequence> {
-        (end - first >= count ? end - count + 1 : first)...end
-    }
-
-    private func forth(from start: EntrySequence, _ count: UInt64) -> ClosedRange<EntrySequence> {
-        start...(last - start >= count ? start + count - 1 : last)
     }
 }
 

@@ -20,8 +20,14 @@ extension KeySchema {
         else { return nil }
         let tail = UnsafeRawBufferPointer(rebasing: key[partitionBytes...])
         guard keyspace != .meta else {
-            guard slot >= Slot.count, tail.count == 1 else { return nil }
-            switch tail[0] {
+            guard slot >= Slot.count, let field = tail.first else { return nil }
+            if field == 3, tail.count == 25, let ms = number(tail, at: 1),
+                let user = id(tail, at: 9)
+            {
+                return "changed profile user \(user) at \(ms)"
+            }
+            guard tail.count == 1 else { return nil }
+            switch field {
             case 0: return "stamp of shard \(Int(slot) - Slot.count)"
             case 1 where slot == UInt16(Slot.count): return "map of the cluster"
             case 2 where slot == UInt16(Slot.count): return "key of the cluster"
@@ -54,6 +60,7 @@ extension KeySchema {
         case (.conversations, 1, 16): id(rest, at: 0).map { ("member", "user \($0)") }
         case (.conversations, 2, 16): id(rest, at: 0).map { ("marks", "user \($0)") }
         case (.conversations, 3, 8): number(rest, at: 0).map { ("former title", "until seq \($0)") }
+        case (.conversations, 4, 8): number(rest, at: 0).map { ("erased", "seq \($0)") }
         case (.accounts, 0, 0): ("profile", "")
         case (.accounts, 1, 0): ("credential", "")
         case (.accounts, 2, 16): id(rest, at: 0).map { ("device", "device \($0)") }
@@ -62,6 +69,7 @@ extension KeySchema {
         case (.feeds, 2, 24): indexWords(rest)
         case (.feeds, 3, 16): id(rest, at: 0).map { ("large index", "conversation \($0)") }
         case (.media, 0, 0): ("blob", "")
+        case (.media, 2, 0): ("retired blob", "")
         case (.media, 1, 24): shownWords(rest)
         case (.presence, 0, 0): ("last seen", "")
         case (.work, _, 0): ("work kind \(field)", "")

@@ -2,38 +2,14 @@ import Bytes
 package import ChatModel
 package import LSMTree
 
-/// Where every row of the service lies.
+/// The keys of all rows of the service.
 ///
-/// Each key starts with a slot (u16, big endian) and 16 bytes: the partition. So a partition is one
-/// prefix of 18 bytes, a slot one range, and a shard a set of ranges.
+/// Each key starts with a slot and 16 bytes of an id: the partition. So a partition is one prefix
+/// of 18 bytes, a slot one range, and a shard a set of ranges. Integers are big endian, so byte
+/// order is numeric order. Slots end at 0x3FFF; 0x4000 + shard holds the rows of a shard as a
+/// whole.
 ///
-/// ```text
-/// keyspace       partition      then                              value (RowFormat)
-/// entries      1 conversation   seq u64                           an entry (EntryCodec)
-/// conversations2 conversation   0                                 head
-///                               1, user 16                        member
-///                               2, user 16                        marks
-///                               3, seq u64                        the title until then
-/// accounts     3 user           0                                 profile
-///                               1                                 credential bytes
-///                               2, device 16                      device
-/// feeds        4 user           0                                 feed head
-///                               1, conversation 16                feed row
-///                               2, position u64, conversation 16  nothing (index)
-///                               3, conversation 16                nothing (large conversations)
-/// dedup        5 conversation   user 16, cid 16                   dedup, expiring
-/// media        6 blob           0                                 blob record
-///                conversation   1, blob 16, seq u64               nothing (who may attach it)
-/// presence     7 user           0                                 last seen
-/// work         8 conversation   kind u8                           change: all members
-///                               kind u8, user 16                  change: this user
-/// meta         9 0x4000+shard, 16 zero bytes, 0                   last stamp of the shard
-///                0x4000, 16 zero bytes, 1                         the cluster's map
-///                0x4000, 16 zero bytes, 2                         the cluster's key
-/// ```
-///
-/// Slots end at 0x3FFF; 0x4000 + shard holds what belongs to a shard as a whole. Integers are big
-/// endian.
+/// Layout: docs/formats/rows.md.
 package enum KeySchema {
     /// Every keyspace with what a tree must know, ascending by number.
     package static let all: [KeyspaceOptions] = [
@@ -106,6 +82,14 @@ package enum KeySchema {
         return key.bytes
     }
 
+    /// That a message was erased.
+    static func erased(_ conversation: ConversationID, _ seq: EntrySequence) -> [UInt8] {
+        var key = partition(conversation)
+        key.append(UInt8(4))
+        key.append(seq)
+        return key.bytes
+    }
+
     static func profile(_ user: UserID) -> [UInt8] { key(user, 0) }
     static func credential(_ user: UserID) -> [UInt8] { key(user, 1) }
     static func device(_ user: UserID, _ device: DeviceID) -> [UInt8] { key(user, 2, device) }
@@ -143,6 +127,7 @@ package enum KeySchema {
     }
 
     static func blob(_ blob: BlobID) -> [UInt8] { key(blob, 0) }
+    static func retired(_ blob: BlobID) -> [UInt8] { key(blob, 2) }
     static func shown(_ conversation: ConversationID, _ blob: BlobID) -> [UInt8] {
         key(conversation, 1, blob)
     }
@@ -172,6 +157,16 @@ package enum KeySchema {
     static var clusterMap: [UInt8] { own(0, field: 1) }
     /// What the cluster signs with, in the meta shard.
     static var clusterKey: [UInt8] { own(0, field: 2) }
+
+    /// That a user's name or picture changed, for those who were away.
+    static func changedProfile(
+        _ shard: UInt16, at ms: Milliseconds, _ user: UserID? = nil
+    ) -> [UInt8] {
+        var key = OrderedKey(capacity: 43)
+        key.append(raw: own(shard, field: 3))
+        key.append(ms)
+        return key.bytes + (user?.bytes ?? [])
+    }
 
     private static func own(_ shard: UInt16, field: UInt8) -> [UInt8] {
         var key = OrderedKey(capacity: 19)

@@ -7,6 +7,8 @@ struct ProfileRow: StoredRow {
     var displayName: String
     var avatar: String
     var isLastSeenVisible: Bool
+    /// When the shown name or the picture was last changed, if since version 0.1.0.
+    var changedMs: Milliseconds?
 
     init(name: String, displayName: String, avatar: String = "", isLastSeenVisible: Bool = true) {
         self.name = name
@@ -17,9 +19,11 @@ struct ProfileRow: StoredRow {
 
     init(decoding bytes: [UInt8]) throws {
         self = try RowFormat.read(bytes) { reader in
-            ProfileRow(
+            var row = ProfileRow(
                 name: try reader.readText(), displayName: try reader.readText(),
                 avatar: try reader.readText(), isLastSeenVisible: try reader.readFlag())
+            row.changedMs = try RowFormat.readRest(&reader)
+            return row
         }
     }
 
@@ -29,6 +33,7 @@ struct ProfileRow: StoredRow {
             writer.write(text: displayName)
             writer.write(text: avatar)
             writer.write(flag: isLastSeenVisible)
+            if let changedMs { writer.write(varint: changedMs) }
         }
     }
 }
@@ -49,23 +54,16 @@ struct DeviceRow: StoredRow {
     /// When it was last used, to a day.
     var lastUsedMs: Milliseconds { usedAtMs ?? createdAtMs }
 
-    /// Whether a use now is worth noting.
+    /// Whether a use now is worth noting: a day after the last, or when that is still to come.
     func isUseNews(at nowMs: Milliseconds) -> Bool {
-        nowMs > lastUsedMs && nowMs - lastUsedMs >= 86_400_000
+        max(nowMs, lastUsedMs) - min(nowMs, lastUsedMs) >= 86_400_000
     }
 
     init(decoding bytes: [UInt8]) throws {
         self = try RowFormat.read(bytes) { reader in
             var row = DeviceRow(
                 createdAtMs: try reader.readVarint(), name: try reader.readText())
-            if reader.remaining > 0 {
-                let start = reader.offset
-                let usedAtMs = try reader.readVarint()
-                guard usedAtMs > row.createdAtMs else {
-                    throw DecodeError.invalid(offset: start, what: "use of a device")
-                }
-                row.usedAtMs = usedAtMs
-            }
+            row.usedAtMs = try RowFormat.readRest(&reader)
             return row
         }
     }

@@ -1,31 +1,11 @@
 import Bytes
 import ChatModel
 
-/// Values of the rows that ``KeySchema`` places; entries have ``EntryCodec``.
+/// Values of the rows that ``KeySchema`` places; ``EntryCodec`` has those of entries. Fields that
+/// later releases added are at the end of a row and absent where they say nothing, so older rows
+/// stay valid.
 ///
-/// ```text
-/// head        version 1, kind u8, head, m, change, memberCount, ownerCount (varints),
-///             createdBy 16, lastAtMs varint, title text
-/// member      version 1, role u8 (+ 0x80 while they have not taken part), joinedSeq, floor,
-///             joinedM (varints), how they left u8: 0 not, 1 seq and m (varints), 2 these and the
-///             member count
-/// title       version 1, text
-/// marks       version 1, delivered, read, readM (varints)
-/// profile     version 1, name, displayName, avatar (texts), isLastSeenVisible flag
-/// credential  the bytes that Secrets made
-/// device      version 1, createdAtMs varint, name text
-/// feed head   version 1, position varint
-/// feed row    version 1, position, head, m, change (varints), flag, leftSeq varint when it is 1,
-///             isLarge flag
-/// dedup       expiryMs u64 LE (read by the tree), version 1, seq, m, atMs (varints),
-///             content hash u64 LE
-/// blob        version 1, then the record as in a command
-/// number      version 1, varint (last seen, work)
-/// stamp       version 1, ms varint, level u8 when it is above 1
-/// ```
-///
-/// Valid when every field is and no byte is left over. Worked example: marks delivered 5, read 3,
-/// readM 2 are `01 05 03 02`. Known weakness: no checksum of their own; the block has one.
+/// Layout: docs/formats/rows.md.
 enum RowFormat {
     static let version: UInt8 = 1
 
@@ -43,6 +23,15 @@ enum RowFormat {
             try expectVersion(&reader)
             return try body(&reader)
         }
+    }
+
+    /// What stands at the end of a row only when it is not 0.
+    static func readRest(_ reader: inout ByteReader) throws(DecodeError) -> UInt64? {
+        guard reader.remaining > 0 else { return nil }
+        let start = reader.offset
+        let value = try reader.readVarint()
+        guard value > 0 else { throw .invalid(offset: start, what: "end of a row") }
+        return value
     }
 
     static func expectVersion(_ reader: inout ByteReader) throws(DecodeError) {
@@ -73,6 +62,10 @@ struct HeadRow: StoredRow {
     /// Stamp of the newest entry, or of the creation.
     var lastAtMs: Milliseconds
     var title: String
+    /// Whoever joins may read from this entry on.
+    var openSince: EntrySequence?
+    /// What was written while the clock was wrong.
+    var eras = EntryEras()
 
     init(kind: ConversationKind, createdBy: UserID, lastAtMs: Milliseconds, title: String) {
         self.kind = kind
@@ -93,6 +86,10 @@ struct HeadRow: StoredRow {
             (row.seq, row.m, row.change) = (counters[0], counters[1], counters[2])
             (row.memberCount, row.ownerCount) = (counters[3], counters[4])
             guard row.m <= row.seq else { throw DecodeError.invalid(offset: 3, what: "m") }
+            if reader.remaining == 0 { return row }
+            let openSince = try reader.readVarint()
+            row.openSince = openSince > 0 ? openSince : nil
+            if reader.remaining > 0 || openSince == 0 { row.eras = try EntryEras(&reader) }
             return row
         }
     }
@@ -106,6 +103,8 @@ struct HeadRow: StoredRow {
             writer.write(id: createdBy)
             writer.write(varint: lastAtMs)
             writer.write(text: title)
+            if openSince != nil || !eras.isEmpty { writer.write(varint: openSince ?? 0) }
+            if !eras.isEmpty { eras.write(&writer) }
         }
     }
 }
@@ -123,6 +122,8 @@ struct MemberRow: StoredRow {
     var left: LeftMark?
     /// False while others have only put them there.
     var hasTakenPart = true
+    /// What they may read of the time before the floor.
+    var earlier = Stretches()
 
     struct LeftMark: Equatable {
         var seq: EntrySequence
@@ -133,6 +134,16 @@ struct MemberRow: StoredRow {
 
     /// Others who are there see them come and go.
     var isContact: Bool { left == nil && hasTakenPart }
+
+    /// All that they may read of a conversation that ends at `head`.
+    func stretches(upTo head: EntrySequence) -> Stretches {
+        var all = earlier
+        all.append(floor, through: left?.seq ?? head)
+        return all
+    }
+
+    /// What they hear of while they are there.
+    var reach: Audience.Reach { Audience.Reach(first: floor, earlier: earlier) }
 
     private static let notTakenPart: UInt8 = 0x80
 
@@ -168,8 +179,29 @@ struct MemberRow: StoredRow {
                     seq: try reader.readVarint(), m: try reader.readVarint(),
                     memberCount: left == 2 ? try reader.readVarint() : 0)
             }
+            if reader.remaining > 0 {
+                row.earlier = try Self.readEarlier(&reader, below: row.floor)
+            }
             return row
         }
+    }
+
+    private static func readEarlier(
+        _ reader: inout ByteReader, below floor: EntrySequence
+    ) throws -> Stretches {
+        let start = reader.offset
+        var ranges: [ClosedRange<EntrySequence>] = []
+        for _ in 0..<(try reader.readCount(max: Stretches.countMax)) {
+            let (first, last) = (try reader.readVarint(), try reader.readVarint())
+            guard first >= 1, first <= last, last < floor else {
+                throw DecodeError.invalid(offset: start, what: "earlier entries")
+            }
+            ranges.append(first...last)
+        }
+        guard let earlier = Stretches(stored: ranges), !ranges.isEmpty else {
+            throw DecodeError.invalid(offset: start, what: "earlier entries")
+        }
+        return earlier
     }
 
     func encoded() -> [UInt8] {
@@ -178,11 +210,20 @@ struct MemberRow: StoredRow {
             writer.write(varint: joinedSeq)
             writer.write(varint: floor)
             writer.write(varint: joinedM)
-            guard let left else { return writer.write(UInt8(0)) }
-            writer.write(UInt8(left.memberCount > 0 ? 2 : 1))
-            writer.write(varint: left.seq)
-            writer.write(varint: left.m)
-            if left.memberCount > 0 { writer.write(varint: left.memberCount) }
+            if let left {
+                writer.write(UInt8(left.memberCount > 0 ? 2 : 1))
+                writer.write(varint: left.seq)
+                writer.write(varint: left.m)
+                if left.memberCount > 0 { writer.write(varint: left.memberCount) }
+            } else {
+                writer.write(UInt8(0))
+            }
+            if earlier.ranges.isEmpty { return }
+            writer.write(varint: UInt64(earlier.ranges.count))
+            for range in earlier.ranges {
+                writer.write(varint: range.lowerBound)
+                writer.write(varint: range.upperBound)
+            }
         }
     }
 }
@@ -192,6 +233,8 @@ struct MarkRow: StoredRow {
     var delivered: EntrySequence
     var read: EntrySequence
     var readM: MessageNumber
+    /// Messages above `read` that are the member's own: nobody has those to read.
+    var own: UInt64 = 0
 
     init(delivered: EntrySequence, read: EntrySequence, readM: MessageNumber) {
         self.delivered = delivered
@@ -201,9 +244,10 @@ struct MarkRow: StoredRow {
 
     init(decoding bytes: [UInt8]) throws {
         self = try RowFormat.read(bytes) { reader in
-            let row = MarkRow(
+            var row = MarkRow(
                 delivered: try reader.readVarint(), read: try reader.readVarint(),
                 readM: try reader.readVarint())
+            row.own = try RowFormat.readRest(&reader) ?? 0
             guard row.readM <= row.read, row.read <= row.delivered else {
                 throw DecodeError.invalid(offset: 1, what: "marks")
             }
@@ -216,6 +260,7 @@ struct MarkRow: StoredRow {
             writer.write(varint: delivered)
             writer.write(varint: read)
             writer.write(varint: readM)
+            if own > 0 { writer.write(varint: own) }
         }
     }
 }
@@ -265,33 +310,17 @@ struct DedupRow: StoredRow {
     }
 }
 
-/// How far a shard has come: the time of its last batch, and by which rules it goes.
-struct StampRow: StoredRow {
-    /// Milliseconds since 1970.
-    var ms: Milliseconds
-    var level: ShardLevel
+/// A lone user: whose message was erased.
+struct UserRow: StoredRow {
+    var user: UserID
 
-    init(ms: Milliseconds, level: ShardLevel) {
-        self.ms = ms
-        self.level = level
-    }
+    init(_ user: UserID) { self.user = user }
 
     init(decoding bytes: [UInt8]) throws {
-        self = try RowFormat.read(bytes) { reader in
-            let ms = try reader.readVarint()
-            if reader.remaining == 0 { return StampRow(ms: ms, level: .first) }
-            let level = ShardLevel(rawValue: try reader.readByte())
-            guard level > .first else { throw DecodeError.invalid(offset: 2, what: "level") }
-            return StampRow(ms: ms, level: level)
-        }
+        self.user = try RowFormat.read(bytes) { try $0.readID() }
     }
 
-    func encoded() -> [UInt8] {
-        RowFormat.write { writer in
-            writer.write(varint: ms)
-            if level > .first { writer.write(level.rawValue) }
-        }
-    }
+    func encoded() -> [UInt8] { RowFormat.write { $0.write(id: user) } }
 }
 
 /// A lone number: last seen, a work row's change, a feed's head.

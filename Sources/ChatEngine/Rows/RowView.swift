@@ -100,6 +100,24 @@ extension RowView {
         return try decode(.entries, key) { try EntryCodec.messageNumber(bytes) }
     }
 
+    /// How many messages of a user stand in a part of a conversation.
+    func messages(
+        of user: UserID, in conversation: ConversationID, _ seqs: ClosedRange<EntrySequence>
+    ) throws -> UInt64 {
+        var count: UInt64 = 0
+        try scan(
+            .entries, from: KeySchema.entry(conversation, seqs.lowerBound),
+            to: KeySchema.entry(conversation, seqs.upperBound &+ 1), isReversed: false
+        ) { key, value in
+            let isOwn = try decode(.entries, [UInt8](key)) {
+                try EntryCodec.isMessage(value, from: user)
+            }
+            if isOwn { count += 1 }
+            return true
+        }
+        return count
+    }
+
     func head(_ conversation: ConversationID) throws -> HeadRow? {
         try row(.conversations, KeySchema.head(conversation))
     }
@@ -124,7 +142,9 @@ extension RowView {
         let key = KeySchema.marks(conversation, user)
         guard var row: MarkRow = try row(.conversations, key) else { return spared }
         row.delivered = max(row.delivered, spared.delivered)
-        if row.read < spared.read { (row.read, row.readM) = (spared.read, spared.readM) }
+        if row.read < spared.read {
+            (row.read, row.readM, row.own) = (spared.read, spared.readM, 0)
+        }
         return row
     }
 
@@ -152,13 +172,13 @@ extension RowView {
     /// The present members.
     func audience(_ conversation: ConversationID) throws -> Audience {
         var members: [UserID] = []
-        var floors: [EntrySequence] = []
+        var reaches: [Audience.Reach] = []
         try scanMembers(conversation) { user, row in
             guard row.left == nil else { return true }
             members.append(user)
-            floors.append(row.floor)
+            reaches.append(row.reach)
             return true
         }
-        return Audience(ascending: members, floors: floors)
+        return Audience(ascending: members, reaches: reaches)
     }
 }

@@ -122,7 +122,7 @@ extension ChatNode {
         let ticket = tickets.issue(
             identity, random: seams.random.bytes(18), nowMs: monotonicMs,
             wallMs: seams.clock.wallMilliseconds(), lifeMs: configuration.limits.ticketMs)
-        guard let ticket else { return refuse(answer, Self.overloaded) }
+        guard let ticket else { return refuse(answer, .overloaded) }
         later { answer(.success(ticket)) }
     }
 
@@ -169,6 +169,9 @@ extension ChatNode {
         if let avatar = request.avatar, !avatar.isEmpty, BlobID(avatar) == nil {
             return refuse(answer, ServiceError(.invalidArgument, "avatar: no blob id"))
         }
+        // Everybody who knows them hears of it.
+        let isShown = request.displayName != nil || request.avatar != nil
+        if isShown, let refusal = messageRefusal(identity.user) { return refuse(answer, refusal) }
         guard let password = request.password else {
             return change(identity, request, credential: nil, answer: answer)
         }

@@ -5,14 +5,11 @@ import Platform
 import Replication
 import Session
 import ShardStore
+import Synchronization
 
 /// The three ways off the caller's thread: to a read lane, to a hash lane, to the log.
 extension ChatNode {
     typealias Queries = ChatQueries<Snapshot>
-
-    /// What a full queue says.
-    static let overloaded = ServiceError(
-        .unavailable, "the server is overloaded", retryAfterMs: NodeLimits.retryMs)
 
     /// How new the rows must be that a question is answered from.
     enum Freshness: Sendable {
@@ -57,7 +54,7 @@ extension ChatNode {
                 case .failure(let error): answer(.failure(error))
                 }
             }
-            if !isQueued { refuse(answer, Self.overloaded) }
+            if !isQueued { refuse(answer, .overloaded) }
         }
     }
 
@@ -72,16 +69,15 @@ extension ChatNode {
         // Alone this node is all there is.
         if cluster.isAlone { return next(nil) }
         if let refusal = refusalOfOutsider { return next(refusal) }
-        if !consensusBox.put(.read(ReadBarrier(shards: wanted, done: next))) {
-            next(Self.overloaded)
-        }
+        if !store.confirm(wanted, done: next) { next(.overloaded) }
     }
 
     /// Runs `body` over the rows as they are now, on the caller's lane.
     func attempt<Value>(_ body: (Queries) throws -> Value) -> Result<Value, ServiceError> {
         do {
             let queries = Queries(
-                store.tree.snapshot(), limits: configuration.limits, tails: tails)
+                store.tree.snapshot(), limits: configuration.limits, tails: tails,
+                shard: { [shards] in UInt16(shards.shard(of: $0)) })
             return .success(try body(queries))
         } catch let error as ServiceError {
             return .failure(error)
@@ -95,17 +91,12 @@ extension ChatNode {
     func hash<Value>(
         for asker: Asker, _ answer: @escaping Answer<Value>, _ job: @escaping @Sendable () -> Void
     ) {
-        if !hashers.run(for: asker, job) { refuse(answer, Self.overloaded) }
+        if !hashers.run(for: asker, job) { refuse(answer, .overloaded) }
     }
 
     /// Answers a refusal from another thread than the caller's.
     func refuse<Value>(_ answer: @escaping Answer<Value>, _ error: ServiceError) {
         later { answer(.failure(error)) }
-    }
-
-    /// Runs a short `job` off the caller's thread.
-    func later(_ job: @escaping @Sendable () -> Void) {
-        answerLane.submit(job)
     }
 
     /// Proposes a command; a refusal goes to `answer`, anything else to `next`, on the apply lane.
@@ -132,9 +123,9 @@ extension ChatNode {
         if let refusal = refusalOfOutsider ?? storageRefusal(command) {
             return refuse(answer, refusal)
         }
-        let proposal = Proposal(
-            shard: shard, command: CommandCodec.encode(command),
-            answer: answer)
-        if !enqueue(proposal) { refuse(answer, Self.overloaded) }
+        let isStopping = meters.isStopping.load(ordering: .relaxed)
+        if isStopping || !store.submit(CommandCodec.encode(command), to: shard, answer: answer) {
+            refuse(answer, .overloaded)
+        }
     }
 }

@@ -2,6 +2,7 @@ import ChatEngine
 package import ChatModel
 import Platform
 package import Session
+import ShardStore
 import Synchronization
 
 /// Changes to conversations: what the log cannot know from the command's own partition (who exists,
@@ -12,6 +13,8 @@ extension ChatNode {
         var media: [BlobID: BlobRecord] = [:]
         /// The direct conversation with the user to whom the change goes.
         var pair: ConversationID?
+        /// Files of a message that is to be erased.
+        var erased: [BlobID] = []
     }
 
     /// Proposes a change on the asker's behalf.
@@ -44,13 +47,35 @@ extension ChatNode {
             lookUp(request, user, isWhole ? .any : .all) { [self] looked in
                 switch looked {
                 case .success(let found):
-                    propose(command(request, user, found), answer: answer)
-                case .failure(let error): recall(request, user, orRefuse: error, answer)
+                    retire(found.erased[...]) { [self] refusal in
+                        if let refusal {
+                            refuse(answer, refusal)
+                        } else {
+                            propose(command(request, user, found), answer: answer)
+                        }
+                        done()
+                    }
+                case .failure(let error):
+                    recall(request, user, orRefuse: error, answer)
+                    done()
                 }
-                done()
             }
         }
-        if !isQueued { refuse(answer, Self.overloaded) }
+        if !isQueued { refuse(answer, .overloaded) }
+    }
+
+    /// Ends the links of uploads before the message that shows them is erased: behind it nobody
+    /// might be there to do it.
+    private func retire(
+        _ blobs: ArraySlice<BlobID>, _ next: @escaping @Sendable (ServiceError?) -> Void
+    ) {
+        guard let blob = blobs.first, cluster.level >= .discreet else { return next(nil) }
+        propose(.retireBlob(blob)) { [self] result in
+            switch result {
+            case .success(.refused(let error)), .failure(let error): next(error)
+            case .success: retire(blobs.dropFirst(), next)
+            }
+        }
     }
 
     /// Looks up what a change needs in the rows as they are here; what is not found there may only
@@ -70,34 +95,33 @@ extension ChatNode {
                 else { return next(looked) }
                 lookUp(request, user, .all, next)
             }
-            if !isQueued { later { next(.failure(Self.overloaded)) } }
+            if !isQueued { later { next(.failure(.overloaded)) } }
         }
     }
 
-    /// Answers a repeat of a send, edit or erase that is kept, and refuses everything else. The
-    /// rows answer alone: what was not looked up must not get into the log.
+    /// Answers a repeat of a change to messages that is kept, and refuses everything else. The rows
+    /// answer alone: what was not looked up must not get into the log.
     private func recall(
         _ request: ChangeRequest, _ user: UserID, orRefuse refusal: ServiceError,
         _ answer: @escaping Answer<CommandResult>
     ) {
-        switch request {
-        case .send, .edit, .erase: break
-        case .mark, .createDirect, .createGroup, .setTitle, .changeMember:
-            return refuse(answer, refusal)
-        }
-        var commands = [command(request, user, Found())]
-        if case .send(.user(let peer), _, _) = request {
-            commands = names.pairs(user, peer).map { command(request, user, Found(pair: $0)) }
-        }
-        let nowMs = seams.clock.wallMilliseconds()
-        let wanted = Set(commands.map { shards.shard(of: $0.slot) }).sorted()
-        confirm(.of(wanted)) { [self, commands] error in
+        guard case .message(let message) = request else { return refuse(answer, refusal) }
+        let author = Author(user: user, cid: message.cid)
+        let conversations =
+            switch message.target {
+            case .conversation(let conversation): [conversation]
+            case .user(let peer): names.pairs(user, peer)
+            }
+        let wanted = Set(conversations.map { shards.shard(of: $0.slot) }).sorted()
+        confirm(.of(wanted)) { [self] error in
             if error != nil { return refuse(answer, refusal) }
             let isQueued = readers.run(for: .user(user)) { [self] in
                 let recalled = quotas.work.measure(.user(user)) {
                     attempt { queries throws -> Sent? in
-                        for command in commands {
-                            if let sent = try queries.recall(command, nowMs: nowMs) { return sent }
+                        for conversation in conversations {
+                            let sent = try queries.recall(
+                                message.change, by: author, in: conversation)
+                            if let sent { return sent }
                         }
                         return nil
                     }
@@ -113,12 +137,17 @@ extension ChatNode {
     }
 
     private func rateRefusal(_ request: ChangeRequest, _ identity: Identity) -> ServiceError? {
-        guard configuration.limits.isRateLimited else { return nil }
         switch request {
-        case .send, .edit, .erase, .createGroup, .createDirect, .setTitle: break
-        case .mark, .changeMember: return nil
+        case .message, .createGroup, .createDirect, .setTitle, .setHistory:
+            messageRefusal(identity.user)
+        case .mark, .changeMember: nil
         }
-        return quotas.messages.take(identity.user, nowMs: seams.clock.wallMilliseconds()).map {
+    }
+
+    /// Takes one from the messages that a user may send in a while; what to say when none is left.
+    func messageRefusal(_ user: UserID) -> ServiceError? {
+        guard configuration.limits.isRateLimited else { return nil }
+        return quotas.messages.take(user, nowMs: seams.clock.wallMilliseconds()).map {
             ServiceError(.rateLimited, "too many messages; slow down", retryAfterMs: $0)
         }
     }
@@ -133,22 +162,26 @@ extension ChatNode {
         switch request {
         case .createGroup(_, let title, _), .setTitle(_, let title):
             objection = ShownName.objection(to: title, field: "title")
-        case .send(_, _, let content):
+        case .message(let message):
             objection =
-                content.media.lazy
+                message.change.content?.media.lazy
                 .compactMap { ShownName.objection(to: $0.name, field: "media.name") }.first
-        case .edit, .erase, .mark, .createDirect, .changeMember: objection = nil
+        case .mark, .createDirect, .setHistory, .changeMember: objection = nil
         }
         return objection.map { ServiceError(.invalidArgument, $0) }
     }
 
     private static func needsLookUp(_ request: ChangeRequest) -> Bool {
         switch request {
-        case .send(.user, _, _), .createDirect, .createGroup: true
-        case .send(.conversation, _, let content), .edit(_, _, _, let content):
-            !content.media.isEmpty
+        case .createDirect, .createGroup: true
+        case .message(let message):
+            switch message.change {
+            case .send(let content), .edit(_, let content):
+                message.conversation == nil || !content.media.isEmpty
+            case .erase: true
+            }
         case .changeMember(_, _, let role): role != nil
-        case .erase, .mark, .setTitle: false
+        case .mark, .setTitle, .setHistory: false
         }
     }
 
@@ -157,12 +190,7 @@ extension ChatNode {
         _ request: ChangeRequest, _ user: UserID, _ queries: Queries
     ) throws -> Found {
         switch request {
-        case .send(.user(let peer), _, let content):
-            try requireUsers([peer], queries)
-            return Found(
-                media: try records(content, user, queries), pair: try pair(user, peer, queries))
-        case .send(.conversation, _, let content), .edit(_, _, _, let content):
-            return Found(media: try records(content, user, queries))
+        case .message(let message): return try lookUp(message, user, queries)
         case .createDirect(let peer):
             try requireUsers([peer], queries)
             return Found(pair: try pair(user, peer, queries))
@@ -174,9 +202,28 @@ extension ChatNode {
             }
             try requireUsers(members, queries)
         case .changeMember(_, let member, _): try requireUsers([member], queries)
-        case .erase, .mark, .setTitle: break
+        case .mark, .setTitle, .setHistory: break
         }
         return Found()
+    }
+
+    private func lookUp(
+        _ message: MessageRequest, _ user: UserID, _ queries: Queries
+    ) throws -> Found {
+        var found = Found()
+        switch message.target {
+        case .user(let peer):
+            try requireUsers([peer], queries)
+            found.pair = try pair(user, peer, queries)
+        case .conversation(let conversation):
+            if case .erase(let target) = message.change {
+                found.erased = try queries.mediaOfErasure(conversation, target, by: user)
+            }
+        }
+        if let content = message.change.content {
+            found.media = try records(content, user, queries)
+        }
+        return found
     }
 
     /// The direct conversation of two users, that which is there or a new one.
@@ -214,24 +261,16 @@ extension ChatNode {
         _ request: ChangeRequest, _ user: UserID, _ found: Found
     ) -> Command {
         switch request {
-        case .send(let target, let cid, let content):
-            let by = Author(user: user, cid: cid)
-            let filled = fill(content, found.media)
-            switch target {
+        case .message(let message):
+            let by = Author(user: user, cid: message.cid)
+            let change = fill(message.change, found.media)
+            switch message.target {
             case .conversation(let conversation):
-                return .send(conversation: conversation, peer: nil, by: by, content: filled)
+                return .message(in: conversation, peer: nil, by: by, change)
             case .user(let peer):
-                return .send(
-                    conversation: found.pair ?? names.newPair(user, peer), peer: peer, by: by,
-                    content: filled)
+                let pair = found.pair ?? names.newPair(user, peer)
+                return .message(in: pair, peer: peer, by: by, change)
             }
-        case .edit(let conversation, let target, let cid, let content):
-            return .edit(
-                conversation: conversation, by: Author(user: user, cid: cid), target: target,
-                content: fill(content, found.media))
-        case .erase(let conversation, let target, let cid):
-            return .erase(
-                conversation: conversation, by: Author(user: user, cid: cid), target: target)
         case .mark(let mark):
             return .mark(
                 conversation: mark.conversation, user: user, delivered: mark.delivered ?? 0,
@@ -247,21 +286,23 @@ extension ChatNode {
                     members: members.filter { $0 != user }, title: title))
         case .setTitle(let conversation, let title):
             return .setTitle(conversation: conversation, by: user, title: title)
+        case .setHistory(let conversation, let isOpen):
+            return .setHistory(conversation: conversation, by: user, isOpen: isOpen)
         case .changeMember(let conversation, let member, let role):
             return .changeMembers(
                 conversation: conversation, by: user, users: [member], role: role)
         }
     }
 
-    private func fill(_ content: MessageContent, _ records: [BlobID: BlobRecord]) -> MessageContent
-    {
-        var filled = content
-        filled.media = content.media.map { reference in
+    /// The change with what is known of its files.
+    private func fill(_ change: MessageChange, _ records: [BlobID: BlobRecord]) -> MessageChange {
+        guard var content = change.content else { return change }
+        content.media = content.media.map { reference in
             guard let record = records[reference.blob] else { return reference }
             return MediaReference(
                 blob: reference.blob, name: reference.name, type: record.type, size: record.size,
                 width: record.width, height: record.height)
         }
-        return filled
+        return change.with(content)
     }
 }

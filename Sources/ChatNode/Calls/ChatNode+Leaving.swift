@@ -3,6 +3,7 @@ import ChatModel
 import Platform
 import Replication
 import Session
+import ShardStore
 import Synchronization
 
 // What follows from the cluster's map for this node. One that is to leave goes step by step, so
@@ -21,8 +22,6 @@ extension ChatNode {
 
     /// Goes by a newer map.
     func take(_ map: ClusterMap) {
-        // Those who are removed must hear it before their channels go.
-        if map.epoch > cluster.epoch { cluster.tellAll(.map(map)) }
         guard cluster.take(map) else { return }
         let nodes = map.nodes.map { "\($0.number)" + ($0.isLeaving ? " (leaving)" : "") }
             .joined(separator: ", ")
@@ -52,8 +51,8 @@ extension ChatNode {
         let seconds = meters.secondsLeaving.add(1, ordering: .relaxed).newValue
         let isEmpty = meters.sockets.load(ordering: .relaxed) == 0
         let isOver =
-            seconds >= ClusterLimits.leavingSecondsMax
-            || isEmpty && seconds >= ClusterLimits.leavingSecondsMin
+            seconds >= NodeLimits.leavingSecondsMax
+            || isEmpty && seconds >= NodeLimits.leavingSecondsMin
         if isOver { meters.isOut.store(true, ordering: .relaxed) }
     }
 
@@ -61,13 +60,9 @@ extension ChatNode {
     func tellHowItIs() {
         let isOut = meters.isOut.load(ordering: .relaxed)
         let isLeaving = !meters.isMember.load(ordering: .relaxed)
-        let gossip = PeerFrame.Gossip(
-            // The others let a node go that is not ready and has no load: see `isStillServing`.
-            load: isOut ? 0 : isLeaving ? max(load, PeerFrame.Gossip.loadMin) : load,
-            isReady: meters.isReady && !cluster.isClockOff,
-            groupsLed: leadership.count, wallMs: seams.clock.wallMilliseconds(),
-            mapEpoch: cluster.epoch)
-        cluster.tellAll(.gossip(gossip))
+        // The others let a node go that is not ready and has no load.
+        let shown = isOut ? 0 : isLeaving ? max(load, Gossip.loadMin) : load
+        store.tellPeers(load: shown, isReady: meters.isReady)
     }
 
     /// What a node says that has no replicas any more: without this its answers would take until
@@ -76,7 +71,7 @@ extension ChatNode {
         guard meters.isOut.load(ordering: .relaxed) else { return nil }
         return ServiceError(
             .unavailable, "this node is no part of its cluster: use another node",
-            retryAfterMs: NodeLimits.retryMs)
+            retryAfterMs: StoreLimits.retryMs)
     }
 
     /// Leaders of all shards came within reach, or are not any more.

@@ -1,10 +1,11 @@
 import BlobStore
 import Bytes
 import ChatEngine
-import ChatModel
+package import ChatModel
 import Platform
 import Secrets
 package import Session
+import ShardStore
 import Synchronization
 
 /// Media: bytes go to the blob store under their hash, the log learns of a random id.
@@ -34,38 +35,44 @@ extension ChatNode {
                 answer(.failure(blobFailure(error)))
             }
         }
-        if !isQueued { refuse(answer, Self.overloaded) }
+        if !isQueued { refuse(answer, .overloaded) }
     }
 
-    /// Opens a blob for one with a signed URL, or for its uploader.
+    /// Opens a blob for one with a signed URL, or for its uploader. The right follows from what
+    /// shows it, as that is at this moment on any node.
     package func openBlob(_ access: BlobAccess, answer: @escaping Answer<any BlobPort>) {
-        let id: BlobID
+        let blob: BlobID
+        var place: MediaPlace?
         var asker: UserID?
         var expiresAtMs: Milliseconds?
         switch access {
-        case .signed(let blob, let expiry, let signature):
-            guard signer.isGenuine(blob, expiresAtMs: expiry, signature: signature),
-                expiry > seams.clock.wallMilliseconds()
+        case .signed(let link, let signature):
+            guard signer.isGenuine(link, signature: signature),
+                link.expiresAtMs > seams.clock.wallMilliseconds()
             else {
                 let error = ServiceError(
                     .permissionDenied, "the URL has expired or is not ours: read the entry again")
                 return refuse(answer, error)
             }
-            id = blob
-            expiresAtMs = expiry
-        case .user(let blob, let identity):
-            id = blob
-            asker = identity.user
+            (blob, place, expiresAtMs) = (link.blob, link.place, link.expiresAtMs)
+        case .user(let own, let identity): (blob, asker) = (own, identity.user)
         }
-        let (user, until) = (asker, expiresAtMs)
-        read(fresh(id), for: user.map(Asker.user) ?? .node, answer) { [self] queries in
-            guard let record = try queries.blob(id), user == nil || record.uploader == user else {
-                throw ServiceError(.notFound, "no such blob")
+        let slots = [blob.slot, place?.slot].compactMap { $0 }
+        let freshness = Freshness.of(Set(slots.map(shards.shard)).sorted())
+        read(freshness, for: asker.map(Asker.user) ?? .node, answer) {
+            [self, place, asker, expiresAtMs] queries in
+            let none = ServiceError(.notFound, "no such blob")
+            guard let record = try queries.blob(blob), asker == nil || record.uploader == asker
+            else {
+                throw none
             }
+            let name = try place.map { try queries.name(of: record, at: $0) }
+            guard try name.map({ $0 != nil }) ?? queries.mayLoad(asker, blob) else { throw none }
             guard let hash = record.places.first(where: blobs.contains) else {
                 throw ServiceError(.internal, "the blob's bytes are damaged; restore its volume")
             }
-            return OpenBlob(self, hash, view(of: record), expiresAtMs: until)
+            return OpenBlob(
+                self, hash, view(of: record, name: name ?? nil), expiresAtMs: expiresAtMs)
         }
     }
 
@@ -73,10 +80,10 @@ extension ChatNode {
         ServiceError(.tooLarge, "media: at most \(configuration.limits.mediaBytes) bytes")
     }
 
-    func view(of record: BlobRecord) -> BlobView {
+    func view(of record: BlobRecord, name: String? = nil) -> BlobView {
         BlobView(
-            blob: record.blob, url: signer.url(for: record.blob), size: record.size,
-            type: record.type, contentHash: record.contentHash)
+            blob: record.blob, url: signer.url(for: record.blob, in: nil), size: record.size,
+            type: record.type, contentHash: record.contentHash, name: name)
     }
 
     /// What a client is told when the blob store refuses.
@@ -196,7 +203,7 @@ private final class Upload: UploadPort {
                 answer(.failure(node.blobFailure(error)))
             }
         }
-        if !isQueued { node.refuse(answer, ChatNode.overloaded) }
+        if !isQueued { node.refuse(answer, .overloaded) }
     }
 }
 
@@ -231,7 +238,7 @@ private final class OpenBlob: BlobPort {
                 answer(.failure(node.blobFailure(error)))
             }
         }
-        if !isQueued { node.refuse(answer, ChatNode.overloaded) }
+        if !isQueued { node.refuse(answer, .overloaded) }
     }
 }
 

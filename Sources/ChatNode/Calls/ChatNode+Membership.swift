@@ -1,6 +1,7 @@
 package import ChatModel
 package import Replication
-package import Session
+import Session
+import ShardStore
 
 /// Which nodes make up the cluster, as operators change it. The map changes first; the leaders of
 /// the groups do the rest, see ``ConsensusLoop``'s membership.
@@ -14,9 +15,9 @@ extension ChatNode {
                     "node \(node.number) is in the cluster: replace-node says where it is now"
                 )
             }
-            guard map.staying.count < ClusterLimits.nodesMax else {
+            guard map.staying.count < StoreLimits.nodesMax else {
                 throw ServiceError(
-                    .invalidArgument, "a cluster has at most \(ClusterLimits.nodesMax) nodes")
+                    .invalidArgument, "a cluster has at most \(StoreLimits.nodesMax) nodes")
             }
             map.nodes.append(node)
         }

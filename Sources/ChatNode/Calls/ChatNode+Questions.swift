@@ -2,6 +2,7 @@ import ChatEngine
 package import ChatModel
 import FanOut
 package import Session
+import ShardStore
 
 /// Questions: answered from a snapshot on a read lane; what the asker may not know is not found.
 extension ChatNode {
@@ -42,13 +43,15 @@ extension ChatNode {
         }
     }
 
-    /// The asker's conversations, the one that changed last first.
+    /// The asker's conversations, or the groups that they left; the one with the newest entry
+    /// first.
     package func conversations(
-        for identity: Identity, cursor: String?, limit: Int,
+        for identity: Identity, haveLeft: Bool, cursor: String?, limit: Int,
         answer: @escaping Answer<ListView<ConversationView>>
     ) {
         read(.all, for: .user(identity.user), answer) { queries in
-            try queries.conversations(of: identity.user, cursor: cursor, limit: limit)
+            try queries.conversations(
+                of: identity.user, cursor: cursor, limit: limit, haveLeft: haveLeft)
         }
     }
 
@@ -100,10 +103,8 @@ extension ChatNode {
         if let refusal = quotas.work.refusal(of: .user(identity.user)) {
             return refuse(answer, refusal)
         }
-        let fence = ApplyLoop.Input.fence { [self] in
-            readChanges(since: feed, identity, tries: 4, answer)
-        }
-        if !apply.put(fence) { refuse(answer, Self.overloaded) }
+        let isQueued = store.run { [self] in readChanges(since: feed, identity, tries: 4, answer) }
+        if !isQueued { refuse(answer, .overloaded) }
     }
 
     /// The shards' rows are confirmed one by one, so a feed may have heard of what the rows of a
@@ -123,7 +124,7 @@ extension ChatNode {
             refuse(
                 answer,
                 ServiceError(
-                    .unavailable, "this node is catching up", retryAfterMs: NodeLimits.retryMs))
+                    .unavailable, "this node is catching up", retryAfterMs: StoreLimits.retryMs))
         }
     }
 
@@ -140,8 +141,8 @@ extension ChatNode {
     ) {
         read(.any, for: .user(identity.user), answer) { [self] queries in
             let visible = try visiblePresence(of: users, for: identity.user, queries)
-            let isQueued = apply.put(.presence(visible, answer: answer))
-            if !isQueued { throw Self.overloaded }
+            let isQueued = store.run { [machine] in answer(.success(visible.map(machine.show))) }
+            if !isQueued { throw ServiceError.overloaded }
             return nil
         } then: {
         }
@@ -177,8 +178,9 @@ extension ChatNode {
     }
 
     private func endWatch(_ endpoint: SessionEndpoint, _ users: [UserID]) {
-        if !users.isEmpty {
-            apply.putCompletion(.unwatch(endpoint, conversations: [], users: users))
+        if users.isEmpty { return }
+        store.runCompletion { [machine] in
+            machine.hub.unwatch(endpoint, conversations: [], users: users)
         }
     }
 }

@@ -4,8 +4,8 @@ package import LSMTree
 import RaftCore
 package import RecordLog
 package import Replication
-package import Session
-import ShardStore
+import Session
+package import ShardStore
 import Synchronization
 
 /// How the storage of a node stands, for `/status` and `/metrics`.
@@ -53,25 +53,6 @@ extension ChatNode {
     }
 }
 
-/// The newest reports of the consensus lane.
-final class SharedReports: Sendable {
-    private let state = Mutex<(shards: [ShardReport], verified: [GroupID: LogIndex])>(([], [:]))
-
-    func get() -> [ShardReport] {
-        state.withLock { state in
-            state.shards.map { shard in
-                var report = shard
-                report.verifiedIndex = state.verified[shard.shard]
-                return report
-            }
-        }
-    }
-
-    func set(_ reports: [ShardReport]) { state.withLock { $0.shards = reports } }
-
-    func set(verified: [GroupID: LogIndex]) { state.withLock { $0.verified = verified } }
-}
-
 /// How a node of a cluster is, as its peers and clients see it.
 package struct NodeReport: Equatable, Sendable {
     /// Its number.
@@ -110,7 +91,7 @@ extension ChatNode {
                     number: cluster.node, url: configuration.publicURL ?? "", peerAddress: "",
                     isSelf: true, isConnected: true,
                     isReady: meters.isReady, load: load,
-                    groupsLed: leadership.count)
+                    groupsLed: store.leadership.count)
             ]
         }
         let refusals = cluster.refusals
@@ -124,7 +105,7 @@ extension ChatNode {
                 isReady: isSelf
                     ? meters.isReady : gossip?.isReady ?? false,
                 isLeaving: node.isLeaving, load: isSelf ? load : gossip?.load ?? 0,
-                groupsLed: isSelf ? leadership.count : gossip?.groupsLed ?? 0,
+                groupsLed: isSelf ? store.leadership.count : gossip?.groupsLed ?? 0,
                 refusal: refusals[node.number])
         }
     }
@@ -134,7 +115,7 @@ extension ChatNode {
     package func home(of user: UserID) -> NodeReport? {
         if cluster.isAlone { return nil }
         let reports = nodeReports().filter(\.isReady)
-        let order = Placement.homes(of: user, among: reports.map(\.number))
+        let order = Placement.rank(reports.map(\.number), seed: user.high ^ user.low)
         return reports.first { $0.number == order.first }
     }
 
@@ -145,7 +126,7 @@ extension ChatNode {
     package var pageCounts: (hits: UInt64, misses: UInt64, shared: UInt64) { tails.counts }
 
     /// How all shards stood here half a second ago at most. Any thread.
-    package func shardReports() -> [ShardReport] { reports.get() }
+    package func shardReports() -> [ShardReport] { store.reports.get() }
 
     /// The map that this node goes by: as configured, or as the meta shard has it. Any thread.
     package var clusterMap: ClusterMap { cluster.map }
@@ -154,13 +135,13 @@ extension ChatNode {
     package var clusterNode: NodeNumber { cluster.node }
 
     /// Shards that this node leads.
-    package var groupsLed: Int { leadership.count }
+    package var groupsLed: Int { store.leadership.count }
 
     /// Hands a shard, led here, to a node.
     package func transfer(
         shard: UInt32, to node: NodeNumber, answer: @escaping Answer<Void>
     ) {
-        if !consensusBox.put(.transfer(shard, node, answer)) { refuse(answer, Self.overloaded) }
+        if !store.transfer(shard, to: node, answer: answer) { refuse(answer, .overloaded) }
     }
 
     /// Gives all leaderships away, as far as others can take them, and calls `done`: what a
@@ -170,6 +151,6 @@ extension ChatNode {
         // Others must not hand theirs to this one meanwhile.
         meters.isHandingOver.store(true, ordering: .relaxed)
         tellHowItIs()
-        consensusBox.putCompletion(.handOver(done: done))
+        store.handOver(done: done)
     }
 }

@@ -1,8 +1,10 @@
 import ChatEngine
 package import ChatModel
+package import ChatSearch
 import Replication
 import SearchIndex
 package import Session
+import ShardStore
 
 /// Searches: over the index of this node, for messages that the asker may read now.
 ///
@@ -12,6 +14,9 @@ package import Session
 /// The rows that rights and entries come from are newer than the index that is searched. So nothing
 /// is shown that may not be read any more, and nothing counted.
 extension ChatNode {
+    /// How the search index stood a moment ago. Any thread.
+    package func searchReport() -> SearchReport { searchFigures.get() }
+
     /// Messages that the asker may read now and that are as asked.
     package func search(
         _ query: SearchQuery, for identity: Identity, answer: @escaping Answer<SearchView>
@@ -30,7 +35,10 @@ extension ChatNode {
         var wanted = shards.all.filter { $0 != ShardMap.meta }
         if let conversation = query.conversation {
             wanted = [shards.shard(of: conversation.slot)]
-            freshness = .of(Set(wanted + [shards.shard(of: identity.user.slot)]).sorted())
+            // Whether somebody has the name behind `from:`, any shard may know.
+            let isNamed = query.text.lowercased().contains("from")
+            freshness =
+                isNamed ? .all : .of(Set(wanted + [shards.shard(of: identity.user.slot)]).sorted())
         }
         confirm(freshness) { [self, wanted, cursor] error in
             if let error { return refuse(answer, error) }
@@ -38,9 +46,9 @@ extension ChatNode {
                 let isQueued = searchers.run(for: asker) { [self] in
                     answer(quotas.work.measure(asker) { find(query, cursor, identity.user, views) })
                 }
-                if !isQueued { refuse(answer, Self.overloaded) }
+                if !isQueued { refuse(answer, .overloaded) }
             }
-            if !isAsked { refuse(answer, Self.overloaded) }
+            if !isAsked { refuse(answer, .overloaded) }
         }
     }
 
@@ -61,7 +69,7 @@ extension ChatNode {
                 _ = report(error)
                 throw ServiceError(
                     .unavailable, "the search index cannot be read now",
-                    retryAfterMs: NodeLimits.retryMs)
+                    retryAfterMs: StoreLimits.retryMs)
             }
         }
     }

@@ -1,5 +1,6 @@
 import ChatModel
 import Replication
+import ShardStore
 import Synchronization
 
 // What a node that does not serve waits for, in words for the person who runs it.

@@ -75,9 +75,11 @@ extension Command {
     /// True when users add content by it.
     fileprivate var isAddition: Bool {
         switch self {
-        case .createAccount, .createGroup, .createDirect, .send, .edit, .registerBlob: true
+        case .createAccount, .createGroup, .createDirect, .registerBlob: true
+        case .message(_, _, _, let change): change.content != nil
         case .openDevice, .useDevice, .revokeDevice, .updateProfile, .touchFeed, .setLastSeen,
-            .erase, .changeMembers, .setTitle, .mark, .clearWork, .setMap, .setKey:
+            .retireBlob, .changeMembers, .setTitle, .setHistory, .mark, .clearWork, .setMap,
+            .setKey:
             false
         }
     }
@@ -85,7 +87,8 @@ extension Command {
     /// False when what it frees is more than what it takes.
     fileprivate var needsRoom: Bool {
         switch self {
-        case .erase, .revokeDevice, .clearWork, .setMap, .setKey: false
+        case .message(_, _, _, .erase), .retireBlob, .revokeDevice, .clearWork, .setMap, .setKey:
+            false
         default: true
         }
     }

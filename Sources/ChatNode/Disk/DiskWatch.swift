@@ -1,4 +1,5 @@
 import BlobStore
+import ChatSearch
 import LSMTree
 import Platform
 import RecordLog

@@ -1,4 +1,5 @@
 import ChatModel
+import ShardStore
 import Synchronization
 
 /// Places for uploads under way, since each may hold a file open: so many in all, and an eighth of
@@ -24,9 +25,9 @@ final class UploadSeats: Sendable {
             guard own < countOfUser else {
                 return ServiceError(
                     .rateLimited, "\(own) uploads of yours are under way; wait for one to end",
-                    retryAfterMs: NodeLimits.retryMs)
+                    retryAfterMs: StoreLimits.retryMs)
             }
-            guard taken.values.reduce(0, +) < count else { return ChatNode.overloaded }
+            guard taken.values.reduce(0, +) < count else { return .overloaded }
             taken[user] = own + 1
             return nil
         }

@@ -4,22 +4,23 @@ package import FanOut
 import Platform
 import Presence
 package import Session
+import ShardStore
 
-/// Live sessions: everything goes to the apply lane, in order.
+/// Live sessions: everything goes to the store's apply lane, in order.
 extension ChatNode {
     /// Lets a socket hear what its user may hear.
     package func attach(_ endpoint: SessionEndpoint, _ identity: Identity) {
-        apply.putCompletion(.attach(endpoint, identity))
+        store.runCompletion { [machine] in machine.attach(endpoint, identity) }
     }
 
     /// Forgets a socket.
     package func detach(_ endpoint: SessionEndpoint, isClean: Bool) {
-        apply.putCompletion(.detach(endpoint, isClean: isClean))
+        store.runCompletion { [machine] in machine.detach(endpoint, isClean: isClean) }
     }
 
     /// Takes a sign of life; when the lane is full the next one will do.
     package func refreshPresence(_ endpoint: SessionEndpoint, isActive: Bool) {
-        _ = apply.put(.refresh(endpoint, isActive: isActive))
+        _ = store.run { [machine] in machine.refresh(endpoint, isActive: isActive) }
     }
 
     /// Tells the other members that the user types; dropped when the node is busy, and when it was
@@ -32,48 +33,43 @@ extension ChatNode {
             return
         }
         showTyping(id, identity.user)
-        cluster.tellAll(.typing(id, identity.user))
+        cluster.tellAll(NodeFrame.typing(id, identity.user).encoded)
     }
 
     /// Tells sockets of this node that a user types, here or on another node.
     func showTyping(_ id: ConversationID, _ user: UserID) {
         _ = readers.run(for: .user(user)) { [self] in
             let audience = attempt { queries -> Audience?? in
-                guard try queries.isMember(user, of: id) else { return nil }
+                guard try queries.mayType(user, in: id) else { return nil }
                 return .some(try queries.smallAudience(of: id, asker: user))
             }
             if case .success(let known?) = audience {
-                _ = apply.put(.typing(id, user, known))
+                _ = store.run { [machine] in machine.type(id, user, known) }
             }
         }
     }
 
-    /// Lets a socket hear ephemeral events of conversations and users, as far as its user may. The
-    /// apply lane knows whose socket it is, a read lane what that user may see.
+    /// Lets a socket hear ephemeral events of conversations and users, as far as its user may.
     package func watch(
         _ endpoint: SessionEndpoint, conversations: [ConversationID], users: [UserID],
-        answer: @escaping Answer<[PresenceView]>
+        for identity: Identity, answer: @escaping Answer<[PresenceView]>
     ) {
         let most = NodeLimits.presenceUsersMax
         guard users.count <= most, conversations.count <= most else {
             return refuse(answer, ServiceError(.invalidArgument, "watch: at most \(most) at once"))
         }
-        let wish = ApplyLoop.WatchWish(
-            endpoint: endpoint, conversations: conversations, users: users, answer: answer)
-        if !apply.put(.wish(wish)) { refuse(answer, Self.overloaded) }
-    }
-
-    /// Looks up what a socket's user may see of what it wishes to watch.
-    func checkWatch(_ wish: ApplyLoop.WatchWish, _ user: UserID) {
-        read(.any, for: .user(user), wish.answer) { [self] queries in
-            for conversation in wish.conversations {
+        let user = identity.user
+        read(.any, for: .user(user), answer) { [self] queries in
+            for conversation in conversations {
                 guard try queries.isMember(user, of: conversation) else {
                     throw ServiceError(.notFound, "no such conversation")
                 }
             }
-            let request = ApplyLoop.WatchRequest(
-                wish: wish, users: try visiblePresence(of: wish.users, for: user, queries))
-            if !apply.put(.watch(request)) { throw Self.overloaded }
+            let seen = try visiblePresence(of: users, for: user, queries)
+            let isQueued = store.run { [machine] in
+                machine.watch(endpoint, conversations: conversations, users: seen, answer: answer)
+            }
+            if !isQueued { throw ServiceError.overloaded }
             return nil
         } then: {
         }
@@ -88,13 +84,15 @@ extension ChatNode {
     package func unwatch(
         _ endpoint: SessionEndpoint, conversations: [ConversationID], users: [UserID]
     ) {
-        _ = apply.put(.unwatch(endpoint, conversations: conversations, users: users))
+        _ = store.run { [machine] in
+            machine.hub.unwatch(endpoint, conversations: conversations, users: users)
+        }
     }
 
     /// Writes last seen times behind: one command per user, acknowledged together.
     func writeLastSeen(_ rows: [LastSeenRow]) {
-        let tally = Tally(rows.count) { [apply] isGood in
-            apply.putCompletion(.lastSeenWritten(rows, isGood: isGood))
+        let tally = Tally(rows.count) { [store, machine] isGood in
+            store.runCompletion { machine.noteLastSeen(rows, isWritten: isGood) }
         }
         for row in rows {
             propose(.setLastSeen(user: row.user, atMs: row.atMs)) { result in
@@ -111,10 +109,44 @@ extension ChatNode {
             guard case .success(true) = attempt({ try $0.showsPresence(change.user) }) else {
                 return
             }
-            apply.putCompletion(.announce(change))
+            store.runCompletion { [machine] in machine.publishIfStill(change) }
         }
         guard !isQueued, change.state == .offline else { return }
-        apply.putCompletion(
-            .announce(PresenceView(user: change.user, state: .offline, lastSeenMs: nil)))
+        let gone = PresenceView(user: change.user, state: .offline, lastSeenMs: nil)
+        store.runCompletion { [machine] in machine.publishIfStill(gone) }
+    }
+
+    /// Tells those of `online` who share a conversation with a user that they have another name or
+    /// picture. Who is missed when the node is too busy hears of it when they come back.
+    func tellProfile(of user: UserID, _ online: [UserID]) {
+        _ = readers.run(for: .user(user)) { [self] in
+            let known = quotas.work.measure(.user(user)) {
+                attempt { try $0.acquaintances(of: user, among: Set(online)) }
+            }
+            guard case .success(let users) = known else { return }
+            let audience = users.union([user]).sorted()
+            store.runCompletion { [machine] in machine.tellProfiles(of: [user], to: audience) }
+        }
+    }
+
+    /// Tells a user's sockets again who changed their name or picture since a server time.
+    package func repeatProfiles(since ms: Milliseconds, for identity: Identity) {
+        let user = identity.user
+        _ = readers.run(for: .user(user)) { [self] in
+            let known = quotas.work.measure(.user(user)) {
+                attempt { queries in
+                    // Clocks of nodes differ, and rows may be here later than on the one before.
+                    let changed = try queries.changedProfiles(
+                        since: ms - min(ms, NodeLimits.profileSlackMs),
+                        shards: shards.all.map { UInt16($0) }, limit: NodeLimits.profilesMax)
+                    return try queries.acquaintances(of: user, among: Set(changed))
+                }
+            }
+            guard case .success(let users) = known, !users.isEmpty else { return }
+            let told = users.sorted().prefix(NodeLimits.profilesMax)
+            store.runCompletion { [machine] in
+                machine.tellProfiles(of: Array(told), to: [user])
+            }
+        }
     }
 }

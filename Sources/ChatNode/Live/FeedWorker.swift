@@ -1,6 +1,7 @@
 import ChatEngine
 import ChatModel
 import Platform
+import ShardStore
 
 /// Works off the `work` keyspace: a conversation that changed is told to its members' feeds.
 ///
@@ -83,7 +84,7 @@ final class FeedWorker: @unchecked Sendable {
     }
 
     private func isOwn(_ conversation: ConversationID) -> Bool {
-        node.leadership.leads(node.shards.shard(of: conversation.slot))
+        node.store.leadership.leads(node.shards.shard(of: conversation.slot))
     }
 
     private func take(_ inputs: [Input]) {

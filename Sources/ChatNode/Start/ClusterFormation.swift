@@ -1,6 +1,7 @@
 import ChatModel
 import Platform
 import Replication
+import ShardStore
 
 /// How a node whose directory is empty finds its cluster, before it opens anything.
 ///
@@ -117,7 +118,7 @@ package final class ClusterFormation: @unchecked Sendable {
             lane.submit { self.take(event) }
         }
         do {
-            try port.attach(consumer, peers: cluster.nodes.map(\.mapped))
+            try port.attach(consumer, peers: cluster.nodes)
         } catch {
             return finish(.failure(StartFailure("\(error)")))
         }
@@ -132,7 +133,7 @@ package final class ClusterFormation: @unchecked Sendable {
         let founder = cluster.nodes.prefix(1)
         // The founder's own wait for their answers is short.
         if missing.isEmpty, founder.first?.number == cluster.node { return }
-        var now = ChatNode.wait(for: (missing.isEmpty ? Array(founder) : missing).map(\.mapped))
+        var now = ChatNode.wait(for: (missing.isEmpty ? Array(founder) : missing))
         if missing.isEmpty { now += ", which has not met all nodes of the cluster yet" }
         for node in missing {
             if let reason = refusals[node.number] { now += " (\(reason))" }
@@ -143,11 +144,11 @@ package final class ClusterFormation: @unchecked Sendable {
         notice("cluster \(cluster.name) is not formed yet: this node \(now)")
     }
 
-    private var others: [ClusterNode] { cluster.nodes.filter { $0.number != cluster.node } }
+    private var others: [ClusterMap.Node] { cluster.nodes.filter { $0.number != cluster.node } }
 
     private func ask() {
         if isOver { return }
-        for node in others { _ = port.send(PeerFrame.formationAsk.encoded(), to: node.number) }
+        for node in others { _ = port.send(NodeFrame.formationAsk.encoded(), to: node.number) }
         lane.submit(after: Self.interval) { [self] in ask() }
     }
 
@@ -157,7 +158,7 @@ package final class ClusterFormation: @unchecked Sendable {
         case .connected(let hello):
             connected.insert(hello.node)
             refusals[hello.node] = nil
-            _ = port.send(PeerFrame.formationAsk.encoded(), to: hello.node)
+            _ = port.send(NodeFrame.formationAsk.encoded(), to: hello.node)
             tellWhatIsAwaited()
         case .disconnected(let node, _):
             unformed[node] = nil
@@ -169,9 +170,9 @@ package final class ClusterFormation: @unchecked Sendable {
             tellWhatIsAwaited()
         case .frame(let hello, let bytes):
             // What does not decode comes from another version: the handshake should have said so.
-            switch try? PeerFrame.decode(bytes) {
+            switch try? NodeFrame.decode(bytes) {
             case .formationAsk:
-                _ = port.send(PeerFrame.formation(nil).encoded(), to: hello.node)
+                _ = port.send(NodeFrame.formation(nil).encoded(), to: hello.node)
             case .formation(nil):
                 unformed[hello.node] = hello.incarnation
                 foundIfAllAreHere()

@@ -1,6 +1,8 @@
 import BlobStore
 import Bytes
 import ChatEngine
+import ChatModel
+import ChatSearch
 import LSMTree
 import Platform
 import RaftCore
@@ -19,8 +21,6 @@ struct NodeOpening {
     let configuration: NodeConfiguration
     let seams: NodeSeams
     let shards: ShardMap
-    let consensusBox: InputBox<ConsensusLoop.Input>
-    let apply: InputBox<ApplyLoop.Input>
     let hooks: ChatNode.Hooks
     let fail: @Sendable (NodeFailure) -> Void
 
@@ -43,7 +43,7 @@ struct NodeOpening {
     }
 
     /// - Throws: ``StartFailure``, whatever went wrong.
-    func open() throws -> (ShardStore, BlobStore, ClusterLinks) {
+    func open() throws -> (ShardStore, BlobStore, Formation) {
         keepPrivate()
         hooks.progress("reads its tables and its log")
         do {
@@ -82,7 +82,7 @@ struct NodeOpening {
         }
     }
 
-    private func openOrRebuild() throws -> (ShardStore, BlobStore, ClusterLinks) {
+    private func openOrRebuild() throws -> (ShardStore, BlobStore, Formation) {
         do {
             return try openOnce()
         } catch let error as ShardStoreError where hasPeers {
@@ -107,6 +107,7 @@ struct NodeOpening {
                 policy: configuration.diskPolicy, store: store, blobs: blobs,
                 search: search, notice: hooks.incident)
         } catch {
+            store.stop()
             store.close()
             throw explain(error)
         }
@@ -117,7 +118,8 @@ struct NodeOpening {
         _ store: ShardStore, _ touches: SearchTouches, _ figures: SearchFigures, _ disk: DiskWatch
     ) -> SearchIndexer {
         SearchIndexer(
-            store: store, shards: shards, directory: directory.searchPath, seams: seams,
+            store: store, shards: shards, fileSystem: seams.fileSystem,
+            directory: directory.searchPath, clock: seams.clock, scheduler: seams.scheduler,
             tailEventsMax: configuration.searchTailEventsMax, touches: touches, figures: figures,
             hasRoom: { disk.room == .ample }, notice: hooks.incident)
     }
@@ -155,41 +157,38 @@ struct NodeOpening {
         }
     }
 
-    private func openOnce() throws -> (ShardStore, BlobStore, ClusterLinks) {
+    private func openOnce() throws -> (ShardStore, BlobStore, Formation) {
         let superblock = directory.superblock
         guard let formation = superblock.formation else {
             throw StartFailure("\(directory.path) belongs to no cluster yet")
         }
-        let cluster = ClusterLinks(
-            superblock, formation, nodes: configuration.cluster?.nodes ?? [],
-            shards: shards.all.count, newest: configuration.newestLevel,
-            port: hasPeers ? seams.peers : nil)
         var opened: ShardStore?
         do {
             let store = try openStore(superblock, formation)
             opened = store
             try requireNobodyMissing(store, formation)
-            try readLevels(store, cluster)
+            try readLevels(store)
             let blobs = try BlobStore.open(
                 fileSystem: seams.fileSystem, directory: directory.blobPath,
                 options: BlobStoreOptions(openFilesMax: configuration.openFiles.volumes),
                 random: seams.random)
             for damage in blobs.damage { hooks.incident("\(damage)") }
-            return (store, blobs, cluster)
+            return (store, blobs, formation)
         } catch {
+            opened?.stop()
             opened?.close()
             throw error
         }
     }
 
     /// An older program must not go on with rows that it takes for something else.
-    private func readLevels(_ store: ShardStore, _ cluster: ClusterLinks) throws {
+    private func readLevels(_ store: ShardStore) throws {
         for shard in shards.all {
             let level = try read(store) { try $0.level(of: UInt16(shard)) }
             guard level <= configuration.newestLevel else {
                 throw StartFailure("\(directory.path): \(LaterRelease())")
             }
-            cluster.reached(level)
+            store.cluster.reached(level)
         }
     }
 
@@ -219,8 +218,8 @@ struct NodeOpening {
             recycledMax: max(2, configuration.memtableBytes / configuration.segmentBytes))
         options.replication.pinnedSegmentsMax = min(
             configuration.pinnedSegmentsMax, UInt64(files.log - files.unflushedSegments))
-        options.replication.raft.entryBytesMax = 2 * NodeLimits.entryBytesMax
-        options.replication.raft.unappliedBytesMax = NodeLimits.unappliedBytesMax
+        options.replication.raft.entryBytesMax = 2 * StoreLimits.entryBytesMax
+        options.replication.raft.unappliedBytesMax = StoreLimits.unappliedBytesMax
         options.replication.raft.electionTicks = 12
         options.replication.raft.heartbeatTicks = 2
         #if PlantedBugs
@@ -229,22 +228,24 @@ struct NodeOpening {
         #endif
         options.replication.seed = superblock.incarnation
         options.replication.hasPeers = hasPeers
-        return try ShardStore.open(
-            fileSystem: seams.fileSystem, directory: directory.path, scheduler: seams.scheduler,
-            options: options, shards: placements(superblock, formation),
+        options.erasableKeyspaces = [.entries, .dedup]
+        options.tick = configuration.tick
+        let hello = PeerHello(
+            node: superblock.number, incarnation: superblock.incarnation,
+            cluster: formation.cluster, clusterName: configuration.cluster?.name ?? "",
+            level: configuration.newestLevel.rawValue)
+        return try ShardStore(
+            fileSystem: seams.fileSystem, directory: directory.path, clock: seams.clock,
+            scheduler: seams.scheduler, options: options,
+            shards: placements(superblock, formation),
+            cluster: ClusterLinks(
+                own: hello, nodes: configuration.cluster?.nodes ?? [], shards: shards.all.count,
+                port: hasPeers ? seams.peers : nil),
             isOwn: { ReplicaName.node(of: $0) == superblock.number },
-            completed: { [consensusBox] in
-                consensusBox.putCompletion(.logTurn($0), isHandedOver: true)
-            },
-            installed: { [consensusBox, apply] cut in
-                consensusBox.putCompletion(.installed(cut))
-                apply.putCompletion(
-                    .installed(cut.positions.map { (shard: $0.shard, index: $0.index) }))
-            },
-            onTreeFailure: { [fail] in fail(.tree($0)) },
-            onTreeDamage: { [fail, hooks, hasPeers] damage in
+            failed: { [fail] in fail(.store($0)) },
+            damaged: { [fail, hooks, hasPeers] damage in
                 // What this node can't read its peers have: it stops, and gets it from them.
-                if hasPeers { return fail(.tree(damage)) }
+                if hasPeers { return fail(.store(.tree(damage))) }
                 hooks.incident(
                     "\(damage). The table is in quarantine: what needs it fails, everything else "
                         + "goes on")
@@ -267,7 +268,8 @@ struct NodeOpening {
                 shard: shard,
                 replica: ReplicaName.replica(
                     of: shard, node: number, incarnation: superblock.incarnation),
-                configuration: Configuration(voters: isFounder ? voters : []))
+                configuration: Configuration(voters: isFounder ? voters : []),
+                ranges: shards.ranges(of: shard), isTimed: shard != ShardMap.meta)
         }
     }
 
@@ -319,19 +321,5 @@ struct NodeOpening {
             try files.unlink(mark)
             try files.syncDirectory(directory.path)
         }
-    }
-}
-
-extension LogError {
-    /// True when bytes that were durable can't be read.
-    var isRot: Bool { if case .rot = self { true } else { false } }
-}
-
-extension TreeError {
-    /// True when bytes that were durable can't be read.
-    var isDamage: Bool { if case .corrupt = self { true } else { false } }
-    /// True when the disk has no room.
-    var isFull: Bool {
-        if case .disk(let error) = self { error.reason == .noSpace } else { false }
     }
 }

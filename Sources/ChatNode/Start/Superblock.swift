@@ -2,28 +2,15 @@ import Bytes
 import ChatModel
 import Platform
 import Replication
+import ShardStore
 
-/// Who a node is: written when its directory is made, and again when it finds its cluster, or gets
-/// a new incarnation because its log can't be trusted any more.
+/// The identity of a node. It is written when the data directory is made, when the node founds or
+/// joins its cluster, and when the node takes a new incarnation because its log or tables are
+/// corrupt.
 ///
-/// File of 8,192 bytes, two equal copies 4,096 bytes apart, so that one torn or rotten copy is
-/// survived. A copy, little endian:
+/// The file has two equal copies, so that the node survives one torn or corrupt copy.
 ///
-/// | offset | bytes | |
-/// |---|---|---|
-/// | 0 | 8 | magic `MAGPIESB` |
-/// | 8 | 4 | version, 3; 2 without the secret of names |
-/// | 12 | 2 | number of the node in its cluster; 1 when it is alone |
-/// | 14 | 1 | 1 when the cluster is formed, otherwise 0 and the fields marked * are zero |
-/// | 15 | 1 | number of founders * |
-/// | 16 | 16 | node id |
-/// | 32 | 8 | incarnation: chance, drawn when the directory was made |
-/// | 40 | 8 | epoch that clients see; changes after a restore * |
-/// | 48 | 32 | key of tokens, tickets and media URLs *, until there is another in the rows |
-/// | 80 | 16 | cluster id * |
-/// | 96 | 150 | founders *, ascending by number: u16 number, u64 incarnation; zero where unused |
-/// | 246 | 32 | secret of names *, see ``Names`` |
-/// | 278 | 8 | XXH3-64 of all before it, seed = 2 |
+/// Layout: docs/formats/superblock.md.
 struct Superblock: Equatable, Sendable {
     static let copyBytes = 4096
     private static let magic = Array("MAGPIESB".utf8)
@@ -73,7 +60,7 @@ struct Superblock: Equatable, Sendable {
             let number: NodeNumber = try reader.readFixed()
             let isFormed = try reader.readByte()
             let count = Int(try reader.readByte())
-            guard number > 0, isFormed <= 1, count <= ClusterLimits.nodesMax else { return nil }
+            guard number > 0, isFormed <= 1, count <= StoreLimits.nodesMax else { return nil }
             var block = Superblock(
                 number: number, node: Array(try reader.readRaw(16)),
                 incarnation: try reader.readFixed())

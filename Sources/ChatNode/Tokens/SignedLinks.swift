@@ -2,31 +2,53 @@ import Bytes
 import ChatModel
 import Platform
 import Secrets
+import Session
 
-/// Media URLs as capabilities: `/media/{blob}?e=EXPIRY&s=SIGNATURE`.
+/// Media URLs as capabilities: `/media/{blob}?c=CONVERSATION&n=SEQ&e=EXPIRY&s=SIGNATURE`. That of
+/// somebody's picture has `u=USER` instead of `c` and `n`; that of an upload, which nothing shows
+/// yet, has none of them, nor have those of version 0.1.0.
 ///
-/// The expiry is rounded up to the hour, so that the same blob has the same URL for a while and
-/// caches get hits: a URL is good for one to two hours.
+/// A URL names what shows the file, never the reader: so all hear the same frames, and any node
+/// decides with one look at that. The expiry is rounded up to the hour, so that the same file has
+/// the same URL for a while and caches get hits: a URL is good for one to two hours.
 struct SignedLinks: MediaLinks {
     let key: SigningKey
     let clock: any Clock
 
-    func url(for blob: BlobID) -> String {
+    func url(for blob: BlobID, in place: MediaPlace) -> String {
+        url(for: blob, in: .some(place))
+    }
+
+    func url(for blob: BlobID, in place: MediaPlace?) -> String {
         let hour: Milliseconds = 3_600_000
         let expiresAtMs = (clock.wallMilliseconds() / hour + 2) * hour
-        return "/media/\(blob)?e=\(expiresAtMs)&s=\(signature(blob, expiresAtMs))"
+        let link = MediaLink(blob: blob, place: place, expiresAtMs: expiresAtMs)
+        let shown =
+            switch place {
+            case .message(let conversation, let seq)?: "c=\(conversation)&n=\(seq)&"
+            case .profile(let user)?: "u=\(user)&"
+            case nil: ""
+            }
+        return "/media/\(blob)?\(shown)e=\(expiresAtMs)&s=\(signature(link))"
     }
 
-    /// True when `signature` was made here for this blob and expiry.
-    func isGenuine(_ blob: BlobID, expiresAtMs: Milliseconds, signature text: String) -> Bool {
-        HMAC.isEqual(Array(text.utf8), Array(signature(blob, expiresAtMs).utf8))
+    /// True when `signature` was made here for this link.
+    func isGenuine(_ link: MediaLink, signature text: String) -> Bool {
+        HMAC.isEqual(Array(text.utf8), Array(signature(link).utf8))
     }
 
-    private func signature(_ blob: BlobID, _ expiresAtMs: Milliseconds) -> String {
-        var writer = ByteWriter(capacity: 25)
+    private func signature(_ link: MediaLink) -> String {
+        var writer = ByteWriter(capacity: 49)
         writer.write(TokenPurpose.media.rawValue)
-        writer.write(raw: blob.bytes)
-        writer.write(fixed: expiresAtMs)
+        writer.write(raw: link.blob.bytes)
+        writer.write(fixed: link.expiresAtMs)
+        switch link.place {
+        case .message(let conversation, let seq)?:
+            writer.write(raw: conversation.bytes)
+            writer.write(fixed: seq)
+        case .profile(let user)?: writer.write(raw: user.bytes)
+        case nil: break
+        }
         return Base64URL.encode(Array(HMAC.sha256(key: key.bytes, writer.bytes).prefix(16)))
     }
 }

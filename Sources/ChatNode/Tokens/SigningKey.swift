@@ -1,8 +1,9 @@
 import ChatEngine
-import ChatModel
+package import ChatModel
 import Platform
 import Secrets
-package import Session
+import Session
+import ShardStore
 import Synchronization
 
 /// What tokens, links and the operator's proof are signed with, the same on all nodes: that with
@@ -72,6 +73,7 @@ extension ChatNode {
 
     /// Signs with a newer key from now on: tokens, tickets and sockets of before are over.
     func take(_ key: ClusterKey) {
-        if signingKey.take(key) { apply.putCompletion(.keyChanged(key.number)) }
+        guard signingKey.take(key) else { return }
+        store.runCompletion { [machine] in machine.take(keyNumber: key.number) }
     }
 }

@@ -322,7 +322,12 @@ final class EntranceHandler: ChannelDuplexHandler, RemovableChannelHandler {
                 context.close(promise: nil)
                 return
             }
-            refuse(context, ServiceError(.invalidArgument, "the request is not HTTP/1.1"))
+            let isLong = (error as? HTTPParserError) == .headerOverflow
+            refuse(
+                context,
+                isLong
+                    ? ServiceError(.tooLarge, "the URL and the headers are too long")
+                    : ServiceError(.invalidArgument, "the request is not HTTP/1.1"))
         case .held, .last:
             // Earlier answers are on their way.
             break

@@ -15,7 +15,7 @@ enum UpgradeDecision: Equatable {
     case refuseOrigin(String)
 }
 
-/// Who may open a WebSocket (PROTOCOL: WebSocket; RFC 6455, section 4.2).
+/// Who may open a WebSocket (RFC 6455, section 4.2).
 struct UpgradeRules: Sendable {
     static let path = "/v1/ws"
 

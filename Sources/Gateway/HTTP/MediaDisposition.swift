@@ -1,3 +1,5 @@
+import Bytes
+
 /// How user content is shown without trusting it.
 ///
 /// A type is *inline* only when no browser runs anything in it; SVG, HTML, PDF and everything
@@ -20,6 +22,34 @@ enum MediaDisposition {
     /// `inline` or `attachment`.
     static func of(_ type: String) -> String {
         inlineTypes.contains(essence(type)) ? "inline" : "attachment"
+    }
+
+    /// The value of `Content-Disposition`, with the file's name as RFC 6266 and RFC 8187 say: once
+    /// in ASCII for old programs, and once whole.
+    static func field(_ type: String, name: String?) -> String {
+        guard let name, !name.isEmpty else { return of(type) }
+        let plain = String(
+            name.map { character in
+                guard let byte = character.asciiValue, (0x20..<0x7F).contains(byte) else {
+                    return "_"
+                }
+                return #""\%/"#.contains(character) ? "_" : character
+            })
+        let field = "\(of(type)); filename=\"\(plain)\""
+        if plain == name { return field }
+        let whole = name.utf8.map { byte in
+            isAttributeByte(byte)
+                ? String(UnicodeScalar(byte)) : "%" + Hex.encode([byte]).uppercased()
+        }
+        return field + "; filename*=UTF-8''" + whole.joined()
+    }
+
+    /// RFC 8187's `attr-char`.
+    private static func isAttributeByte(_ byte: UInt8) -> Bool {
+        switch byte {
+        case 0x30...0x39, 0x41...0x5A, 0x61...0x7A: true
+        default: "!#$&+-.^_`|~".utf8.contains(byte)
+        }
     }
 
     /// The type as which the bytes of `type` are sent: none that a page of this origin could run or

@@ -33,21 +33,16 @@ extension Routes {
     @Sendable private func register(
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
-        let body = try HTTPBodyDecoder.account(
+        var body = try HTTPBodyDecoder.account(
             try await body(request), try bodyEncoding(request), limits)
+        body.network = context.caller.network
         let name = Audit.name(typed: body.username)
         let signedIn = try await audited("account made", name, context) {
             let done =
                 reception.policy.registration == .open
                 ? {} : try await host.admit(invite: body.invite)
             defer { done() }
-            return try await answer {
-                node.register(
-                    Registration(
-                        username: body.username, password: body.password,
-                        displayName: body.displayName, deviceName: body.deviceName,
-                        network: context.caller.network), answer: $0)
-            }
+            return try await answer { [body] in node.register(body, answer: $0) }
         }
         return session(request, context, .created, signedIn)
     }
@@ -78,16 +73,12 @@ extension Routes {
     @Sendable private func signIn(
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
-        let body = try HTTPBodyDecoder.session(
+        var body = try HTTPBodyDecoder.session(
             try await body(request), try bodyEncoding(request), limits)
+        body.network = context.caller.network
         let name = Audit.name(typed: body.username)
         let signedIn = try await audited("signed in", name, context) {
-            try await answer {
-                node.signIn(
-                    SignInRequest(
-                        username: body.username, password: body.password,
-                        deviceName: body.deviceName, network: context.caller.network), answer: $0)
-            }
+            try await answer { [body] in node.signIn(body, answer: $0) }
         }
         return session(request, context, .created, signedIn)
     }
@@ -149,12 +140,9 @@ extension Routes {
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
         let identity = try await identity(request)
-        let body = try HTTPBodyDecoder.profile(
+        let change = try HTTPBodyDecoder.profile(
             try await body(request), try bodyEncoding(request), limits)
-        let change = ProfileRequest(
-            displayName: body.displayName, avatar: body.avatar, password: body.password,
-            currentPassword: body.currentPassword, isLastSeenVisible: body.isLastSeenVisible)
-        let what = body.password == nil ? "profile changed" : "password changed"
+        let what = change.password == nil ? "profile changed" : "password changed"
         let user = try await audited(what, "\(identity.user)", context) {
             try await answer { node.updateProfile(identity, change, answer: $0) }
         }

@@ -27,9 +27,14 @@ extension Routes {
     ) async throws -> Response {
         let identity = try await identity(request)
         let limit = try limit(request, max: limits.pageMax, default: limits.pageDefault)
+        let haveLeft = query(request, "left") ?? "false"
+        guard ["true", "false"].contains(haveLeft) else {
+            throw ServiceError(.invalidArgument, "left: true or false")
+        }
         let list = try await answer {
             node.conversations(
-                for: identity, cursor: query(request, "cursor"), limit: limit, answer: $0)
+                for: identity, haveLeft: haveLeft == "true", cursor: query(request, "cursor"),
+                limit: limit, answer: $0)
         }
         return reply(request, by: identity) { $0.conversations(list) }
     }
@@ -38,14 +43,8 @@ extension Routes {
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
         let identity = try await identity(request)
-        let change: ChangeRequest =
-            switch try HTTPBodyDecoder.conversation(
-                try await body(request), try bodyEncoding(request), limits)
-            {
-            case .direct(let peer): .createDirect(peer: peer)
-            case .group(let members, let title, let cid):
-                .createGroup(members: members, title: title, cid: cid)
-            }
+        let change = try HTTPBodyDecoder.conversation(
+            try await body(request), try bodyEncoding(request), limits)
         guard
             case .conversation(let id, let isNew) = try await submit(change, by: identity, context)
         else {
@@ -69,9 +68,18 @@ extension Routes {
     ) async throws -> Response {
         let identity = try await identity(request)
         let id: ConversationID = try context.identifier("conversation")
-        let title = try HTTPBodyDecoder.conversationPatch(
+        let patch = try HTTPBodyDecoder.conversationPatch(
             try await body(request), try bodyEncoding(request), limits)
-        if let title { _ = try await submit(.setTitle(id, title), by: identity, context) }
+        // A refusal leaves everything as it was: so first what owners alone may do.
+        if let objection = patch.title.flatMap({ ShownName.objection(to: $0, field: "title") }) {
+            throw ServiceError(.invalidArgument, objection)
+        }
+        if let isOpen = patch.isHistoryOpen {
+            _ = try await submit(.setHistory(id, isOpen: isOpen), by: identity, context)
+        }
+        if let title = patch.title {
+            _ = try await submit(.setTitle(id, title), by: identity, context)
+        }
         let view = try await answer { node.conversation(id, for: identity, answer: $0) }
         return reply(request, by: identity) { $0.conversation(view) }
     }
@@ -152,10 +160,9 @@ extension Routes {
         // The draft standard has the key in quotes.
         let key = HTTPField.Name("Idempotency-Key").flatMap { request.headers[$0] }
             .flatMap { $0.split(separator: "\"").first.map(String.init) }
-        let body = try HTTPBodyDecoder.send(
+        let message = try HTTPBodyDecoder.send(
             try await body(request), try bodyEncoding(request), to: id, idempotencyKey: key, limits)
-        let result = try await submit(
-            .send(.conversation(id), cid: body.cid, content: body.content), by: identity, context)
+        let result = try await submit(.message(message), by: identity, context)
         guard case .sent(let sent) = result else {
             throw ServiceError(.internal, "the node answered something else")
         }

@@ -76,12 +76,28 @@ extension Routes {
         let id: BlobID = try context.identifier("blob")
         let access: BlobAccess
         if let signature = query(request, "s"), let expiry = try number(request, "e") {
-            access = .signed(id, expiresAtMs: expiry, signature: signature)
+            let link = MediaLink(blob: id, place: try place(request), expiresAtMs: expiry)
+            access = .signed(link, signature: signature)
         } else {
             access = .user(id, try await identity(request))
         }
         let port = try await answer { node.openBlob(access, answer: $0) }
         return Self.deliver(request, port, nowMs: host.wallMilliseconds())
+    }
+
+    /// What a signed URL names.
+    private func place(_ request: Request) throws -> MediaPlace? {
+        if let text = query(request, "u") {
+            guard let user = UserID(text) else {
+                throw ServiceError(.invalidArgument, "u: is no user")
+            }
+            return .profile(user)
+        }
+        guard let text = query(request, "c"), let seq = try number(request, "n") else { return nil }
+        guard let conversation = ConversationID(text) else {
+            throw ServiceError(.invalidArgument, "c: is no conversation")
+        }
+        return .message(conversation, seq)
     }
 
     /// The response for an opened blob: 200, 206, 304 or 416.
@@ -124,7 +140,7 @@ extension Routes {
         let type = MediaDisposition.sanitized(view.type)
         var fields: HTTPFields = [
             .contentType: MediaDisposition.delivered(type), .eTag: etag, .acceptRanges: "bytes",
-            .contentDisposition: MediaDisposition.of(type),
+            .contentDisposition: MediaDisposition.field(type, name: view.name),
             .xContentTypeOptions: "nosniff", .contentSecurityPolicy: MediaDisposition.policy,
         ]
         if let name = HTTPField.Name("Cross-Origin-Resource-Policy") {

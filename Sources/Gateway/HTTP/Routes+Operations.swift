@@ -104,14 +104,15 @@ extension Routes {
         try await administer(.removeNode(try Self.node(request)), request, context)
     }
 
-    /// Makes an account: `?name=NAME`.
+    /// Makes an account: `?name=NAME&displayName=TEXT`.
     @Sendable private func addUser(
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
         guard let name = query(request, "name"), !name.isEmpty else {
             throw ServiceError(.invalidArgument, "name: the user name of the new account")
         }
-        return try await administer(.addUser(name: name), request, context)
+        let call = AdminCall.addUser(name: name, displayName: query(request, "displayName"))
+        return try await administer(call, request, context)
     }
 
     private static func node(_ request: Request) throws(ServiceError) -> UInt16 {

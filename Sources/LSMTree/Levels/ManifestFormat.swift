@@ -1,39 +1,12 @@
 import Bytes
 package import SortedTable
 
-/// What the manifest says, record by record. `docs/formats/manifest.md` has a worked example.
+/// The files of a tree directory and the records of its manifest.
 ///
-/// A tree directory holds `CURRENT`, one manifest and the tables:
+/// Everything in one record takes effect together: for example the tables of a cut and the state
+/// that names what the cut covers.
 ///
-///     CURRENT                     16 hex digits of the manifest's id, a space, 16 hex digits of
-///                                 XXH3-64 of those digits, a newline: 34 bytes
-///     NNNNNNNNNNNNNNNN.manifest   records of RecordFile, file id = the number in the name
-///     NNNNNNNNNNNNNNNN.sst        tables; numbers are shared with manifests and never reused
-///
-/// Record payload, integers little endian, lengths and counts varints:
-///
-/// | field | meaning |
-/// |---|---|
-/// | u8 version | 1 |
-/// | u8 flags | bit 0: there is a state; bit 1: end of the opening; other bits zero |
-/// | varint next file id | every listed table has a lower id; never decreases |
-/// | varint last sequence | the last sequence that is in tables |
-/// | prefixed state | only with flag bit 0: opaque, the owner's |
-/// | varint count, then removals | u8 keyspace, u8 level, u64 file id |
-/// | varint count, then additions | u8 level, table summary |
-///
-/// Record type 1 (opening) rebuilds the whole tree: a manifest starts with one or more, the last of
-/// which, and only it, has flag bit 1. Record type 2 (edit) changes it. **Everything in one record
-/// happens together**: the tables of a cut and the state that says what the cut covers. A move is
-/// a removal and an addition of one id.
-///
-/// Validity: RecordFile's rule for each record; then removed tables must be listed on that level,
-/// added ones must not be listed anywhere, levels below 0 must stay disjoint, and every byte must
-/// be used. A torn last record is cut (it was never acted on); anything else that is wrong stops
-/// the open with a report.
-///
-/// Known weaknesses: a manifest whose middle is rotten stops the open. ``TreeRepair`` rebuilds it
-/// by hand; a replica has peers that have everything.
+/// Layout: docs/formats/manifest.md.
 enum ManifestFormat {
     static let version: UInt8 = 1
     static let openingType: UInt8 = 1

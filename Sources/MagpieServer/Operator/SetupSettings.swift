@@ -85,7 +85,7 @@ package struct SetupSettings: Equatable {
         case .behindProxy:
             try remove("domains", "tlsCertificate", "tlsKey")
             if file["listen"] == .text("[::]:443") { try remove("listen") }
-            try file.set("publicUrl", .text("https://\(domain)"))
+            if file["publicUrl"] == nil { try file.set("publicUrl", .text("https://\(domain)")) }
         case nil: break
         }
         try nameDomain()
@@ -98,9 +98,15 @@ package struct SetupSettings: Equatable {
             try file.set("domains", .list([domain]))
             // Another server's URL would send clients there.
             if file["publicUrl"] != nil { try file.set("publicUrl", url) }
-        } else {
+        } else if !hasPathOfDomain {
             try file.set("publicUrl", url)
         }
+    }
+
+    /// The operator wrote under which path of the domain a proxy serves the chat.
+    private var hasPathOfDomain: Bool {
+        guard case .text(let url)? = file["publicUrl"] else { return false }
+        return url.hasPrefix("https://\(domain)/")
     }
 
     private mutating func remove(_ keys: String...) throws(ConfigurationError) {

@@ -1,50 +1,91 @@
+/// What a text in the search box asks for.
+package struct QueryMeaning: Equatable, Sendable {
+    /// What its words and operators say.
+    package var expression: SearchExpression
+    /// What a message is like that holds the whole text as it stands, when `expression` may not
+    /// find it: it has these words in a row, and the text itself is to be looked at. Nil: it is
+    /// found.
+    package var copy: SearchExpression?
+    /// Operators whose value makes no sense, as they were written; they count as words.
+    package var notUnderstood: [String] = []
+}
+
 /// Makes an expression of what a user wrote: words by the tokenizer, names by the caller.
 package struct QueryCompiler {
+    /// Words of a copied text that are looked for before the text itself is.
+    private static let copiedWordsMax = 64
+
     private let senders: (String) -> [SearchID]
     private let conversations: (String) -> [SearchID]
     private let offset: Int
+    private let today: Int
+    private var notUnderstood: [String] = []
+    /// True when a message that holds the text may not be like the expression.
+    private var hasConditions = false
 
     /// A compiler. `senders` and `conversations` give whom and what a name means, nothing when it
     /// is unknown; `offset` is how far the user's clock is ahead of UTC, in milliseconds, at most a
-    /// day.
+    /// day; `now` is the time, in milliseconds since 1970.
     package init(
         senders: @escaping (String) -> [SearchID],
-        conversations: @escaping (String) -> [SearchID], offset: Int
+        conversations: @escaping (String) -> [SearchID], offset: Int, now: UInt64
     ) {
         self.senders = senders
         self.conversations = conversations
         self.offset = min(max(offset, -86_400_000), 86_400_000)
+        today = max(0, Int(min(now, 1 << 48)) + self.offset) / 86_400_000
     }
 
-    /// The expression of a tree. Of no text everything is a hit; of text without words (a lone
-    /// dash) nothing, unless something else is asked too.
-    package func expression(_ node: QueryNode) -> SearchExpression {
-        part(node) ?? .all([])
+    /// What a text asks for. Of no text everything is a hit; of text without words (a lone dash)
+    /// nothing, unless something else is asked too. A text that is longer than the parser reads was
+    /// copied, and is looked for as it stands.
+    package mutating func meaning(of text: String) -> QueryMeaning {
+        notUnderstood = []
+        let isCut = QueryParser.isCut(text)
+        hasConditions = isCut
+        var meaning = QueryMeaning(
+            expression: isCut ? .any([]) : part(QueryParser.parse(text)) ?? .all([]))
+        if hasConditions {
+            var terms = Self.terms(
+                String(text.prefix(QueryParser.charactersMax)), isUnfinished: true)[...]
+            // A beginning costs more to look up than it is worth.
+            if terms.count > 2, terms.last?.isPrefix == true { terms.removeLast() }
+            meaning.copy = Self.expression(terms.prefix(Self.copiedWordsMax))
+        }
+        meaning.notUnderstood = notUnderstood
+        return meaning
     }
 
-    private func part(_ node: QueryNode) -> SearchExpression? {
+    private mutating func part(_ node: QueryNode) -> SearchExpression? {
         switch node {
-        case .word(let text, let isUnfinished): return words(text, isUnfinished: isUnfinished)
-        case .phrase(let text, let isUnfinished): return words(text, isUnfinished: isUnfinished)
-        case .condition(let condition): return self.condition(condition)
-        case .not(let inner): return part(inner).map { .not($0) }
+        case .word(let text, let isUnfinished), .phrase(let text, let isUnfinished):
+            return Self.expression(Self.terms(text, isUnfinished: isUnfinished)[...])
+        case .condition(let condition): return part(condition)
+        case .not(let inner):
+            hasConditions = true
+            return part(inner).map { .not($0) }
         case .any(let nodes):
-            let parts = nodes.compactMap(part)
+            let parts = nodes.compactMap { part($0) }
             return parts.isEmpty ? nil : .any(parts)
         case .all(let nodes): return .all(all(nodes))
         }
     }
 
     /// A message has one sender and one conversation: of several `from:` or `in:`, one is enough.
-    private func all(_ nodes: [QueryNode]) -> [SearchExpression] {
+    private mutating func all(_ nodes: [QueryNode]) -> [SearchExpression] {
         var parts: [SearchExpression] = []
         var from: [SearchID]?
         var inside: [SearchID]?
         for node in nodes {
-            switch node {
-            case .condition(.from(let name)): from = (from ?? []) + senders(name)
-            case .condition(.inside(let name)): inside = (inside ?? []) + conversations(name)
-            default: if let part = part(node) { parts.append(part) }
+            let part = part(node)
+            if case .condition(let condition) = node, case .matching(let filter)? = part {
+                switch condition.name {
+                case .from: from = (from ?? []) + (filter.senders ?? [])
+                case .inside: inside = (inside ?? []) + (filter.conversations ?? [])
+                case .before, .after, .on, .has: parts.append(.matching(filter))
+                }
+            } else if let part {
+                parts.append(part)
             }
         }
         if parts.isEmpty, from == nil, inside == nil, nodes.contains(where: Self.isText) {
@@ -62,33 +103,78 @@ package struct QueryCompiler {
         }
     }
 
+    // MARK: Words
+
     /// The terms of one word or of what stood between quotes; the tokenizer says which may go on.
-    private func words(_ text: String, isUnfinished: Bool) -> SearchExpression? {
+    private static func terms(_ text: String, isUnfinished: Bool) -> [QueryWord.Term] {
         var tokenizer = Tokenizer()
         var text = text
-        let terms = text.withUTF8 {
+        return text.withUTF8 {
             tokenizer.query(UnsafeRawBufferPointer($0), isLastPrefix: isUnfinished).terms
         }
+    }
+
+    private static func expression(_ terms: ArraySlice<QueryWord.Term>) -> SearchExpression? {
         guard let first = terms.first else { return nil }
         if terms.count == 1 { return first.isPrefix ? .prefix(first.bytes) : .word(first.bytes) }
         return .phrase(
             terms.map { PhraseWord($0.bytes, offset: $0.offset, isPrefix: $0.isPrefix) })
     }
 
-    private func condition(_ condition: QueryCondition) -> SearchExpression {
-        switch condition {
-        case .from(let name): return .matching(SearchFilter(senders: senders(name)))
-        case .inside(let name):
-            return .matching(SearchFilter(conversations: conversations(name)))
-        case .before(let day):
-            let start = day.start(offset: offset)
-            return start == 0 ? .any([]) : .matching(SearchFilter(times: 0...(start - 1)))
-        case .after(let day):
-            return .matching(SearchFilter(times: day.end(offset: offset)...UInt64.max))
-        case .on(let day):
-            let (start, end) = (day.start(offset: offset), day.end(offset: offset))
-            return start >= end ? .any([]) : .matching(SearchFilter(times: start...(end - 1)))
-        case .has(let flags): return .matching(SearchFilter(flags: flags))
+    // MARK: Operators
+
+    /// What an operator asks for; when that makes no sense, its words.
+    private mutating func part(_ condition: QueryCondition) -> SearchExpression? {
+        hasConditions = true
+        if let understood = understood(condition) { return understood }
+        if condition.isLoose {
+            let words = condition.written.split(whereSeparator: \.isWhitespace)
+            let parts = words.compactMap {
+                Self.expression(Self.terms(String($0), isUnfinished: false)[...])
+            }
+            return parts.isEmpty ? nil : .all(parts)
+        }
+        notUnderstood.append(condition.written)
+        return Self.expression(Self.terms(condition.written, isUnfinished: false)[...])
+    }
+
+    private func understood(_ condition: QueryCondition) -> SearchExpression? {
+        switch condition.name {
+        case .from:
+            let found = senders(condition.value)
+            return found.isEmpty ? nil : .matching(SearchFilter(senders: found))
+        case .inside:
+            let found = conversations(condition.value)
+            return found.isEmpty ? nil : .matching(SearchFilter(conversations: found))
+        case .has:
+            let flags = Self.flags[condition.value.lowercased()]
+            return flags.map { .matching(SearchFilter(flags: $0)) }
+        case .before, .after, .on:
+            guard let days = CalendarDays(condition.value, today: today) else { return nil }
+            let times = days.times(offset: offset)
+            switch condition.name {
+            case .before where times.lowerBound > 0:
+                return .matching(SearchFilter(times: 0...(times.lowerBound - 1)))
+            case .after: return .matching(SearchFilter(times: times.upperBound...UInt64.max))
+            case .on where !times.isEmpty:
+                return .matching(SearchFilter(times: times.lowerBound...(times.upperBound - 1)))
+            default: return .any([])
+            }
         }
     }
+
+    private static let flags: [String: DocumentFlags] = {
+        let words: [(DocumentFlags, String)] = [
+            (.image, "image images picture pictures photo photos pic pics"),
+            (.video, "video videos film films movie movies clip clips"),
+            (.audio, "audio sound sounds music voice recording recordings"),
+            (.document, "document documents doc docs"),
+            (.file, "file files attachment attachments"),
+            (.link, "link links url urls"), (.mention, "mention mentions"),
+        ]
+        let pairs = words.flatMap { flag, names in
+            names.split(separator: " ").map { (String($0), flag) }
+        }
+        return Dictionary(uniqueKeysWithValues: pairs)
+    }()
 }

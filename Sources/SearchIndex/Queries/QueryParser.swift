@@ -4,7 +4,7 @@ package indirect enum QueryNode: Equatable, Sendable {
     case word(String, isUnfinished: Bool)
     /// What stood between quotes; when the second is missing, perhaps not written to its end.
     case phrase(String, isUnfinished: Bool)
-    /// `from:` and the like, with a value that makes sense.
+    /// `from:` and the like, with a value.
     case condition(QueryCondition)
     /// `-` before something.
     case not(QueryNode)
@@ -14,25 +14,38 @@ package indirect enum QueryNode: Equatable, Sendable {
     case all([QueryNode])
 }
 
-/// An operator and its value.
-package enum QueryCondition: Equatable, Sendable {
-    /// Said by somebody.
-    case from(String)
-    /// Said somewhere.
-    case inside(String)
-    /// Said before a day begins.
-    case before(CalendarDay)
-    /// Said after a day ends.
-    case after(CalendarDay)
-    /// Said on a day.
-    case on(CalendarDay)
-    /// Has an image, a file, a link or a mention.
-    case has(DocumentFlags)
+/// An operator and its value, which may make no sense.
+package struct QueryCondition: Equatable, Sendable {
+    /// What an operator asks about.
+    package enum Name: Sendable {
+        case from, inside, before, after, on, has
+    }
+
+    /// Which operator.
+    package var name: Name
+    /// What stands behind the colon, without quotes.
+    package var value: String
+    /// All of it, as it was written.
+    package var written: String
+    /// There is a blank before the value, so that it may be no operator: "from: Ann".
+    package var isLoose = false
+
+    /// An operator.
+    package init(_ name: Name, _ value: String, written: String) {
+        self.name = name
+        self.value = value
+        self.written = written
+    }
+
+    fileprivate static let names: [String: Name] = [
+        "from": .from, "in": .inside, "before": .before, "after": .after, "on": .on,
+        "during": .on, "has": .has,
+    ]
 }
 
-/// Reads what users write. Every text is a search: an operator that is unknown or whose value makes
-/// no sense is a word, a quote without a partner closes at the end, an `OR` without two sides is
-/// nothing, or alone a word. `OR` binds tighter than the "and" between words.
+/// Reads what users write. Every text is a search: an operator that is unknown or has no value is a
+/// word, a quote without a partner closes at the end, an `OR` without two sides is nothing, or
+/// alone a word. `OR` binds tighter than the "and" between words.
 package struct QueryParser {
     /// Characters that are read; the rest is ignored.
     package static let charactersMax = 2_048
@@ -133,15 +146,9 @@ package struct QueryParser {
             while at < text.count, !text[at].isWhitespace, !Self.quotes.contains(text[at]) {
                 at += 1
             }
-            var word = String(text[start..<at])
+            let word = String(text[start..<at])
             if !isNegated, word == "OR" { return .or }
-            // The value of an operator may be quoted: from:"Ann Lee".
-            if word.last == ":", at < text.count, Self.quotes.contains(text[at]),
-                Self.names.contains(word.dropLast().lowercased())
-            {
-                word += quoted().text
-            }
-            node = Self.condition(word).map { .condition($0) } ?? .word(word, isUnfinished: false)
+            node = condition(word, from: start) ?? .word(word, isUnfinished: false)
         }
         return .node(isNegated ? .not(node) : node)
     }
@@ -157,68 +164,27 @@ package struct QueryParser {
         return (inside, false)
     }
 
-    private static let names: Set<String> = ["from", "in", "before", "after", "on", "has"]
-
-    private static func condition(_ word: String) -> QueryCondition? {
-        guard let colon = word.firstIndex(of: ":") else { return nil }
-        let value = String(word[word.index(after: colon)...])
-        if value.isEmpty { return nil }
-        switch word[..<colon].lowercased() {
-        case "from": return .from(value)
-        case "in": return .inside(value)
-        case "before": return CalendarDay(value).map { .before($0) }
-        case "after": return CalendarDay(value).map { .after($0) }
-        case "on": return CalendarDay(value).map { .on($0) }
-        case "has": return flags[value.lowercased()].map { .has($0) }
-        default: return nil
-        }
-    }
-
-    private static let flags: [String: DocumentFlags] = [
-        "image": .image, "file": .file, "link": .link, "mention": .mention,
-    ]
-}
-
-/// A day of the Gregorian calendar.
-package struct CalendarDay: Equatable, Sendable {
-    /// Days since 1970-01-01.
-    package let number: Int
-
-    /// From `YYYY-MM-DD`, years 1970 to 9999; nil when it is no such day.
-    package init?(_ text: String) {
-        let fields = text.split(separator: "-", omittingEmptySubsequences: false)
-        guard fields.count == 3, fields[0].utf8.count == 4, fields[1].utf8.count == 2,
-            fields[2].utf8.count == 2,
-            fields.allSatisfy({ $0.utf8.allSatisfy { (48...57).contains($0) } }),
-            let year = Int(fields[0]), let month = Int(fields[1]), let day = Int(fields[2]),
-            year >= 1970, (1...12).contains(month), day >= 1,
-            day <= Self.days(ofMonth: month, year)
+    /// The operator that a word is, if it has a value; that may be quoted: from:"Ann Lee".
+    private mutating func condition(_ word: String, from start: Int) -> QueryNode? {
+        guard let colon = word.firstIndex(where: { $0 == ":" || $0 == "\u{FF1A}" }),
+            let name = QueryCondition.names[word[..<colon].lowercased()]
         else { return nil }
-        var days = (1970..<year).reduce(0) { $0 + (Self.isLeap($1) ? 366 : 365) }
-        for before in 1..<month { days += Self.days(ofMonth: before, year) }
-        number = days + day - 1
+        var value = String(word[colon...].dropFirst())
+        if value.isEmpty, at < text.count, Self.quotes.contains(text[at]) { value = quoted().text }
+        let isLoose = value.isEmpty && at < text.count && text[at].isWhitespace
+        if isLoose { value = nextWord() }
+        if value.isEmpty { return nil }
+        var condition = QueryCondition(name, value, written: String(text[start..<at]))
+        condition.isLoose = isLoose
+        return .condition(condition)
     }
 
-    private static func isLeap(_ year: Int) -> Bool {
-        year % 4 == 0 && (year % 100 != 0 || year % 400 == 0)
-    }
-
-    private static func days(ofMonth month: Int, _ year: Int) -> Int {
-        switch month {
-        case 2: isLeap(year) ? 29 : 28
-        case 4, 6, 9, 11: 30
-        default: 31
-        }
-    }
-
-    /// The milliseconds since 1970 at which the day begins where clocks are `offset` milliseconds
-    /// ahead of UTC.
-    package func start(offset: Int) -> UInt64 {
-        UInt64(max(0, number * 86_400_000 - offset))
-    }
-
-    /// The milliseconds at which the next day begins.
-    package func end(offset: Int) -> UInt64 {
-        UInt64(max(0, (number + 1) * 86_400_000 - offset))
+    /// What stands behind some blanks, up to the next; empty at the end and before a quote.
+    private mutating func nextWord() -> String {
+        let start = text[at...].firstIndex { !$0.isWhitespace } ?? text.count
+        let end = text[start...].firstIndex { $0.isWhitespace || Self.quotes.contains($0) }
+        let word = String(text[start..<(end ?? text.count)])
+        if !word.isEmpty { at = end ?? text.count }
+        return word
     }
 }

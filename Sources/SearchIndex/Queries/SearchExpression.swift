@@ -53,9 +53,9 @@ package struct SearchFilter: Equatable, Sendable {
     package var conversations: [SearchID]? {
         didSet { conversations = conversations.map(Self.ordered) }
     }
-    /// Stretches of conversations it may be of, ascending, one of each conversation; nil: any.
+    /// Stretches of conversations it may be of, ascending and apart; nil: any.
     package var spans: [SearchSpan]? {
-        didSet { precondition(Self.areOrdered(spans), "stretches ascend by conversation") }
+        didSet { precondition(Self.areOrdered(spans), "stretches ascend and are apart") }
     }
     /// Who may have said it, ascending, each once; nil: anybody.
     package var senders: [SearchID]? {
@@ -79,8 +79,10 @@ package struct SearchFilter: Equatable, Sendable {
 
     private static func areOrdered(_ spans: [SearchSpan]?) -> Bool {
         guard let spans else { return true }
-        return spans.indices.dropFirst().allSatisfy {
-            spans[$0 - 1].conversation < spans[$0].conversation
+        return zip(spans, spans.dropFirst()).allSatisfy { left, right in
+            left.conversation < right.conversation
+                || left.conversation == right.conversation
+                    && left.seqs.upperBound < right.seqs.lowerBound
         }
     }
 

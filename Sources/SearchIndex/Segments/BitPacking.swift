@@ -1,12 +1,12 @@
 /// Numbers of a fixed width in bits, side by side.
 ///
-/// Two layouts. *Lanes* hold 128 numbers below 2^32 for decoding all at once: number i is in lane
-/// i mod 4 of a row of four 32-bit words, each lane filled from its lowest bit up, so that one
-/// vector operation unpacks four neighbours (Lemire and Boytsov, "Decoding billions of integers per
-/// second through vectorization", 2015). *Runs* hold any count for reading one by one: number i
-/// begins at bit i × width of the bytes.
+/// *Lanes* hold 128 numbers below 2^32 for decoding all at once: one vector operation unpacks four
+/// neighbours (Lemire and Boytsov, "Decoding billions of integers per second through
+/// vectorization", 2015). *Runs* hold any count for reading one by one.
 ///
 /// Readers load whole words: up to ``slack`` bytes behind the numbers must be readable.
+///
+/// Layout: docs/formats/search-segment.md.
 enum BitPacking {
     static let laneNumbers = 128
     /// Bytes behind the end that a read may touch.

@@ -1,20 +1,5 @@
 internal import Bytes
 
-// Which documents of a segment are dead: `SSSSSSSSSSSSSSSS-VVVVVVVVVVVVVVVV.dead`, the segment's
-// file id and the version, 16 hexadecimal digits each. A file never changes; a commit that kills
-// documents writes the next version whole, and the manifest says which version counts.
-//
-//     0  u64 "MAGPDEAD"       8  u32 format version = 1    12  u32 documents of the segment
-//    16  u64 segment         24  u64 version
-//    32  u32 dead documents  36  u32 zero
-//    40  for each dead document, ascending: varint (document - the one before - 1), the one before
-//        the first being -1
-//   end  u64 XXH3 of all before it, seeded with seed(segment, version)
-//
-// Valid when the checksum is, every field is as above, the documents are below the segment's count
-// and nothing follows. Weakness: a version costs bytes for all dead documents, not only for the
-// new ones; the merge policy rewrites a segment of which a quarter is dead.
-
 /// Documents of one segment that are not to be found any more.
 package struct DeadDocuments: Equatable, Sendable {
     /// Bit i of word w: document 64 w + i is dead. Empty while none is.
@@ -60,7 +45,10 @@ package struct DeadDocuments: Equatable, Sendable {
     }
 }
 
-/// The file of dead documents.
+/// The file that lists the dead documents of a segment. It never changes: a commit that kills
+/// documents writes the next version as a whole, and the manifest names the version that counts.
+///
+/// Layout: docs/formats/search-dead.md.
 enum DeadFormat {
     static let magic: UInt64 = 0x4441_4544_5047_414D  // "MAGPDEAD"
     static let formatVersion: UInt32 = 1

@@ -41,7 +41,7 @@ package struct DocumentKey: Hashable, Comparable, Sendable {
 
 /// What a message has besides words.
 package struct DocumentFlags: OptionSet, Hashable, Sendable {
-    /// Bits 0…3; the others are zero.
+    /// Bits 0…6; the others are zero.
     package let rawValue: UInt8
 
     /// From its bits.
@@ -56,9 +56,18 @@ package struct DocumentFlags: OptionSet, Hashable, Sendable {
     /// It names somebody.
     package static let mention = DocumentFlags(rawValue: 8)
 
-    static let bits: UInt8 = 15
+    /// One of its files is a film.
+    package static let video = DocumentFlags(rawValue: 16)
+    /// One of its files is sound.
+    package static let audio = DocumentFlags(rawValue: 32)
+    /// One of its files is neither.
+    package static let document = DocumentFlags(rawValue: 64)
+
+    static let bits: UInt8 = 127
     /// The single flags, ascending.
-    static let each: [DocumentFlags] = [.image, .file, .link, .mention]
+    static let each: [DocumentFlags] = [
+        .image, .file, .link, .mention, .video, .audio, .document,
+    ]
 }
 
 /// What the index knows of a message besides its words.

@@ -1,28 +1,5 @@
 internal import Bytes
 
-// What an index consists of: `MANIFEST`, replaced as a whole by each commit.
-//
-//     0  u64 "MAGPIESM"        8  u32 format version = 2   12  u32 tokenizer
-//    16  u32 Unicode          20  u32 segments             24  u64 generation
-//    32  u64 next file id     40  u32 bytes of the cursor  44  u32 zero
-//    48  cursor, opaque here: how far the messages were read
-//        for each segment, 56 bytes and its summary of conversations:
-//            0 u64 file id    8 u64 bytes    16 u64 lowest time    24 u64 highest time
-//           32 u64 version of its dead documents, 0: none are dead
-//           40 u32 documents  44 u32 dead documents
-//           48 u32 bytes of the summary, 0: of any conversation   52 u32 zero
-//           56 summary: bit n is bit n mod 64 of word n / 64 (u64). The bits are a power of two,
-//              64...65,536. Of each conversation of the segment the bit XXH3 (of its id's 16 bytes)
-//              mod bits is set, and no others
-//   end  u64 XXH3 of all before it, seeded with seed(0, bytes of the file)
-//
-// Valid when the checksum is, every field is as above, file ids are different and below the next,
-// every segment has a living document, and every file it names is there and valid. A commit writes
-// the files that it adds and syncs them, syncs the directory, writes `MANIFEST.new`, syncs it,
-// renames it over `MANIFEST` and syncs the directory. Files that no manifest names are left from a
-// crash and are removed. Without a manifest the index is empty, its cursor is empty, and so all
-// messages are read again.
-
 /// The content of a manifest.
 struct SearchManifest: Equatable, Sendable {
     /// One segment and the version of its dead documents.
@@ -38,7 +15,10 @@ struct SearchManifest: Equatable, Sendable {
     var entries: [Entry] = []
 }
 
-/// The file of a manifest.
+/// The file that lists the segments of an index. Each commit replaces it as a whole, after the
+/// files that it adds are durable. Files that no manifest names are left from a crash.
+///
+/// Layout: docs/formats/search-manifest.md.
 enum SearchManifestFormat {
     static let magic: UInt64 = 0x4D53_4549_5047_414D  // "MAGPIESM"
     static let version: UInt32 = 2

@@ -1,64 +1,9 @@
 internal import Bytes
 
-// A segment (`NNNNNNNNNNNNNNNN.segment`, the file id as 16 hexadecimal digits) is the index of some
-// documents. It never changes after it is finished. Integers are little endian; a varint is an
-// unsigned LEB128 number; XXH3 is XXH3-64; `seed` is Checksum.seed(file:offset:).
-//
-//     section*8  checksum*  footer
-//
-// Documents are numbered from 0 in the order of (conversation, seq). The sections follow each other
-// from offset 0 without gaps:
-//
-//  0 documents      for each 128 documents: runs (BitPacking) of time, gap, sender, flags
-//  1 blocks         for each 128 documents, 32 bytes:
-//                     0 u32 where its runs start in section 0
-//                     4 u8 u8 u8 u8 widths of time, gap, sender, flags
-//                     8 u64 lowest time  16 u64 highest time  24 u64 lowest gap
-//  2 conversations  for each, ascending, 28 bytes: id high u64, low u64, seq of its first document
-//                   u64, number of its first document u32
-//  3 senders        for each, ascending, 16 bytes: id high u64, low u64
-//  4 lengths        for each document, 1 byte: LengthCode of its words
-//  5 postings       lists of terms with more than two documents, in the order of the terms
-//  6 dictionary     for each 32 terms, front coded (see below)
-//  7 terms          for each 32 terms, 12 bytes: u32 where they start in section 6, u64 where the
-//                   lists of these terms start in section 5
-//
-// Time of a document = lowest time of its block + number in the run x time unit. Its seq = seq of
-// its conversation's first document + documents since + lowest gap + number in the run.
-//
-// Dictionary entry: shared varint (bytes taken from the term before; 0 for the first of 32), rest
-// varint, rest bytes, documents varint, list bytes varint; with one or two documents the list
-// follows here, otherwise it is the next in section 5.
-//
-// List of n < 128 documents: n postings. List of n >= 128:
-//     4 bytes    bound of the list
-//     n/128 skips of 14 bytes: last document u32, end of the block after the skips u32, width of
-//                documents u8, width of positions u8, bound of the block
-//     n/128 blocks: lanes (BitPacking) of document - previous document - 1 (the one before
-//                document 0 is -1); when the block's highest frequency is above 1: u8 how many of
-//                its postings are above 1, then for each its place u8 and varint frequency - 1;
-//                then a run of all positions
-//     n%128 postings
-// Bound: highest frequency u8 (255: or more), lowest LengthCode of the documents with frequency 1
-//     u8, with 2 u8, with 3 or more u8; 255 where there are none.
-// Posting: varint (document - previous - 1) << 1 | (frequency > 1); then if that bit is set varint
-//     frequency - 2; then positions.
-// Positions of a posting: the first, then each less the one before.
-//
-// Terms are words, and, all before them, those whose first byte is zero, with which no word begins:
-//     00 01 flag             documents that have the flag (1, 2, 4 or 8)
-//     00 02 high low         documents of the sender, its id in big-endian order
-// Each flag and each sender that a document has is there. Their lists say the same as section 0 and
-// have no positions: a posting is varint gap << 1, all frequencies in skips and heads are 0.
-//
-// Behind the sections: XXH3 of each 64 KiB piece of them (the last may be shorter), seeded with
-// seed(file id, offset of the piece). Footer: see SegmentFooter.
-//
-// Validity: footer, checksums, and everything above; SegmentCheck is that rule as code. Known
-// weaknesses: a segment without its footer is lost (it is rebuilt from the messages); term bytes
-// are readable in the file; checksums find accidents, not forgers.
-
-/// Numbers of the segment format.
+/// The numbers of the segment format. A segment is the index of some documents and never changes
+/// once it is finished. ``SegmentCheck`` is the rule for a valid segment, as code.
+///
+/// Layout: docs/formats/search-segment.md.
 enum SegmentFormat {
     static let magic: UInt64 = 0x4745_5350_4741_4D  // "MAGPSEG"
     static let version: UInt32 = 2
@@ -87,16 +32,10 @@ enum SegmentFormat {
     }
 }
 
-/// The last 160 bytes of a segment.
+/// The last bytes of a segment: where its sections end, what is true of all its documents, and
+/// checksums.
 ///
-///     0  end of each section, 8 x u64
-///    64  u64 file id         72  u32 documents       76  u32 terms
-///    80  u64 words           88  u64 lowest time     96  u64 highest time
-///   104  u64 time unit      112  u32 tokenizer      116  u32 Unicode
-///   120  u32 zero           124  u32 version        128  u64 zero
-///   136  u64 XXH3 of the checksums before the footer, seeded with seed(file id, their offset)
-///   144  u64 XXH3 of bytes 0...143, seeded with seed(file id, offset of the footer)
-///   152  u64 "MAGPSEG" and a zero
+/// Layout: docs/formats/search-segment.md.
 struct SegmentFooter: Equatable, Sendable {
     static let bytes = 160
 

@@ -1,11 +1,11 @@
-/// Buckets behind the offsets of a data block, from which a look-up learns at once in which row a
-/// user key stands, or that it does not: where many keys share their first bytes, the heads of rows
-/// leave a search with comparisons (``TableBlock/lowerBound(_:_:)``).
+/// A hash table behind the offsets of a data block. A look-up learns from it in which row a user
+/// key begins, or that the block lacks the key. Without it, where many keys share their first
+/// bytes, the heads of rows leave a search with comparisons (``TableBlock/lowerBound(_:_:)``).
 ///
-/// A block of r rows has r * 4 / 3 + 1 buckets of one byte. With `b` the low half of the key's
-/// hash, the one its filter takes, and n buckets, the key's is `b * n >> 32`. It says the number of
-/// the first row of the one key that has this bucket, or that there is none, or several. Blocks of
-/// more than 254 rows have no buckets.
+/// A key's bucket comes from the same hash as its filter bits. Blocks of more than 254 rows have no
+/// buckets.
+///
+/// Layout: docs/formats/sorted-table.md.
 enum RowBuckets {
     static let none: UInt8 = 255
     static let several: UInt8 = 254

@@ -4,9 +4,7 @@ internal import Bytes
 /// filters", 2007): all bits of a key lie in one line of 64 bytes, so a look-up costs one cache
 /// miss. At 10 bits a key about one absent key in a hundred passes.
 ///
-/// Content: the lines, then the number of probes in one byte. With `h` the XXH3-64 (seed 0) of the
-/// key and n lines, the line is `(h >> 32) * n >> 32`; the bits are the top nine bits of the low
-/// half of `h`, multiplied by 0x9E3779B9 (modulo 2^32) from probe to probe.
+/// Layout: docs/formats/sorted-table.md.
 enum BloomFilter {
     static let lineBytes = 64
     static let probesMax = 16

@@ -1,67 +1,18 @@
 internal import Bytes
 
-/// The layout of a table file. `docs/formats/sorted-table.md` has a worked example with bytes.
+/// The layout of a table: blocks without gaps, then a footer.
 ///
-///     file    = block* footer
-///     block   = payload, type u8, checksum u64
-///     footer  = 68 bytes at the end
+/// Rows come in bundles of 16. The first row has its whole user key; each of the others leaves out
+/// what it shares with that key, not with its neighbour. So any row can be read alone, walking
+/// backward costs the same as forward, and a search is two binary searches.
 ///
-/// Integers are little endian. Blocks follow each other without gaps from offset 0, in this order:
-/// for each partition its data blocks, then its filter, prefix filter and index block; behind the
-/// last partition the root, the range tombstones, the properties.
+/// Entries of conversations have numbered keys and are kept as columns instead. There a search
+/// finds the run of a conversation, and the number leads to the row.
 ///
-/// | block type (low four bits) | content |
-/// |---|---|
-/// | 1 data | rows: internal key → value |
-/// | 2 index | rows: separator → handle of a data block, its ``BlockProperties`` |
-/// | 3 root | rows: separator → handles of a partition's index, filter and prefix filter |
-/// | 4 filter | Bloom lines over the user keys of a partition, see ``BloomFilter`` |
-/// | 5 prefix filter | the same over the first n bytes of its user keys |
-/// | 6 range tombstones | varint count; each: lower, upper (length-prefixed), sequence varint |
-/// | 7 properties | see ``TableProperties/encode(into:)`` |
-/// | 8 columns | rows as columns, in the place of a data block |
+/// The seed of a block's checksum has the file id and the offset, so a block in the wrong place is
+/// invalid.
 ///
-/// The high four bits say how the payload is stored: 1 as it is, 2 as `content bytes u32` and an
-/// lz4 block. The checksum is XXH3-64 of payload and type, seeded by
-/// ``Checksum/seed(file:offset:)`` with the file id and the block's offset, so a block that stands
-/// in the wrong place is invalid.
-///
-/// **Row blocks** (types 1–3):
-///
-///     row*   offset (u16 or u32) of each row   bucket*   row count u32
-///     row count: bit 31 says that offsets are u32, bit 30 that there are ``RowBuckets``
-///     row  = shared varint, rest varint, rest of the user key, trailer u64, value
-///
-/// Rows come in bundles of 16. The first row of a bundle has its whole user key (`shared` 0), the
-/// others leave out what they share with **that** key, as much as they can. So a row is read
-/// without its neighbours, backward as fast as forward, and a search is two binary searches. A
-/// value ends where the next row starts.
-///
-/// **Column blocks** (type 8) hold rows whose user keys are a prefix of one length and a big-endian
-/// number of eight bytes, each key once:
-///
-///     value*   run*   gap*   trailer*   end*   tail (32 bytes)
-///     run  = prefix, first row u32, first number u64
-///     tail = trailer base u64, values end u32, runs u32, rows u32, zero u64,
-///            prefix bytes u8, gap width u8, trailer width u8, end width u8
-///
-/// The number of row r in the run that starts at row f with number n is n + (r − f) + gap(r): gaps
-/// never descend in a run, and where numbers are dense they are all 0 and have no width. So a
-/// search is one over the runs and then an offset. A row's trailer is trailer base + trailer(r);
-/// its value ends at end(r) and starts where the one before ends. Columns are arrays of
-/// little-endian integers.
-///
-/// A separator is an internal key at or above every key of its block and below every key behind
-/// it: where the user keys differ, the shortest user key that does, with trailer 0; else the last
-/// key. Handle: `offset u64, payload bytes u32`. A root row has three; 0, 0 where there is none.
-///
-/// **Footer**: properties, root, range tombstones (handles, 12 bytes each), zero u32, version u32,
-/// file id u64, checksum u64 (of the 52 bytes before it, seeded with file id and footer offset),
-/// magic u64. It is valid when magic, version, file id, zeros and checksum are right.
-///
-/// Known weaknesses: a table is not readable when its root, properties or footer are rotten, though
-/// its data blocks could be found by scanning; the digest of the whole file stands in the
-/// manifest only; a filter holds whole user keys, so erased keys remain guessable in it.
+/// Layout: docs/formats/sorted-table.md.
 package enum TableFormat {
     /// The last 8 bytes of every table: "MAGPISST".
     package static let magic: UInt64 = 0x5453_5349_5047_414D

@@ -2,8 +2,9 @@
 
 /// The expression of what a user typed.
 func expression(_ query: String) -> SearchExpression {
-    QueryCompiler(senders: { _ in [] }, conversations: { _ in [] }, offset: 0)
-        .expression(QueryParser.parse(query))
+    var compiler = QueryCompiler(
+        senders: { _ in [] }, conversations: { _ in [] }, offset: 0, now: 1_700_000_000_000)
+    return compiler.meaning(of: query).expression
 }
 
 extension SearchExpression {

@@ -11,11 +11,19 @@ extension HistoryChecker {
 
     /// Checks a conversation as one node shows it in the end, from seq 1 to its head.
     ///
-    /// - Parameter members: who may have sent, before the log says more: the founders.
+    /// - Parameters:
+    ///   - founders: who may have sent, before the log says more.
+    ///   - nowMs: the right time; since the clocks are right, nothing has a later one.
     package func finish(
         _ conversation: ConversationID, _ entries: [Entry], founders: [UserID],
-        on node: @autoclosure () -> String
+        nowMs: Milliseconds = .max, on node: @autoclosure () -> String
     ) {
+        if let entry = entries.first(where: { $0.atMs > nowMs }) {
+            verdict.fail(
+                .honesty,
+                "\(node()): seq \(entry.seq) of \(conversation) is dated "
+                    + "\((entry.atMs - nowMs) / 1_000) s ahead")
+        }
         var expected: EntrySequence = 1
         for entry in entries {
             if entry.seq != expected {

@@ -63,6 +63,7 @@ package final class HistoryChecker: @unchecked Sendable {
     }
 
     let verdict: Verdict
+    private let isSteady: Bool
     var requests: [ClientMessageID: Known] = [:]
     var ledgers: [ConversationID: Ledger] = [:]
     /// Acknowledged read marks.
@@ -73,7 +74,10 @@ package final class HistoryChecker: @unchecked Sendable {
     private(set) var readCount = 0
 
     /// An empty history.
-    package init(verdict: Verdict) {
+    ///
+    /// - Parameter isSteady: no clock jumps, so that times neither change nor go back.
+    package init(verdict: Verdict, isSteady: Bool = true) {
+        self.isSteady = isSteady
         self.verdict = verdict
     }
 
@@ -138,7 +142,9 @@ package final class HistoryChecker: @unchecked Sendable {
 
     /// Someone saw an entry: live, in a page, or in a list of changes.
     package func saw(_ entry: Entry, by observer: @autoclosure () -> String) {
-        if let problem = ledgers[entry.conversation, default: Ledger()].take(entry) {
+        if let problem = ledgers[entry.conversation, default: Ledger()].take(
+            entry, isSteady: isSteady)
+        {
             verdict.fail(
                 .order,
                 "seq \(entry.seq) of \(entry.conversation), seen by \(observer()): "
@@ -183,10 +189,14 @@ package final class HistoryChecker: @unchecked Sendable {
     }
 
     /// A page of any kind.
-    package func saw(_ page: PageView, by observer: @autoclosure () -> String) {
+    ///
+    /// - Parameter hasHoles: for one who was away now and then.
+    package func saw(
+        _ page: PageView, hasHoles: Bool = false, by observer: @autoclosure () -> String
+    ) {
         var previous: EntrySequence?
         for entry in page.entries {
-            if let previous, entry.seq != previous + 1 {
+            if let previous, hasHoles ? entry.seq <= previous : entry.seq != previous + 1 {
                 verdict.fail(
                     .order,
                     "\(observer()): a page of \(page.conversation) goes from seq "

@@ -7,7 +7,6 @@ struct Ledger {
         let m: MessageNumber
         let cid: ClientMessageID?
         let from: UserID
-        let atMs: Milliseconds
         let kind: Kind
 
         enum Kind: Equatable {
@@ -16,21 +15,21 @@ struct Ledger {
             case edit
             case erase(EntrySequence)
             case membership(UserID, MembershipChange, Role)
-            case settings(String?)
+            case settings(String?, isHistoryOpen: Bool?)
         }
 
         init(_ entry: Entry) {
             m = entry.m
             cid = entry.cid
             from = entry.from
-            atMs = entry.atMs
             kind =
                 switch entry.body {
                 case .message: .message
                 case .edit: .edit
                 case .erase(let target): .erase(target)
                 case .membership(let user, let change, let role): .membership(user, change, role)
-                case .settings(let title): .settings(title)
+                case .settings(let title, let isOpen):
+                    .settings(title, isHistoryOpen: isOpen)
                 }
         }
     }
@@ -40,6 +39,8 @@ struct Ledger {
     /// The largest seq that anyone saw.
     private(set) var seen: EntrySequence = 0
     private var identities: [Identity?] = []
+    /// As they were seen last: what a wrong clock said may be mended later.
+    private var times: [Milliseconds] = []
 
     /// A client was told of a seq.
     mutating func acknowledge(_ seq: EntrySequence) {
@@ -47,16 +48,27 @@ struct Ledger {
     }
 
     /// Notes an entry; what is wrong with it, if anything.
-    mutating func take(_ entry: Entry) -> String? {
+    ///
+    /// - Parameter isSteady: no clock jumps, so that no time changes or goes back.
+    mutating func take(_ entry: Entry, isSteady: Bool) -> String? {
         guard entry.seq > 0, entry.seq < 1 << 20 else { return "no such seq" }
         let place = Int(entry.seq)
-        while identities.count <= place + 1 { identities.append(nil) }
+        while identities.count <= place + 1 {
+            identities.append(nil)
+            times.append(0)
+        }
         seen = max(seen, entry.seq)
         let identity = Identity(entry)
+        defer { times[place] = entry.atMs }
         if let known = identities[place] {
+            if isSteady, times[place] != entry.atMs { return "it has another time" }
             return known == identity ? nil : "it is \(identity), but was seen as \(known)"
         }
         identities[place] = identity
+        let later = times[place + 1]
+        if isSteady, entry.atMs < times[place - 1] || (later > 0 && later < entry.atMs) {
+            return "time goes back"
+        }
         if let before = identities[place - 1] {
             if let problem = Self.problem(before, identity) { return problem }
         } else if place == 1, identity.m > 1 {
@@ -65,9 +77,8 @@ struct Ledger {
         return identities[place + 1].flatMap { Self.problem(identity, $0) }
     }
 
-    /// What is wrong between two neighbours: time does not go back, messages are counted.
+    /// What is wrong between two neighbours: messages are counted.
     private static func problem(_ before: Identity, _ after: Identity) -> String? {
-        if after.atMs < before.atMs { return "its stamp lies before its predecessor's" }
         let step: MessageNumber = after.kind == .message ? 1 : 0
         if after.m != before.m + step {
             return "message number \(after.m) follows on \(before.m)"

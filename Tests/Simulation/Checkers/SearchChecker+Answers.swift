@@ -69,14 +69,16 @@ extension SearchChecker {
         }
         for hit in view.hits {
             let last = paging.last
-            if !paging.take(hit.entry) { fail(observer(), "\(name(hit.entry)) twice") }
-            if question.sort == .newest, let last, !Self.comes(hit.entry, after: last) {
+            if !paging.take(hit.entry), isSteady { fail(observer(), "\(name(hit.entry)) twice") }
+            if isSteady, question.sort == .newest, let last, !Self.comes(hit.entry, after: last) {
                 fail(observer(), "\(name(hit.entry)) behind \(name(last)), which is older")
             }
             check(hit.entry, paging, asked, now, observer())
         }
         checkCount(view, paging, asked.moment, now, observer())
-        if !paging.isIncomplete { checkMissing(view, paging, begun, now, observer()) }
+        // Between two parts of an answer a clock that is put right changes the order.
+        let isOneOrder = isSteady || begun == asked.moment
+        if !paging.isIncomplete, isOneOrder { checkMissing(view, paging, begun, now, observer()) }
     }
 
     func fail(_ observer: String, _ text: String) {
@@ -154,7 +156,7 @@ extension SearchChecker {
         _ view: SearchView, _ paging: SearchPaging, _ from: UInt64, _ to: UInt64,
         _ observer: @autoclosure () -> String
     ) {
-        if paging.question.sort != .newest, view.cursor != nil { return }
+        if !isSteady || paging.question.sort != .newest, view.cursor != nil { return }
         visitWanted(paging) { subject, isAlways in
             guard isAlways, let seq = subject.seq,
                 isCertain(subject, paging.question, from, to),
@@ -211,43 +213,16 @@ extension SearchChecker {
 
 // The end of a run: whole logs.
 extension SearchChecker {
-    /// Checks what those saw who come and go, against the log of a conversation: what they may read
-    /// begins with their last coming and ends with their going.
+    /// Checks what those saw who come and go, against the log of a conversation.
     package func finish(_ conversation: ConversationID, _ entries: [Entry], founders: [UserID]) {
         for glimpse in glimpses[conversation] ?? [] {
-            let stays = Self.stays(of: glimpse.asker, entries, founders)
-            guard let index = stays.firstIndex(where: { $0.contains(glimpse.seq) }) else {
+            let readable = ReadableEntries(of: glimpse.asker, entries, founders: founders)
+            guard let range = readable.ranges.first(where: { $0.contains(glimpse.seq) }) else {
                 return fail(
                     glimpse.observer,
                     "seq \(glimpse.seq) of \(conversation), which was said while they were away")
             }
-            if stays[index].upperBound < glimpse.head { marks.reach(.searchedAway) }
-            if index + 1 < stays.count, stays[index + 1].lowerBound <= glimpse.head {
-                fail(
-                    glimpse.observer,
-                    "seq \(glimpse.seq) of \(conversation), though what they may read begins "
-                        + "with seq \(stays[index + 1].lowerBound)")
-            }
+            if range.upperBound < glimpse.head { marks.reach(.searchedAway) }
         }
-    }
-
-    /// The seqs that somebody was a member for, ascending.
-    package static func stays(
-        of user: UserID, _ entries: [Entry], _ founders: [UserID]
-    ) -> [ClosedRange<EntrySequence>] {
-        var stays: [ClosedRange<EntrySequence>] = []
-        var came: EntrySequence? = founders.contains(user) ? 1 : nil
-        for entry in entries {
-            guard case .membership(user, let change, _) = entry.body else { continue }
-            switch change {
-            case .joined: came = came ?? entry.seq
-            case .left, .removed:
-                if let first = came { stays.append(first...entry.seq) }
-                came = nil
-            case .role: break
-            }
-        }
-        if let came { stays.append(came...EntrySequence.max) }
-        return stays
     }
 }

@@ -59,6 +59,8 @@ package final class SearchChecker: @unchecked Sendable {
     }
 
     let verdict: Verdict
+    /// No clock jumps, so that the newest messages have the latest times.
+    let isSteady: Bool
     let marks: ReachMarks
     private(set) var subjects: [Subject] = []
     private(set) var subjectsOf: [ConversationID: [Int]] = [:]
@@ -71,7 +73,10 @@ package final class SearchChecker: @unchecked Sendable {
     package internal(set) var count = 0
 
     /// Nothing was said so far.
-    package init(verdict: Verdict, marks: ReachMarks) {
+    ///
+    /// - Parameter isSteady: no clock jumps, so that the newest messages have the latest times.
+    package init(verdict: Verdict, marks: ReachMarks, isSteady: Bool = true) {
+        self.isSteady = isSteady
         self.verdict = verdict
         self.marks = marks
     }

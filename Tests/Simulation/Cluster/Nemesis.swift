@@ -198,10 +198,17 @@ final class Nemesis: @unchecked Sendable {
     private func strikeClock(_ kind: FaultKind) -> Bool {
         guard let member = world.pick(world.members) else { return false }
         if kind == .clockJump {
-            let step = [1_000, 20_000, 3_600_000, 86_400_000][world.draw(4)] + world.draw(1_000)
+            let hour = 3_600_000
+            let steps = [1_000, 20_000, hour, 24 * hour, 8_766 * hour, 30 * 8_766 * hour]
+            // Older programs forget after a month by the clock what was sent.
+            let step = steps[world.draw(world.options.isMixed ? 4 : 6)] + world.draw(1_000)
             let jump = Int64(world.isDrawn(2) ? step : -step)
-            member.clock.jump(milliseconds: jump)
-            world.trace.note(.clockJump, UInt64(member.number), jump.magnitude)
+            let all = world.isDrawn(3)
+            for member in all ? world.members : [member] {
+                member.clock.jump(milliseconds: jump)
+                world.trace.note(.clockJump, UInt64(member.number), jump.magnitude)
+            }
+            if all { world.marks.reach(.clocksJumped) }
             world.marks.reach(.clockJumped)
         } else {
             let drift = Int64(world.draw(20_000)) - 10_000

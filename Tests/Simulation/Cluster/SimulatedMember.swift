@@ -5,6 +5,7 @@ import ChatNode
 import Platform
 package import Replication
 import Session
+import ShardStore
 
 /// One machine of a simulated cluster: its disk, its clocks, and the process that runs on it, if
 /// one does.

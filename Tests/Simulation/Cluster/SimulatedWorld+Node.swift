@@ -3,6 +3,7 @@ import ChatModel
 import ChatNode
 import Platform
 import Secrets
+import ShardStore
 
 // What a process is told: the production node over simulated seams.
 extension SimulatedWorld {
@@ -24,7 +25,7 @@ extension SimulatedWorld {
             configuration.cluster = ClusterConfiguration(
                 name: "simulated", node: member.number,
                 nodes: network.numbers.map {
-                    ClusterNode(number: $0, peerAddress: "node\($0):1", url: "")
+                    ClusterMap.Node(number: $0, peerAddress: "node\($0):1", url: "")
                 })
         }
         return configuration

@@ -46,8 +46,9 @@ final class SimulatedWorld: @unchecked Sendable {
         network = SimulatedNetwork(
             nodes: (1...options.nodes).map { NodeNumber($0) }, scheduler: scheduler,
             seed: options.seed ^ 0x6E65_7477, trace: trace, marks: marks)
-        history = HistoryChecker(verdict: verdict)
-        searches = SearchChecker(verdict: verdict, marks: marks)
+        let isSteady = !options.faults.contains(.clockJump)
+        history = HistoryChecker(verdict: verdict, isSteady: isSteady)
+        searches = SearchChecker(verdict: verdict, marks: marks, isSteady: isSteady)
         replicas = ReplicaChecker(verdict: verdict, trace: trace, marks: marks)
         ownership = OwnershipChecker(verdict: verdict, marks: marks)
         members = (1...options.nodes).map { SimulatedMember(number: NodeNumber($0), world: self) }

@@ -18,8 +18,12 @@ extension SimulationRun {
                     _ = fail("node \(member.number) does not answer a reader")
                     return
                 }
+                // Clocks of leaders may differ, and people see no time go back for that.
+                let nowMs = world.clock.wallMilliseconds() + 60_000
                 world.history.finish(
-                    room.id, log.entries, founders: room.founders, on: "node \(member.number)")
+                    room.id, log.entries, founders: room.founders, nowMs: nowMs,
+                    on: "node \(member.number)")
+                readAsGuest(room, log.entries, on: member)
                 checkClients(room, head: log.entries.last?.seq ?? 0)
                 logs.append((room, log))
                 if world.verdict.violation != nil { return }
@@ -142,5 +146,6 @@ extension SimulationRun {
                 "node \(member.number) lists \(last.conversation) for \(person) up to "
                     + "seq \(view?.head ?? 0), the log ends at \(last.seq)")
         }
+        if let view { checkUnread(view, log, of: person, on: member) }
     }
 }

@@ -1,5 +1,6 @@
 import ChatModel
 import ChatNode
+import ChatSearch
 import Session
 
 // What every node finds in the end.
@@ -36,13 +37,10 @@ extension SimulationRun {
     ) {
         var question = SearchQuestion()
         question.conversation = room.id
-        let stay = SearchChecker.stays(of: person, log, room.founders).last
-        let wanted = log.filter { entry in
-            guard case .message(let message) = entry.body else { return false }
-            // What was changed after their time is not shown to those who left.
-            return !message.isErased && stay?.contains(entry.seq) == true
-                && stay?.contains(message.revision) == true
-        }
+        // Older programs forget what somebody could read before they were put out.
+        if world.options.isMixed, person == room.guest { return }
+        let readable = ReadableEntries(of: person, log, founders: room.founders)
+        let wanted = log.filter(readable.shows)
         guard let found = search(question, "", of: person, on: member) else { return }
         let missing = Set(wanted.map(\.seq)).symmetricDifference(found.map(\.seq)).min()
         if let missing {

@@ -167,6 +167,7 @@ package final class SimulationRun {
             return
         }
         checkRows()
+        guard speakLast() else { return }
         // Feeds follow their conversations in time of their own. Now that they have, a ping must
         // tell every client of whatever it misses.
         for client in clients { client.drainPings = 0 }

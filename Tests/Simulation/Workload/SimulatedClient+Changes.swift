@@ -69,7 +69,7 @@ extension SimulatedClient {
         pending[number] = change
         world.trace.note(.invoked, UInt64(index), UInt64(member.number), number)
         if isSocket {
-            transmit(ClientFrame(id: "\(number)", body: frame(of: change.request)))
+            transmit(ClientFrame(id: "\(number)", body: .message(message(change.request))))
             let tries = change.tries
             world.later(ms: 7_000) { [self] in
                 guard let open = pending[number], open.isUnderWay, open.tries == tries else {
@@ -87,7 +87,7 @@ extension SimulatedClient {
     }
 
     private func submit(_ change: Pending, _ member: SimulatedMember) {
-        let request = changeRequest(change.request)
+        let request = ChangeRequest.message(message(change.request))
         let identity = device.identity
         let number = change.request.number
         let tries = change.tries
@@ -106,32 +106,14 @@ extension SimulatedClient {
         }
     }
 
-    private func frame(of request: SendRequest) -> ClientFrameBody {
-        switch request.body {
-        case .message(let text):
-            .send(
-                .conversation(request.conversation), cid: request.cid,
-                content: MessageContent(text: text))
-        case .edit(let target, let text):
-            .edit(
-                request.conversation, target: target, cid: request.cid,
-                content: MessageContent(text: text))
-        case .erase(let target): .erase(request.conversation, target: target, cid: request.cid)
-        }
-    }
-
-    private func changeRequest(_ request: SendRequest) -> ChangeRequest {
-        switch request.body {
-        case .message(let text):
-            .send(
-                .conversation(request.conversation), cid: request.cid,
-                content: MessageContent(text: text))
-        case .edit(let target, let text):
-            .edit(
-                request.conversation, target: target, cid: request.cid,
-                content: MessageContent(text: text))
-        case .erase(let target): .erase(request.conversation, target: target, cid: request.cid)
-        }
+    private func message(_ request: SendRequest) -> MessageRequest {
+        let change: MessageChange =
+            switch request.body {
+            case .message(let text): .send(MessageContent(text: text))
+            case .edit(let target, let text): .edit(target, MessageContent(text: text))
+            case .erase(let target): .erase(target)
+            }
+        return MessageRequest(.conversation(request.conversation), cid: request.cid, change)
     }
 
     // MARK: Outcomes

@@ -19,7 +19,9 @@ extension SimulatedClient {
                 world.trace.note(
                     .page, UInt64(index), UInt64(member.number), room.id.low, last)
                 let observer = "client \(self.index) at node \(member.number)"
-                guard isResident else { return world.history.saw(page, by: observer) }
+                guard isResident else {
+                    return world.history.saw(page, hasHoles: true, by: observer)
+                }
                 world.history.read(page, after: floor, by: observer)
                 session.read(room.id, upTo: last, after: before)
             case .answer(.failure(let error)):
@@ -44,7 +46,9 @@ extension SimulatedClient {
             node.page(room.id, anchor, limit: 20, for: identity, answer: answer)
         } done: { [self] (outcome: SimulatedWorld.Outcome<PageView>) in
             guard case .answer(.success(let page)) = outcome else { return }
-            world.history.saw(page, by: "client \(self.index) at node \(member.number)")
+            world.history.saw(
+                page, hasHoles: !room.residents.contains(user),
+                by: "client \(self.index) at node \(member.number)")
         }
     }
 
@@ -91,6 +95,20 @@ extension SimulatedClient {
         } done: { [self] (outcome: SimulatedWorld.Outcome<CommandResult>) in
             guard case .answer(.success) = outcome else { return }
             world.marks.reach(role == nil ? .memberRemoved : .memberReturned)
+        }
+    }
+
+    /// The founder lets newcomers read what is said from now on, or no longer.
+    func openHistory(_ room: Town.Room) {
+        guard room.kind == .group, room.founders.first == user,
+            let member = world.pick(world.serving)
+        else { return }
+        let request = ChangeRequest.setHistory(room.id, isOpen: world.isDrawn(2))
+        let identity = device.identity
+        world.call(member) { node, answer in
+            node.submit(request, by: identity, answer: answer)
+        } done: { [self] (outcome: SimulatedWorld.Outcome<CommandResult>) in
+            if case .answer(.success) = outcome { world.marks.reach(.historyOpened) }
         }
     }
 

@@ -92,7 +92,7 @@ extension SimulatedClient {
             self.feed = max(self.feed, feed)
             if isDraining { drainPings += 1 }
         case .error(let error): refused(error, id)
-        case .hello, .typing, .presence, .done, .results, .closing: break
+        case .hello, .typing, .presence, .user, .done, .results, .closing: break
         }
     }
 
@@ -154,7 +154,10 @@ extension SimulatedClient {
     }
 
     private func pulled(_ page: PageView) {
-        world.history.saw(page, by: "client \(self.index)")
+        let isResident = rooms.contains {
+            $0.id == page.conversation && $0.residents.contains(user)
+        }
+        world.history.saw(page, hasHoles: !isResident, by: "client \(self.index)")
         if session.pulled(page) { world.marks.reach(.gapPulled) }
         pullLater(ms: 1)
     }

@@ -137,6 +137,7 @@ final class SimulatedClient: @unchecked Sendable {
         case ..<92: askMarks(room)
         case ..<95: changeGuest(room)
         case ..<96: setTitle(room)
+        case ..<97: openHistory(room)
         default: move()
         }
     }

@@ -1,0 +1,147 @@
+import Bytes
+import ChatModel
+
+/// How often a shard's clock fell, and from when to when the last times. Whatever was written
+/// before a fall was written before the time to which the clock fell.
+struct ClockFalls: Equatable {
+    private struct Fall: Equatable {
+        let fromMs: Milliseconds
+        /// 0: the clock was right before this fall, and wrong after it.
+        var toMs: Milliseconds
+        /// The shard's inner time; 0: the fall took back a leap, so the clock was wrong before it.
+        let innerMs: Milliseconds
+    }
+
+    private static let keptMax = 8
+    private static let driftMs: Milliseconds = 60_000
+    /// How long a shard may have been without a batch, twice.
+    private static let slackMs: Milliseconds = 20 * 60_000
+
+    private(set) var count: UInt64 = 0
+    private var last: [Fall] = []
+    /// By how much the clock was set ahead last, or a server was off.
+    private var leapMs: Milliseconds = 0
+
+    mutating func fell(
+        from fromMs: Milliseconds, to toMs: Milliseconds, innerMs: Milliseconds
+    ) {
+        count += 1
+        if last.count == Self.keptMax { last.removeFirst() }
+        let fallMs = fromMs - toMs
+        let takesBack = leapMs > 0 && max(fallMs, leapMs) - min(fallMs, leapMs) <= Self.slackMs
+        last.append(Fall(fromMs: fromMs, toMs: max(toMs, 2) - 1, innerMs: takesBack ? 0 : innerMs))
+    }
+
+    /// A clock that leaps at least to where it would be had it not fallen was right before that
+    /// fall: many a small server begins in the past, until it hears the time.
+    mutating func leapt(from fromMs: Milliseconds, to toMs: Milliseconds, innerMs: Milliseconds) {
+        leapMs = toMs - fromMs
+        for place in last.indices where last[place].innerMs > 0 && last[place].toMs > 0 {
+            let expected = last[place].fromMs &+ (innerMs - min(last[place].innerMs, innerMs))
+            if toMs &+ Self.driftMs < expected { continue }
+            last[place].toMs = 0
+            leapMs = 0
+        }
+    }
+
+    /// Whether something has another time by these falls than by others.
+    func areOther(than falls: ClockFalls) -> Bool { last != falls.last }
+
+    /// The latest time at which something can have been written that is from before all falls but
+    /// the first `known`; nil: there is no such limit.
+    func limit(since known: UInt64) -> Milliseconds? {
+        let newer = min(count - min(known, count), UInt64(last.count))
+        return last.suffix(Int(newer)).map(\.toMs).filter { $0 > 0 }.min()
+    }
+
+    // MARK: In rows
+
+    init() {}
+
+    init(_ reader: inout ByteReader) throws(DecodeError) {
+        count = try reader.readVarint()
+        leapMs = try reader.readVarint()
+        for _ in 0..<min(count, UInt64(Self.keptMax)) {
+            last.append(
+                Fall(
+                    fromMs: try reader.readVarint(), toMs: try reader.readVarint(),
+                    innerMs: try reader.readVarint()))
+        }
+    }
+
+    func write(_ writer: inout ByteWriter) {
+        writer.write(varint: count)
+        writer.write(varint: leapMs)
+        for fall in last {
+            writer.write(varint: fall.fromMs)
+            writer.write(varint: fall.toMs)
+            writer.write(varint: fall.innerMs)
+        }
+    }
+}
+
+/// Which entries of a conversation were written before which fall of the clock.
+struct EntryEras: Equatable {
+    private struct Era: Equatable {
+        let last: EntrySequence
+        var falls: UInt64
+    }
+
+    private static let keptMax = 8
+
+    /// The falls before the newest entry.
+    private var falls: UInt64 = 0
+    /// What was written before other falls, ascending.
+    private var earlier: [Era] = []
+
+    /// Of a conversation that begins after so many falls.
+    init(falls: UInt64 = 0) {
+        self.falls = falls
+    }
+
+    var isEmpty: Bool { falls == 0 }
+
+    /// An entry follows on `last`, after so many falls.
+    mutating func goOn(after last: EntrySequence, falls now: UInt64) {
+        guard now != falls else { return }
+        if last > earlier.last?.last ?? 0 {
+            earlier.append(Era(last: last, falls: falls))
+            if earlier.count > Self.keptMax {
+                // Better shown a little early than in days to come.
+                let oldest = earlier.removeFirst()
+                earlier[0].falls = oldest.falls
+            }
+        }
+        falls = now
+    }
+
+    /// The falls before an entry.
+    func falls(before seq: EntrySequence) -> UInt64 {
+        earlier.first { seq <= $0.last }?.falls ?? falls
+    }
+
+    // MARK: In rows
+
+    init(_ reader: inout ByteReader) throws(DecodeError) {
+        falls = try reader.readVarint()
+        guard falls > 0 else {
+            throw .invalid(offset: reader.offset, what: "falls of the clock")
+        }
+        let count = try reader.readVarint()
+        guard count <= Self.keptMax else {
+            throw .invalid(offset: reader.offset, what: "number of eras")
+        }
+        for _ in 0..<count {
+            earlier.append(Era(last: try reader.readVarint(), falls: try reader.readVarint()))
+        }
+    }
+
+    func write(_ writer: inout ByteWriter) {
+        writer.write(varint: falls)
+        writer.write(varint: UInt64(earlier.count))
+        for era in earlier {
+            writer.write(varint: era.last)
+            writer.write(varint: era.falls)
+        }
+    }
+}

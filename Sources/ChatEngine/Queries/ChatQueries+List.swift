@@ -1,0 +1,86 @@
+package import ChatModel
+
+/// The list of a user's conversations, the one with the newest entry first.
+extension ChatQueries {
+    /// A place in the list.
+    private struct Place: Comparable {
+        var atMs: Milliseconds
+        var conversation: ConversationID
+
+        init(atMs: Milliseconds, conversation: ConversationID) {
+            self.atMs = atMs
+            self.conversation = conversation
+        }
+
+        init?(cursor: String) {
+            let parts = cursor.split(separator: "_")
+            guard parts.count == 2, let atMs = Milliseconds(parts[0], radix: 36),
+                let conversation = ConversationID(String(parts[1]))
+            else { return nil }
+            self.init(atMs: atMs, conversation: conversation)
+        }
+
+        var cursor: String { String(atMs, radix: 36) + "_\(conversation)" }
+
+        static func < (one: Self, other: Self) -> Bool {
+            (one.atMs, one.conversation) < (other.atMs, other.conversation)
+        }
+    }
+
+    /// Part of the conversations that a user belongs to, or of the groups that they left. The
+    /// cursor is the last place of the part before.
+    ///
+    /// Goes through the heads of all of them: a conversation changes its place with every message,
+    /// and nobody writes that down for each member.
+    package func conversations(
+        of user: UserID, cursor: String? = nil, limit: Int? = nil, haveLeft: Bool = false
+    ) throws -> ListView<ConversationView> {
+        let last = cursor.map { Place(cursor: $0) }
+        if case .some(nil) = last {
+            throw ServiceError(.invalidArgument, "cursor: is not one of ours")
+        }
+        var places = try places(of: user, haveLeft: haveLeft)
+        if let last, let last { places.removeAll { $0 >= last } }
+        places.sort(by: >)
+        let count = clamp(limit)
+        var items: [ConversationView] = []
+        for place in places.prefix(count) {
+            if let view = try conversation(place.conversation, asker: user),
+                view.state.hasLeft == haveLeft
+            {
+                items.append(view)
+            }
+        }
+        let isMore = places.count > count
+        return ListView(items: items, cursor: isMore ? places[count - 1].cursor : nil)
+    }
+
+    private func places(of user: UserID, haveLeft: Bool) throws -> [Place] {
+        var places: [Place] = []
+        var stamps: [UInt16: StampRow] = [:]
+        try scanFeed(of: user) { conversation, _ in
+            // The row in the feed may not have heard yet that they went or came.
+            guard let member = try view.anyMember(conversation, user),
+                (member.left != nil) == haveLeft, let head = try view.head(conversation),
+                isListed(head, member)
+            else { return true }
+            var (atMs, seq) = (head.lastAtMs, head.seq)
+            if let left = member.left {
+                (atMs, seq) = (try view.existingEntry(conversation, left.seq).entry.atMs, left.seq)
+            }
+            let shard = shard(conversation.slot)
+            let stamp = try stamps[shard] ?? view.row(.meta, KeySchema.stamp(shard: shard))
+            stamps[shard] = stamp
+            places.append(
+                Place(
+                    atMs: ShownTimes(stamp, head).shown(atMs, of: seq), conversation: conversation))
+            return true
+        }
+        return places
+    }
+
+    /// Whether a conversation is in somebody's list: one that somebody else has only opened is not.
+    func isListed(_ head: HeadRow, _ member: MemberRow) -> Bool {
+        head.kind == .group || head.m > 0 || member.hasTakenPart
+    }
+}

@@ -1,0 +1,73 @@
+import Bytes
+package import ChatModel
+import LSMTree
+
+/// Who may have which file.
+extension ChatQueries {
+    /// What is kept about an upload, or nil.
+    package func blob(_ blob: BlobID) throws -> BlobRecord? {
+        try view.row(.media, KeySchema.blob(blob), BlobRow.self)?.record
+    }
+
+    /// The name of a file as it is shown at a place now, empty for a picture of somebody; nil when
+    /// it is not shown there, or not any more.
+    package func name(of record: BlobRecord, at place: MediaPlace) throws -> String? {
+        switch place {
+        case .message(let conversation, let seq):
+            guard case .message(let message)? = try view.entry(conversation, seq)?.entry.body else {
+                return nil
+            }
+            return message.content.media.first { $0.blob == record.blob }?.name
+        case .profile(let user):
+            let picture = try self.user(user).flatMap { BlobID($0.avatar) }
+            return picture == record.blob && record.uploader == user ? "" : nil
+        }
+    }
+
+    /// Whether the uploader may load a file without naming a message: until one that showed it is
+    /// erased, and then as everybody who is shown it in another.
+    package func mayLoad(_ user: UserID?, _ blob: BlobID) throws -> Bool {
+        if try view.get(.media, KeySchema.retired(blob)) == nil { return true }
+        return try user.map { try isShown(blob, to: $0) } ?? false
+    }
+
+    /// The files of a message that a user is about to erase; none when they may not. Throws when
+    /// there is no such message here yet.
+    package func mediaOfErasure(
+        _ conversation: ConversationID, _ seq: EntrySequence, by user: UserID
+    ) throws -> [BlobID] {
+        guard let member = try view.member(conversation, user),
+            let entry = try view.entry(conversation, seq)?.entry
+        else { throw ServiceError(.notFound, "no such message") }
+        guard entry.from == user || member.role >= .admin, case .message(let message) = entry.body
+        else { return [] }
+        return message.content.media.map(\.blob)
+    }
+
+    /// Whether a user may put a blob into a message: they uploaded it, or an entry they may read
+    /// shows it.
+    package func mayAttach(_ user: UserID, _ blob: BlobID) throws -> Bool {
+        guard let record = try self.blob(blob) else { return false }
+        return try record.uploader == user || isShown(blob, to: user)
+    }
+
+    /// Looks through at most ``ChatQueries/scanMax`` of the user's conversations.
+    private func isShown(_ blob: BlobID, to user: UserID) throws -> Bool {
+        var isShown = false
+        try scanFeed(of: user) { conversation, _ in
+            let readable = try view.sight(of: user, in: conversation)?.stretches.ranges ?? []
+            for range in readable where !isShown {
+                try view.scan(
+                    .media, from: KeySchema.shown(conversation, blob, at: range.lowerBound),
+                    to: KeySchema.shown(conversation, blob, at: range.upperBound &+ 1),
+                    isReversed: false
+                ) { _, _ in
+                    isShown = true
+                    return false
+                }
+            }
+            return !isShown
+        }
+        return isShown
+    }
+}

@@ -1,0 +1,83 @@
+import Bytes
+package import ChatModel
+import LSMTree
+
+/// Who knows whom: by the conversations that they share.
+extension ChatQueries {
+    /// Those of `others` who share a direct conversation or a small group with a user and have
+    /// taken part in it: who was only put into one shows nobody whether they are there.
+    package func contacts(of user: UserID, among others: Set<UserID>) throws -> Set<UserID> {
+        try company(of: user, among: others, isShared: isSmall) { $0.isContact }
+    }
+
+    /// Those of `others` who share any conversation with a user: they see each other's names.
+    package func acquaintances(
+        of user: UserID, among others: Set<UserID>
+    ) throws -> Set<UserID> {
+        try company(of: user, among: others, isShared: { $0.kind == .group || $0.m > 0 }) {
+            $0.left == nil
+        }
+    }
+
+    /// Goes through at most ``ChatQueries/scanMax`` of the user's conversations, and once however
+    /// many are asked about.
+    private func company(
+        of user: UserID, among others: Set<UserID>, isShared: (HeadRow) -> Bool,
+        _ counts: (MemberRow) -> Bool
+    ) throws -> Set<UserID> {
+        var strangers = others
+        guard !strangers.isEmpty else { return [] }
+        try scanFeed(of: user) { conversation, leftSeq in
+            guard leftSeq == nil, let head = try view.head(conversation), isShared(head),
+                try view.member(conversation, user) != nil
+            else { return true }
+            // Rows side by side cost little; past members have some, too, and there may be many.
+            var left = strangers.count * 4
+            var isWhole = true
+            try view.scanMembers(conversation) { member, row in
+                if counts(row) { strangers.remove(member) }
+                left -= 1
+                isWhole = left > 0
+                return isWhole
+            }
+            if !isWhole {
+                strangers = try strangers.filter {
+                    try !(view.anyMember(conversation, $0).map(counts) ?? false)
+                }
+            }
+            return !strangers.isEmpty
+        }
+        return others.subtracting(strangers)
+    }
+
+    /// Whether a member has taken part in a conversation: then others in it see them come and go.
+    package func isContact(_ user: UserID, in conversation: ConversationID) throws -> Bool {
+        try view.anyMember(conversation, user)?.isContact ?? false
+    }
+
+    /// Users of some shards who have changed their name or picture since a time, the latest first,
+    /// at most `limit` of each.
+    package func changedProfiles(
+        since ms: Milliseconds, shards: [UInt16], limit: Int
+    ) throws -> [UserID] {
+        var found: [UserID] = []
+        for shard in shards {
+            var left = limit
+            let prefix = KeySchema.changedProfile(shard, at: 0).count
+            try view.scan(
+                .meta, from: KeySchema.changedProfile(shard, at: ms),
+                to: KeySchema.changedProfile(shard, at: .max), isReversed: true
+            ) { key, _ in
+                guard let user = UserID(bytes: key[min(prefix, key.count)...]) else {
+                    throw EngineError.corruptRow(
+                        keyspace: Keyspace.meta.rawValue, key: [UInt8](key), found: "a key's length"
+                    )
+                }
+                found.append(user)
+                left -= 1
+                return left > 0
+            }
+        }
+        return found
+    }
+}

@@ -1,0 +1,84 @@
+import Bytes
+import ChatModel
+
+/// How far a shard has come: by which rules it goes, and its two times.
+///
+/// People see the leader's clock, which may be wrong and is put right. What expires goes by a time
+/// that never falls and never leaps: it adds up the steps of the leaders' clocks. So a clock that
+/// is years ahead for an hour makes no shard forget what was sent.
+struct StampRow: StoredRow {
+    /// An idle shard gets a batch every ten minutes.
+    private static let longestStepMs: Milliseconds = 20 * 60_000
+    /// Clocks are set back by less every day, and those of two leaders differ by less: people see
+    /// the time stand still.
+    private static let slightFallMs: Milliseconds = 60_000
+
+    /// What the leader's clock said last, in milliseconds since 1970.
+    private(set) var ms: Milliseconds = 0
+    private(set) var level = ShardLevel.first
+    /// The time by which things expire. Up to level 1 it was that which people saw.
+    private(set) var innerMs: Milliseconds = 0
+    /// When the leader's clock was set back.
+    private(set) var falls = ClockFalls()
+
+    /// Before the first batch.
+    init() {}
+
+    /// The row after a batch.
+    func after(_ batch: CommandBatch) -> StampRow {
+        var next = self
+        next.level = max(batch.level, level)
+        guard next.level >= .discreet else {
+            next.ms = max(batch.stampMs, ms)
+            next.innerMs = next.ms
+            return next
+        }
+        // In rows 0 stands for no time at all.
+        let nowMs = max(batch.stampMs, 1)
+        next.ms = nowMs
+        if nowMs > ms {
+            let step = ms == 0 ? nowMs : min(nowMs - ms, Self.longestStepMs)
+            next.innerMs = innerMs &+ step
+            if ms > 0, nowMs - ms > Self.longestStepMs {
+                next.falls.leapt(from: ms, to: nowMs, innerMs: innerMs)
+            }
+        } else if ms - nowMs > Self.slightFallMs {
+            next.falls.fell(from: ms, to: nowMs, innerMs: innerMs)
+        } else {
+            next.ms = ms
+        }
+        return next
+    }
+
+    /// Whether the next batch, from level 2 on, puts the time right for a clock that says `nowMs`.
+    func isAhead(of nowMs: Milliseconds) -> Bool { ms > nowMs &+ Self.slightFallMs }
+
+    /// Whether much that was written before now has quite another time than at `last`.
+    func hasOtherTimes(than last: StampRow) -> Bool {
+        falls.areOther(than: last.falls) && (ms > last.ms || last.ms - ms > Self.longestStepMs)
+    }
+
+    init(decoding bytes: [UInt8]) throws {
+        self = try RowFormat.read(bytes) { reader in
+            var row = StampRow()
+            row.ms = try reader.readVarint()
+            row.innerMs = row.ms
+            if reader.remaining == 0 { return row }
+            row.level = ShardLevel(rawValue: try reader.readByte())
+            guard row.level > .first else { throw DecodeError.invalid(offset: 2, what: "level") }
+            row.innerMs = try reader.readVarint()
+            row.falls = try ClockFalls(&reader)
+            return row
+        }
+    }
+
+    func encoded() -> [UInt8] {
+        RowFormat.write { writer in
+            writer.write(varint: ms)
+            guard level > .first else { return }
+            writer.write(level.rawValue)
+            writer.write(varint: innerMs)
+            falls.write(&writer)
+        }
+    }
+}

@@ -1,0 +1,75 @@
+/// A user to be, as a client asks for it.
+package struct Registration: Equatable, Sendable {
+    /// The wished name, not checked yet.
+    package var username: String
+    /// The password in clear, not checked yet; never kept.
+    package var password: String
+    /// What others see; nil or empty: the user name.
+    package var displayName: String?
+    /// What the user calls the device that is signed in with it.
+    package var deviceName: String
+    /// The code of an invitation; servers that are not open to everybody ask for one.
+    package var invite: String?
+    /// See ``SignInRequest/network``.
+    package var network: String
+
+    /// A request.
+    package init(
+        username: String, password: String, displayName: String?, deviceName: String,
+        invite: String? = nil, network: String = ""
+    ) {
+        self.username = username
+        self.password = password
+        self.displayName = displayName
+        self.deviceName = deviceName
+        self.invite = invite
+        self.network = network
+    }
+}
+
+/// A sign-in, as a client asks for it.
+package struct SignInRequest: Equatable, Sendable {
+    /// Who claims to be there; of any length.
+    package var username: String
+    /// The password in clear; never kept.
+    package var password: String
+    /// What the user calls the new device.
+    package var deviceName: String
+    /// Whose tries are counted together: an IPv4 address or the network of an IPv6 one. Empty when
+    /// nothing tells clients apart, as behind a proxy that does not say for whom it asks.
+    package var network: String
+
+    /// A request.
+    package init(username: String, password: String, deviceName: String, network: String = "") {
+        self.username = username
+        self.password = password
+        self.deviceName = deviceName
+        self.network = network
+    }
+}
+
+/// A profile change, as a client asks for it; nil keeps, empty clears.
+package struct ProfileRequest: Equatable, Sendable {
+    /// What others see.
+    package var displayName: String?
+    /// A blob id as text.
+    package var avatar: String?
+    /// The new password in clear; never kept.
+    package var password: String?
+    /// The present password in clear; needed with `password`.
+    package var currentPassword: String?
+    /// Whether others may see when the user was last there.
+    package var isLastSeenVisible: Bool?
+
+    /// A request.
+    package init(
+        displayName: String? = nil, avatar: String? = nil, password: String? = nil,
+        currentPassword: String? = nil, isLastSeenVisible: Bool? = nil
+    ) {
+        self.displayName = displayName
+        self.avatar = avatar
+        self.password = password
+        self.currentPassword = currentPassword
+        self.isLastSeenVisible = isLastSeenVisible
+    }
+}

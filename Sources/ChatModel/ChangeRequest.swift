@@ -1,0 +1,12 @@
+/// A change to conversations that a user asks for.
+package enum ChangeRequest: Equatable, Sendable {
+    case message(MessageRequest)
+    case mark(MarkRequest)
+    case createDirect(peer: UserID)
+    /// `cid` nil: the node makes one.
+    case createGroup(members: [UserID], title: String, cid: ClientMessageID?)
+    case setTitle(ConversationID, String)
+    case setHistory(ConversationID, isOpen: Bool)
+    /// `role` nil removes; removing oneself leaves.
+    case changeMember(ConversationID, user: UserID, role: Role?)
+}

@@ -1,0 +1,151 @@
+import ChatEngine
+import ChatModel
+import FanOut
+import LSMTree
+import Presence
+import Replication
+import Session
+import ShardStore
+
+/// Live sessions: who is attached, who watches whom, who is here.
+extension ChatMachine {
+    func attach(_ endpoint: SessionEndpoint, _ identity: Identity) {
+        guard identity.key >= keyNumber else {
+            let event = SharedEvent(.closed(.deviceRevoked))
+            return endpoint.loop.deliver([Delivery(event: event, slots: [endpoint.slot])])
+        }
+        guard hub.attach(endpoint, user: identity.user, device: identity.device) else { return }
+        if sockets[endpoint] == nil {
+            sockets[endpoint] = Socket(
+                identity: identity, lease: LeaseID(rawValue: nextLease), isActive: true)
+            nextLease += 1
+        }
+        refresh(endpoint, isActive: true)
+    }
+
+    func detach(_ endpoint: SessionEndpoint, isClean: Bool) {
+        hub.detach(endpoint)
+        guard let socket = sockets.removeValue(forKey: endpoint) else { return }
+        presence.disconnect(
+            socket.identity.user, socket.lease, isClean: isClean, at: Self.moment(clock))
+        tell(socket, isClean ? .left : .lost)
+    }
+
+    func refresh(_ endpoint: SessionEndpoint, isActive: Bool) {
+        guard var socket = sockets[endpoint] else { return }
+        let nowMs = Self.moment(clock).nowMs
+        // Other nodes hear of changes, and otherwise often enough to keep the user here.
+        if socket.toldMs == 0 || socket.isActive != isActive
+            || nowMs >= socket.toldMs + leaseMs / 4
+        {
+            socket.toldMs = nowMs
+            tell(socket, isActive ? .active : .away)
+        }
+        socket.isActive = isActive
+        sockets[endpoint] = socket
+        let change = presence.refresh(
+            socket.identity.user, socket.lease, isActive: isActive, at: Self.moment(clock))
+        if let change { announce(change) }
+    }
+
+    private func tell(_ socket: Socket, _ what: NodeFrame.PresenceNote.What) {
+        presenceNotes.append(
+            NodeFrame.PresenceNote(
+                user: socket.identity.user, lease: socket.lease.rawValue, what: what))
+    }
+
+    /// What sockets of another node did. When that node dies their leases run out by themselves.
+    func take(_ notes: [NodeFrame.PresenceNote], from node: NodeNumber) {
+        for note in notes where note.lease >> 48 == UInt64(node) {
+            let lease = LeaseID(rawValue: note.lease)
+            let moment = Self.moment(clock)
+            switch note.what {
+            case .active, .away:
+                let change = presence.refresh(
+                    note.user, lease, isActive: note.what == .active, at: moment)
+                if let change { announce(change) }
+            case .left, .lost:
+                presence.disconnect(note.user, lease, isClean: note.what == .left, at: moment)
+            }
+        }
+    }
+
+    /// The members of a small conversation hear it, of a large one those who watch it.
+    func type(_ conversation: ConversationID, _ user: UserID, _ audience: Audience?) {
+        let event = SharedEvent(.typing(conversation, user))
+        if let audience {
+            hub.publish(event, to: audience.removing(user).members)
+        } else {
+            hub.publish(event, toWatchersOf: conversation, except: user)
+        }
+    }
+
+    /// - Parameter users: what the socket's user may see of those it wishes to watch.
+    func watch(
+        _ endpoint: SessionEndpoint, conversations: [ConversationID], users: [VisiblePresence],
+        answer: Answer<[PresenceView]>
+    ) {
+        let isTaken = hub.watch(
+            endpoint, conversations: conversations,
+            users: users.filter(\.isVisible).map(\.user))
+        guard isTaken else {
+            let error = ServiceError(
+                .invalidArgument, "watch: more conversations or users than one socket may watch")
+            return answer(.failure(error))
+        }
+        answer(.success(users.map(show)))
+    }
+
+    /// A user's presence as the asker may see it: what the table knows, else what is stored.
+    func show(_ visible: VisiblePresence) -> PresenceView {
+        guard visible.isVisible else {
+            return PresenceView(user: visible.user, state: .offline, lastSeenMs: nil)
+        }
+        var view = presence.view(of: visible.user)
+        if view.state == .offline { view.lastSeenMs = view.lastSeenMs ?? visible.storedMs }
+        return view
+    }
+
+    /// Watchers hear of a change. Not everybody wants to be seen, which the rows know: so it goes
+    /// by a read lane first.
+    func announce(_ change: PresenceView) {
+        if hub.isWatched(change.user) { node?.checkPresence(change) }
+    }
+
+    /// Who has left a conversation, and those who are still there, may have been each other's
+    /// contacts by that alone.
+    func recheckWatches(_ user: UserID, _ members: Audience) {
+        if members.members.count > smallGroupMembers { return }
+        for (endpoint, watched) in hub.watches(of: user) {
+            let concerned = watched.filter(members.contains)
+            if !concerned.isEmpty { node?.recheckWatch(endpoint, user, concerned) }
+        }
+        for (endpoint, watcher) in hub.watchers(of: user) where members.contains(watcher) {
+            node?.recheckWatch(endpoint, watcher, [user])
+        }
+    }
+
+    /// The names are read here, where changes have one order: who was asked about first by a read
+    /// lane may be told last.
+    func tellProfiles(of users: [UserID], to audience: [UserID]) {
+        let queries = ChatQueries(tree.snapshot())
+        for user in users {
+            guard let view = try? queries.user(user) else { continue }
+            hub.publish(SharedEvent(.user(view)), to: audience)
+        }
+    }
+
+    /// Last seen times are in the log, or must be tried again.
+    func noteLastSeen(_ rows: [LastSeenRow], isWritten: Bool) {
+        if isWritten { presence.acknowledge(rows) } else { presence.putBack(rows) }
+    }
+
+    /// A change went by a read lane: what it says may be over.
+    func publishIfStill(_ change: PresenceView) {
+        if presence.view(of: change.user).state == change.state { publish(change) }
+    }
+
+    func publish(_ change: PresenceView) {
+        hub.publish(SharedEvent(.presence(change)), toWatchersOf: change.user)
+    }
+}

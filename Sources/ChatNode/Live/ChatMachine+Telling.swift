@@ -1,0 +1,105 @@
+import ChatModel
+import FanOut
+import Session
+
+/// What happened, told to those whom it concerns.
+extension ChatMachine {
+    /// So many who join at once are told of one by one. Above it each hears of their own joining,
+    /// and how far the conversation has come: everybody hearing of everybody would be the square.
+    private static let joiningMax = 8
+
+    /// Tells of what one entry of the log did, in its order.
+    func publish(_ events: [Event]) {
+        var rest = events[...]
+        while let event = rest.first {
+            let place = Self.joining(in: event)
+            let joining = rest.prefix { place != nil && Self.joining(in: $0) == place }
+            if joining.count > Self.joiningMax {
+                for event in joining { chargeAuthor(of: event) { tellNewcomer(event) } }
+                if let last = joining.last { chargeAuthor(of: last) { tellHead(last) } }
+                rest = rest.dropFirst(joining.count)
+            } else {
+                chargeAuthor(of: event) { tell(event) }
+                rest = rest.dropFirst()
+            }
+        }
+    }
+
+    /// The conversation that somebody joins by an event.
+    private static func joining(in event: Event) -> ConversationID? {
+        guard case .entry(let entry, _) = event, case .membership(_, .joined, _) = entry.body
+        else { return nil }
+        return entry.conversation
+    }
+
+    private func tellNewcomer(_ event: Event) {
+        guard case .entry(let entry, _) = event, case .membership(let user, _, _) = entry.body
+        else { return }
+        hub.publish(SharedEvent(.entry(entry)), to: user)
+    }
+
+    private func tellHead(_ event: Event) {
+        guard case .entry(let entry, let audience) = event else { return }
+        hub.publish(SharedEvent(.head(entry.conversation, entry.seq)), to: audience.members)
+    }
+
+    /// Whoever caused an event is charged for each socket and feed that hears of it.
+    private func chargeAuthor(of event: Event, _ telling: () -> Void) {
+        let before = hub.deliveredCount
+        telling()
+        let author: UserID
+        let members: Int
+        switch event {
+        case .entry(let entry, let audience):
+            (author, members) = (entry.from, audience.members.count)
+        case .mark(_, let user, _, _, let audience):
+            (author, members) = (user, audience?.members.count ?? 1)
+        default: return
+        }
+        let feeds = members <= smallGroupMembers ? members : 0
+        let told = Int(hub.deliveredCount &- before) + feeds
+        shares.charge(.user(author), WorkShares.telling * told)
+    }
+
+    private func tell(_ event: Event) {
+        switch event {
+        case .entry(let entry, let audience):
+            if entry.body.withoutContent != nil, let target = entry.body.target {
+                let (readers, newcomers) = audience.split(at: target)
+                hub.publish(SharedEvent(.entry(entry)), to: readers)
+                if !newcomers.isEmpty {
+                    hub.publish(SharedEvent(.entry(entry.withoutContent)), to: newcomers)
+                }
+                break
+            }
+            hub.publish(SharedEvent(.entry(entry)), to: audience.members)
+            if case .membership(let user, let change, _) = entry.body,
+                change == .left || change == .removed
+            {
+                hub.endWatching(entry.conversation, by: user)
+                recheckWatches(user, audience)
+            }
+        case .mark(let conversation, let user, let delivered, let read, let audience):
+            let mark = MarkView(user: user, delivered: delivered, read: read)
+            let shared = SharedEvent(.mark(conversation, mark))
+            if let audience {
+                hub.publish(shared, to: audience.members)
+            } else {
+                hub.publish(shared, to: user)
+            }
+        case .feed(let user, let position, let conversation, let head, let m, let leftSeq):
+            let feed = FeedEvent(
+                user: user, position: position, conversation: conversation, head: head, m: m,
+                leftSeq: leftSeq)
+            hub.publish(SharedEvent(.feed(feed)), to: user)
+        case .work(let conversation, _, _): node?.hasWork(conversation)
+        case .deviceRevoked(let user, let device):
+            hub.publish(SharedEvent(.deviceRevoked(device)), to: user)
+        case .map(let map): node?.take(map)
+        case .key(let key): node?.take(key)
+        case .profile(let user): node?.tellProfile(of: user, hub.onlineUsers())
+        case .hidden(let user):
+            publish(PresenceView(user: user, state: .offline, lastSeenMs: nil))
+        }
+    }
+}

@@ -1,0 +1,173 @@
+import ChatEngine
+import ChatModel
+import ChatSearch
+import FanOut
+import LSMTree
+import Platform
+import Presence
+import RaftCore
+import Replication
+import Session
+import ShardStore
+import Synchronization
+
+/// The chat on the store's apply lane: commands become rows, answers and events; live sessions,
+/// presence and fan-out belong to it too, so that what a session hears has one order.
+// Confined to the store's apply lane; others come in through ``ShardStore/run(_:)``.
+final class ChatMachine: StateMachine, @unchecked Sendable {
+    /// A live socket, as presence knows it.
+    struct Socket {
+        let identity: Identity
+        let lease: LeaseID
+        var isActive: Bool
+        /// When other nodes last heard of it.
+        var toldMs: Milliseconds = 0
+    }
+
+    /// Whom the chat asks to do what takes longer; set once, before anything runs.
+    weak var node: ChatNode?
+    let tree: Tree
+    let clock: any Clock
+    let meters: NodeMeters
+    let shares: WorkShares
+    private let shards: ShardMap
+    private let leadership: Leadership
+    private let tails: TailCache
+    let touches: SearchTouches
+    /// How long a sign of life counts.
+    let leaseMs: Milliseconds
+    let smallGroupMembers: Int
+    private var engines: [ChatEngine]
+    private var level = ShardLevel.first
+    var hub = Hub()
+    var presence: PresenceTable
+    var sockets: [SessionEndpoint: Socket] = [:]
+    var nextLease: UInt64
+    /// Who came in by an older key has no place here.
+    private(set) var keyNumber: UInt64 = 0
+    /// What other nodes are to know, until the end of the turn.
+    var presenceNotes: [NodeFrame.PresenceNote] = []
+
+    init(
+        store: ShardStore, shards: ShardMap, tails: TailCache, touches: SearchTouches,
+        configuration: NodeConfiguration, clock: any Clock, meters: NodeMeters, shares: WorkShares
+    ) {
+        let limits = configuration.limits
+        tree = store.tree
+        leadership = store.leadership
+        self.clock = clock
+        self.meters = meters
+        self.shares = shares
+        self.shards = shards
+        self.tails = tails
+        self.touches = touches
+        leaseMs = limits.presenceMs
+        smallGroupMembers = limits.smallGroupMembers
+        nextLease = UInt64(store.cluster.node) << 48 + 1
+        engines = shards.all.map {
+            ChatEngine(shard: UInt16($0), limits: limits, newest: configuration.newestLevel)
+        }
+        presence = PresenceTable(
+            limits: PresenceLimits(limits: limits), startingAt: Self.moment(clock).nowMs)
+    }
+
+    // MARK: Commands
+
+    func apply(_ entry: DecidedBatch) throws {
+        let before = tree.snapshot()
+        let outcome = try engines[Int(entry.shard)].apply(entry.batch, view: before)
+        let isErasing = outcome.events.contains { event in
+            if case .entry(let entry, _) = event, case .erase = entry.body { true } else { false }
+        }
+        entry.write(outcome.batch, timeMs: outcome.innerMs, isErasing: isErasing)
+        note(outcome.level)
+        try advanceTails(outcome.events, from: before)
+        touches.note(entry.shard, upTo: entry.index, outcome.events)
+        if outcome.hasOtherTimes { touches.noteOtherTimes(entry.shard, upTo: entry.index) }
+        entry.answer(outcome.results)
+        publish(outcome.events)
+    }
+
+    func skip(_ shard: ShardID, _ index: LogIndex) { touches.note(shard, upTo: index, []) }
+
+    func didReplace(_ shard: ShardID, _ index: LogIndex) {
+        engines[Int(shard)].forgetCaches()
+        // What the meta shard says came another way than through the log.
+        if shard == ShardMap.meta { node?.readMeta() }
+        if let level = try? ChatQueries(tree.snapshot()).level(of: UInt16(shard)) { note(level) }
+        touches.noteInstalled(shard, upTo: index)
+    }
+
+    func didCut() { touches.noteCut() }
+
+    func didPurge() { touches.noteErasing() }
+
+    func endTurn() {
+        hub.flush()
+        touches.flush()
+        if presenceNotes.isEmpty { return }
+        node?.cluster.tellAll(NodeFrame.presence(presenceNotes).encoded)
+        presenceNotes.removeAll(keepingCapacity: true)
+    }
+
+    private func note(_ level: ShardLevel) {
+        guard level > self.level else { return }
+        self.level = level
+        node?.cluster.reached(level)
+    }
+
+    /// Writes what was applied through to the newest pages that are in memory.
+    private func advanceTails(_ events: [Event], from before: Snapshot) throws {
+        var appended: [ConversationID: [ChatModel.Entry]?] = [:]
+        for event in events {
+            switch event {
+            case .entry(let entry, _):
+                guard tails.holds(entry.conversation) else { continue }
+                let known = appended[entry.conversation, default: .some([])]
+                // A change to an earlier one is looked up.
+                appended[entry.conversation] =
+                    entry.body.target == nil ? .some(known.map { $0 + [entry] }) : .some(nil)
+            case .mark(let conversation, _, _, _, _):
+                if tails.holds(conversation), appended[conversation] == nil {
+                    appended[conversation] = .some([])
+                }
+            default: break
+            }
+        }
+        if appended.isEmpty { return }
+        let (old, new) = (ChatQueries(before), ChatQueries(tree.snapshot()))
+        for (conversation, entries) in appended {
+            tails.advance(
+                conversation, from: try old.change(of: conversation) ?? 0,
+                to: try new.change(of: conversation) ?? 0, appending: entries)
+        }
+    }
+
+    // MARK: Time
+
+    /// Each second.
+    func tick() {
+        for change in presence.tick(at: Self.moment(clock)) { announce(change) }
+        let rows = presence.takeDirty(max: NodeLimits.lastSeenRowsMax)
+        // Every node has seen the user go; the one that leads the user's shard writes it down.
+        let own = rows.filter { leadership.leads(shards.shard(of: $0.user.slot)) }
+        if own.count < rows.count {
+            presence.acknowledge(rows.filter { !own.contains($0) })
+        }
+        if !own.isEmpty { node?.writeLastSeen(own) }
+        meters.sockets.store(hub.endpointCount, ordering: .relaxed)
+        meters.deliveries.store(Int(hub.deliveredCount), ordering: .relaxed)
+    }
+
+    /// The cluster signs with its key of this number from now on.
+    func take(keyNumber number: UInt64) {
+        keyNumber = max(keyNumber, number)
+        // Whoever has a socket may have come in by a stolen key.
+        hub.publish(SharedEvent(.closed(.deviceRevoked)), to: hub.onlineUsers())
+    }
+
+    static func moment(_ clock: any Clock) -> PresenceMoment {
+        PresenceMoment(
+            nowMs: clock.monotonicNanoseconds() / 1_000_000, wallMs: clock.wallMilliseconds())
+    }
+}

@@ -1,0 +1,113 @@
+import Bytes
+import ChatModel
+import Replication
+import ShardStore
+
+/// The frames between two nodes that do not concern their stores: how a cluster forms, presence and
+/// typing. All other kinds are those of `PeerFrame`.
+///
+/// Layout: docs/formats/peer-frames.md.
+enum NodeFrame: Equatable, Sendable {
+    case formationAsk
+    case formation(Formation?)
+    case presence([PresenceNote])
+    case typing(ConversationID, UserID)
+
+    /// A sign of life of a socket on another node.
+    struct PresenceNote: Equatable, Sendable {
+        enum What: UInt8, Sendable {
+            case active = 1
+            case away = 2
+            case left = 3
+            case lost = 4
+        }
+
+        let user: UserID
+        let lease: UInt64
+        let what: What
+    }
+
+    func encoded() -> [UInt8] {
+        var writer = ByteWriter(capacity: 64)
+        switch self {
+        case .formationAsk: writer.write(UInt8(1))
+        case .formation(let formation): Self.write(formation, &writer)
+        case .presence(let notes):
+            writer.write(UInt8(11))
+            writer.write(varint: UInt64(notes.count))
+            for note in notes {
+                writer.write(id: note.user)
+                writer.write(varint: note.lease)
+                writer.write(note.what.rawValue)
+            }
+        case .typing(let conversation, let user):
+            writer.write(UInt8(12))
+            writer.write(id: conversation)
+            writer.write(id: user)
+        }
+        return writer.bytes
+    }
+
+    /// The frame of bytes from another node; throws ``DecodeError``.
+    static func decode(_ bytes: [UInt8]) throws -> NodeFrame {
+        try ByteReader.readAll(bytes) { reader in
+            switch try reader.readByte() {
+            case 1: .formationAsk
+            case 2: .formation(try readFormation(&reader))
+            case 11: .presence(try readNotes(&reader))
+            case 12: .typing(try reader.readID(), try reader.readID())
+            default: throw DecodeError.invalid(offset: 0, what: "kind of a node's frame")
+            }
+        }
+    }
+
+    private static func write(_ formation: Formation?, _ writer: inout ByteWriter) {
+        writer.write(UInt8(2))
+        writer.write(flag: formation != nil)
+        guard let formation else { return }
+        writer.write(raw: formation.cluster)
+        writer.write(varint: formation.epoch)
+        writer.write(raw: formation.key)
+        writer.write(flag: formation.names != nil)
+        if let names = formation.names { writer.write(raw: names) }
+        writer.write(varint: UInt64(formation.founders.count))
+        for founder in formation.founders {
+            writer.write(varint: UInt64(founder.number))
+            writer.write(varint: founder.incarnation)
+        }
+    }
+
+    private static func readFormation(_ reader: inout ByteReader) throws -> Formation? {
+        guard try reader.readFlag() else { return nil }
+        let cluster = Array(try reader.readRaw(16))
+        let epoch = try reader.readCounter()
+        let key = Array(try reader.readRaw(32))
+        let names = try reader.readFlag() ? Array(try reader.readRaw(32)) : nil
+        let count = try reader.readCount(max: StoreLimits.nodesMax)
+        var founders: [Formation.Founder] = []
+        for _ in 0..<count {
+            let place = reader.offset
+            guard let number = NodeNumber(exactly: try reader.readVarint()), number > 0,
+                founders.last.map({ $0.number < number }) ?? true
+            else { throw DecodeError.invalid(offset: place, what: "founder") }
+            founders.append(.init(number: number, incarnation: try reader.readVarint()))
+        }
+        return Formation(
+            cluster: cluster, epoch: epoch, key: key, names: names, founders: founders)
+    }
+
+    private static func readNotes(_ reader: inout ByteReader) throws -> [PresenceNote] {
+        let count = try reader.readCount(max: reader.remaining / 18)
+        var notes: [PresenceNote] = []
+        for _ in 0..<count {
+            let user: UserID = try reader.readID()
+            let lease = try reader.readVarint()
+            let place = reader.offset
+            guard let what = PresenceNote.What(rawValue: try reader.readByte()) else {
+                throw DecodeError.invalid(offset: place, what: "presence")
+            }
+            notes.append(PresenceNote(user: user, lease: lease, what: what))
+        }
+        return notes
+    }
+}

@@ -1,0 +1,38 @@
+import ChatEngine
+import ChatModel
+
+/// Whom and what the names in a search mean.
+final class SearchNames {
+    private let asker: UserID
+    private let queries: SearchRun.Queries
+    private let names: Names
+    private let conversations: [Sight]
+    private lazy var titled = Dictionary(grouping: conversations) { $0.title.lowercased() }
+
+    /// - Parameter conversations: those that the asker may read.
+    init(
+        _ asker: UserID, _ queries: SearchRun.Queries, _ names: Names, _ conversations: [Sight]
+    ) {
+        self.asker = asker
+        self.queries = queries
+        self.names = names
+        self.conversations = conversations
+    }
+
+    /// The user whose name it is, perhaps behind an `@`; nobody when there is no such account.
+    func users(_ name: String) -> [UserID] {
+        let name = name.hasPrefix("@") ? String(name.dropFirst()) : name
+        return names.users(name).filter { user in
+            // Of whom the rows cannot be read now, there may be messages.
+            do { return try queries.user(user) != nil } catch { return true }
+        }
+    }
+
+    /// What `in:` can mean: a conversation's id, the title of some of the asker's, `@` and the
+    /// other's name of a direct one. Other people's conversations are filtered out anyway.
+    func conversations(_ name: String) -> [ConversationID] {
+        if name.hasPrefix("@") { return users(name).flatMap { names.pairs(asker, $0) } }
+        if let id = ConversationID(name) { return [id] }
+        return titled[name.lowercased()]?.map(\.conversation) ?? []
+    }
+}

@@ -1,0 +1,258 @@
+package import ChatEngine
+package import ChatModel
+package import LSMTree
+package import Platform
+package import Replication
+import SearchIndex
+
+/// One search under way: rights, the engine, and the entries of the hits, all on one lane.
+package struct SearchRun {
+    /// The rows.
+    package typealias Queries = ChatQueries<Snapshot>
+    /// Hits that are looked at in one go when some may have to be passed over for want of a copy.
+    private static let copiesMin = 64
+
+    private let query: SearchQuery
+    private let queries: Queries
+    private let clock: any Clock
+    private let meaning: QueryMeaning
+    /// What is searched: what words and operators say; with `copy`, also what may be a copy.
+    private var expression: SearchExpression
+    /// Set when messages that hold the query's text as it stands are hits whatever operators say.
+    private var copy: SearchCopy?
+    private let filter: SearchFilter
+    private let snapshot: SearchSnapshot
+    private var highlighter: Highlighter
+    private let deadlineNs: UInt64
+    private let limit: Int
+    /// Conversations that the asker was away from: what was changed meanwhile is not for them.
+    private let interrupted: [ConversationID: Sight]
+    private var work = SearchLimits.workMax
+    /// Where the search is: hits up to here were looked at.
+    private var position: SearchPosition?
+    /// Hits of earlier parts and of this one that were looked at.
+    private var rank = 0
+    private var view = SearchView(
+        hits: [], cursor: nil, atLeast: 0, isPartial: false, isIndexing: false,
+        isSealedNotSearched: false)
+
+    /// A search.
+    ///
+    /// - Parameter queries: over rows that are not older than `views`.
+    package init(
+        _ query: SearchQuery, _ cursor: SearchCursor?, asker: UserID, queries: Queries,
+        unlisted: UnlistedConversations.Look, views: [GroupID: SearchShardView], shards: ShardMap,
+        names: Names, clock: any Clock
+    ) throws {
+        self.query = query
+        self.queries = queries
+        self.clock = clock
+        let nowNs = clock.monotonicNanoseconds()
+        deadlineNs = nowNs &+ SearchLimits.nsMax
+        limit = min(max(query.limit ?? SearchQuery.limitDefault, 1), SearchQuery.limitMax)
+        let rights = try Self.rights(query, asker, queries, unlisted, nowNs)
+        view.isPartial = !rights.isComplete
+        meaning = Self.meaning(
+            query, SearchNames(asker, queries, names, rights.conversations),
+            now: clock.wallMilliseconds())
+        view.notUnderstood = meaning.notUnderstood
+        var filter = Self.filter(query)
+        filter.spans = rights.conversations.flatMap { sight in
+            sight.stretches.ranges.map {
+                SearchSpan(conversation: SearchID(sight.conversation), seqs: $0)
+            }
+        }
+        interrupted = Dictionary(
+            uniqueKeysWithValues: rights.conversations.filter { !$0.isWhole }.map {
+                ($0.conversation, $0)
+            })
+        self.filter = filter
+        var snapshots: [SearchSnapshot] = []
+        for shard in Set(rights.conversations.map { shards.shard(of: $0.conversation.slot) })
+            .sorted()
+        {
+            guard let shardView = views[shard] else { continue }
+            if !shardView.isWhole { view.isIndexing = true }
+            snapshots.append(try shardView.stage.snapshot())
+        }
+        snapshot = SearchSnapshot(joining: snapshots)
+        expression = meaning.expression
+        highlighter = Highlighter(expression)
+        switch cursor {
+        case .message(let atMs, let conversation, let seq):
+            position = SearchPosition(
+                time: atMs, key: DocumentKey(conversation: SearchID(conversation), seq: seq))
+        case .rank(let count): rank = count
+        case nil: break
+        }
+    }
+
+    private static func rights(
+        _ query: SearchQuery, _ asker: UserID, _ queries: Queries,
+        _ unlisted: UnlistedConversations.Look, _ nowNs: UInt64
+    ) throws -> (conversations: [Sight], isComplete: Bool) {
+        guard let conversation = query.conversation else {
+            let others = try unlisted.all(queries, nowNs: nowNs)
+            let found = try queries.readableConversations(
+                by: asker, besides: others.conversations)
+            return (found.conversations, found.isComplete && others.isComplete)
+        }
+        if let readable = try queries.readable(conversation, by: asker) {
+            return ([readable], true)
+        }
+        // One in which nothing was said yet has nothing to find.
+        if try queries.changed(conversation, asker: asker) != nil { return ([], true) }
+        throw ServiceError(.notFound, "no such conversation")
+    }
+
+    // MARK: What is asked
+
+    private static func meaning(
+        _ query: SearchQuery, _ names: SearchNames, now: Milliseconds
+    ) -> QueryMeaning {
+        var compiler = QueryCompiler(
+            senders: { names.users($0).map { SearchID($0) } },
+            conversations: { names.conversations($0).map { SearchID($0) } },
+            offset: min(max(query.utcOffsetMinutes, -1_440), 1_440) * 60_000, now: now)
+        var meaning = compiler.meaning(of: query.text)
+        // A message cannot be before the beginning of time, nor behind its end.
+        let isNever =
+            query.beforeMs.map { before in
+                before == 0 || query.afterMs.map { $0 &+ 1 > before &- 1 } ?? false
+            } ?? false
+        if isNever || query.afterMs == .max { (meaning.expression, meaning.copy) = (.any([]), nil) }
+        return meaning
+    }
+
+    private static func filter(_ query: SearchQuery) -> SearchFilter {
+        var filter = SearchFilter()
+        if let from = query.from { filter.senders = [SearchID(from)] }
+        for has in query.has { filter.flags.formUnion(has.flags) }
+        let low = query.afterMs.map { $0 &+ 1 } ?? 0
+        let high = query.beforeMs.map { $0 &- 1 } ?? .max
+        if low <= high { filter.times = low...high }
+        return filter
+    }
+
+    // MARK: Searching
+
+    /// Searches as words and operators say. Only when something there may be a copy of the query's
+    /// text, which is rare, all is searched again with that: what looks like one has to be read.
+    package mutating func run() throws -> SearchView {
+        var other = self
+        let found = try page()
+        guard let words = meaning.copy, try mayHave(words, behind: other.position) else {
+            return found
+        }
+        other.expression = .any([meaning.expression, words])
+        other.highlighter = Highlighter(other.expression)
+        other.copy = SearchCopy(query.text)
+        // So much is like the text that there is no time to read it all.
+        let all = try other.page()
+        return all.isPartial && all.hits.count < found.hits.count ? found : all
+    }
+
+    /// Whether something of the part that was searched is like `words`.
+    private func mayHave(
+        _ words: SearchExpression, behind start: SearchPosition?
+    ) throws -> Bool {
+        var filter = filter
+        if query.sort == .newest, view.cursor != nil, let position {
+            filter.times = filter.times.clamped(to: position.time...UInt64.max)
+        }
+        let request = SearchRequest(words, filter: filter, limit: 1, after: start, workMax: work)
+        return try !snapshot.search(request).hits.isEmpty
+    }
+
+    /// Searches, and looks up the entries of the hits. What is gone, or is not any more as it is in
+    /// the index, is passed over, and more is fetched in its place.
+    private mutating func page() throws -> SearchView {
+        // By relevance what was shown before is found again and passed over.
+        var passed = query.sort == .relevance ? rank : 0
+        var isMore = true
+        while view.hits.count < limit, isMore {
+            // Of words in a row that are no copy, many may have to be passed over.
+            let most = max(limit - view.hits.count, copy == nil ? 0 : Self.copiesMin)
+            let fetched = min(passed + most + 1, SearchRequest.limitMax)
+            let known = view.hits.count
+            let found = try snapshot.search(
+                SearchRequest(
+                    expression, filter: filter,
+                    order: query.sort == .newest ? .newest : .relevance, limit: fetched,
+                    after: position, workMax: work))
+            work -= found.work
+            var looked = 0
+            var dropped = 0
+            for hit in found.hits.dropFirst(passed).prefix(most) where view.hits.count < limit {
+                position = hit.position
+                looked += 1
+                if let shown = try show(hit) { view.hits.append(shown) } else { dropped += 1 }
+            }
+            rank += looked
+            isMore = found.hits.count > passed + looked
+            // Of what may be changed or no copy, only what is looked at is known to be as asked.
+            view.atLeast = max(
+                view.hits.count,
+                interrupted.isEmpty && copy == nil
+                    ? known + max(0, found.atLeast - passed - dropped) : 0)
+            // The best are so many; what comes behind them is not shown.
+            if found.hits.count == SearchRequest.limitMax, !isMore { view.isPartial = true }
+            passed = 0
+            let isLate = clock.monotonicNanoseconds() >= deadlineNs
+            if found.isPartial || (isMore && view.hits.count < limit && (isLate || work <= 0)) {
+                view.isPartial = true
+                break
+            }
+        }
+        view.cursor = isMore ? cursor : nil
+        return view
+    }
+
+    /// Behind the last hit that was looked at.
+    private var cursor: String? {
+        switch query.sort {
+        case .newest:
+            guard let last = position else { return nil }
+            return SearchCursor.message(
+                atMs: last.time,
+                ConversationID(high: last.key.conversation.high, low: last.key.conversation.low),
+                last.key.seq
+            ).text
+        case .relevance:
+            return rank > 0 ? SearchCursor.rank(rank).text : nil
+        }
+    }
+
+    /// A hit with its entry as it is now; nil when it is none any more.
+    private func show(_ hit: SearchHit) throws -> SearchHitView? {
+        let key = hit.document.key
+        let conversation = ConversationID(high: key.conversation.high, low: key.conversation.low)
+        guard let entry = try queries.entry(conversation, key.seq),
+            case .message(let message) = entry.body,
+            let (document, texts) = SearchDocuments.document(entry)
+        else { return nil }
+        if let sight = interrupted[conversation], !sight.sees(message) { return nil }
+        // Only an edit can have changed it since it was put into the index.
+        if copy != nil || message.editedAtMs != nil, try !isHit(document, texts) { return nil }
+        var shown = highlighter.snippet(of: texts[0])
+        for name in texts.dropFirst() where shown.highlights.isEmpty {
+            let named = highlighter.snippet(of: name)
+            if !named.highlights.isEmpty { shown = named }
+        }
+        return SearchHitView(
+            entry: entry, snippet: shown.text,
+            highlights: shown.highlights.map { TextSpan(start: $0.lowerBound, length: $0.count) })
+    }
+
+    /// Asks the same of the message alone, and only one that holds the query's text for its words.
+    private func isHit(_ document: SearchDocument, _ texts: [String]) throws -> Bool {
+        let isCopy = copy.map { texts.contains(where: $0.isPart(of:)) } ?? false
+        var tokenizer = Tokenizer()
+        var builder = SegmentBuilder(memoryMax: .max)
+        builder.put(document, texts, &tokenizer)
+        let alone = try SearchSnapshot.empty.preview(builder, tokens: .current)
+        let request = SearchRequest(
+            isCopy ? expression : meaning.expression, filter: filter, limit: 1)
+        return try !alone.search(request).hits.isEmpty
+    }
+}

@@ -1,0 +1,301 @@
+import Bytes
+import ChatModel
+import LSMTree
+import Platform
+import RaftCore
+import Replication
+
+/// A decided entry on its way to the apply lane, with the answers of those who gave its commands
+/// in here.
+struct DecidedEntry: Sendable {
+    /// Those who wait for consecutive commands of the entry.
+    struct Waiters: Sendable {
+        /// The number of their first command in the entry.
+        let offset: Int
+        let answers: [Answer<CommandResult>]
+    }
+
+    let shard: ShardID
+    let entry: RaftCore.Entry
+    let waiters: [Waiters]
+
+    /// The entry comes to nothing here.
+    func fail(_ error: ServiceError) {
+        for waiters in waiters { for answer in waiters.answers { answer(.failure(error)) } }
+    }
+}
+
+/// The apply lane: decided entries go through the state machine, whose rows make the tables; cuts,
+/// and the rows of whole shards that come from other nodes. What else the service does in the same
+/// order, it does here, too.
+// Confined to its lane; others come in through the store's box of inputs.
+final class ApplyLoop: @unchecked Sendable {
+    /// A job of the service. A closure in a struct: see ``InputBox``.
+    struct Job: Sendable {
+        let run: @Sendable () -> Void
+    }
+
+    enum Input: Sendable {
+        case decided([DecidedEntry])
+        /// The service's own work, between two entries.
+        case job(Job)
+        /// Pins the rows of a shard together with how far they go.
+        case pin(ShardID, answer: @Sendable ((Snapshot, ShardPosition)?) -> Void)
+        /// Takes a shard's state that came as a snapshot.
+        case install(ShardPosition, TreeIngest, answer: @Sendable (Bool) -> Void)
+        /// That state is what readers see.
+        case resume(ShardID)
+        /// What another node's replicas are.
+        case compare(NodeNumber, [StateMarks.Mark])
+        /// A cut with these positions is durable.
+        case installed([ShardPosition])
+        case tick
+    }
+
+    /// Who gets what the lane makes; all of it is called on the lane and returns at once.
+    struct Outlets: Sendable {
+        let applied: @Sendable ([(shard: ShardID, index: LogIndex)]) -> Void
+        let failed: @Sendable (StoreFailure) -> Void
+        /// A snapshot's rows are in the tree for good.
+        let installed: @Sendable (ShardPosition) -> Void
+        /// Other nodes are to compare these with theirs.
+        let tellMarks: @Sendable ([StateMarks.Mark]) -> Void
+        /// Up to where shards were found equal to other replicas.
+        let verified: @Sendable ([ShardID: LogIndex]) -> Void
+    }
+
+    private let files: StoreFiles
+    private let clock: any Clock
+    private let lane: any Lane
+    private let meters: StoreMeters
+    private let leadership: Leadership
+    private let outlets: Outlets
+    private let machine: any StateMachine
+    private let erasableKeyspaces: [Keyspace]
+    /// How far time has come in every shard that has one, for what expires.
+    private var times: [ShardID: Milliseconds] = [:]
+    /// The oldest of them and how far the shards were when it was noted, until a cut holds them.
+    private var timeSample: (oldestMs: Milliseconds, positions: [ShardPosition])?
+    private var isFailed = false
+    /// A look at the tables is under way.
+    private var isLooking = false
+    private var marks = StateMarks()
+    /// Shards whose snapshot is being installed, with what was decided behind it. Until readers see
+    /// the snapshot's rows nothing can be computed from them.
+    private var held: [ShardID: [DecidedEntry]] = [:]
+    /// Since when something erased may stand in older tables; an earlier run may have left some.
+    private var erasedSinceMs: Milliseconds?
+    private var lastErasedMs: Milliseconds?
+
+    init(
+        files: StoreFiles, shards: [ShardPlacement], erasableKeyspaces: [Keyspace],
+        clock: any Clock, lane: any Lane, meters: StoreMeters, leadership: Leadership,
+        machine: any StateMachine, outlets: Outlets
+    ) {
+        self.files = files
+        self.clock = clock
+        self.lane = lane
+        self.meters = meters
+        self.leadership = leadership
+        self.machine = machine
+        self.outlets = outlets
+        self.erasableKeyspaces = erasableKeyspaces
+        for shard in shards where shard.isTimed { times[shard.shard] = 0 }
+        erasedSinceMs = nowMs
+    }
+
+    private var nowMs: Milliseconds { clock.monotonicNanoseconds() / 1_000_000 }
+
+    /// Takes a batch of inputs, in order.
+    func take(_ inputs: [Input]) {
+        for input in inputs {
+            // What comes behind an entry that could not be applied can't be either.
+            if isFailed { return }
+            switch input {
+            case .decided(let entries): apply(entries)
+            case .job(let job): job.run()
+            case .pin(let shard, let answer): answer(pin(shard))
+            case .install(let position, let ingest, let answer): install(position, ingest, answer)
+            case .resume(let shard): resume(shard)
+            case .compare(let node, let marks): compare(marks, of: node)
+            case .installed(let positions): noteInstalled(positions)
+            case .tick: tick()
+            }
+        }
+        machine.endTurn()
+    }
+
+    // MARK: Decided entries
+
+    private func apply(_ entries: [DecidedEntry]) {
+        var applied: [ShardID: LogIndex] = [:]
+        for decided in entries {
+            if held[decided.shard] != nil {
+                held[decided.shard]?.append(decided)
+                continue
+            }
+            do {
+                try apply(decided)
+            } catch {
+                isFailed = true
+                decided.fail(ServiceError(.noQuorum, "the node stops; send again"))
+                outlets.failed(.apply(decided.shard, index: decided.entry.index, error))
+                return
+            }
+            applied[decided.shard] = decided.entry.index
+            if let position = files.position(of: decided.shard) { marks.note(position) }
+        }
+        outlets.applied(applied.keys.sorted().map { ($0, applied[$0] ?? 0) })
+        lookAtTables()
+    }
+
+    private func apply(_ decided: DecidedEntry) throws {
+        let (shard, entry) = (decided.shard, decided.entry)
+        guard let position = files.position(of: shard), entry.index > position.index else {
+            // A snapshot that was installed meanwhile holds it; its results nobody knows any more.
+            return decided.fail(.unknownOutcome)
+        }
+        guard entry.kind == .command else {
+            files.apply(
+                shard: shard, index: entry.index, term: entry.term, payloadBytes: 0, .init(),
+                configuration: entry.kind == .configuration
+                    ? Configuration.decode(entry.payload) : nil)
+            return machine.skip(shard, entry.index)
+        }
+        #if PlantedBugs
+            var batch = try CommandBatch(decoding: entry.payload)
+            if PlantedBug.localTime.isOn { batch.stampMs = clock.wallMilliseconds() }
+        #else
+            let batch = try CommandBatch(decoding: entry.payload)
+        #endif
+        try machine.apply(
+            DecidedBatch(
+                shard: shard, index: entry.index, batch: batch, term: entry.term,
+                payloadBytes: entry.payload.count, waiters: decided.waiters, loop: self))
+        precondition(
+            files.position(of: shard)?.index == entry.index, "a state machine writes every entry")
+        meters.applied(commands: batch.commands.count)
+    }
+
+    /// See ``DecidedBatch/write(_:timeMs:isErasing:)``.
+    func write(_ rows: WriteBatch, of entry: DecidedBatch, timeMs: Milliseconds, isErasing: Bool) {
+        files.apply(
+            shard: entry.shard, index: entry.index, term: entry.term,
+            payloadBytes: entry.payloadBytes, rows, isErasing: isErasing)
+        if isErasing { noteErasure() }
+        if times[entry.shard] != nil { times[entry.shard] = timeMs }
+    }
+
+    /// Makes a cut when it is time, and takes fewer commands while the tables can't keep up.
+    private func lookAtTables() {
+        if files.cutIfNeeded(nowMs: nowMs) { didCut() }
+        let pressure = files.pressure
+        meters.note(pressure: pressure)
+        // While new commands are refused nothing is applied: it must be looked when that is over.
+        if pressure == 0 || isLooking { return }
+        isLooking = true
+        lane.submit(after: StoreLimits.pressureCheck) { [weak self] in
+            self?.isLooking = false
+            self?.lookAtTables()
+        }
+    }
+
+    /// Makes a cut now, unless the tree has as many frozen memtables as it may.
+    func cut() -> Bool {
+        guard files.cut() else { return false }
+        didCut()
+        return true
+    }
+
+    private func didCut() {
+        sampleTimes()
+        machine.didCut()
+    }
+
+    /// Compares the shards here with another node's.
+    private func compare(_ others: [StateMarks.Mark], of node: NodeNumber) {
+        for mark in others where !marks.agrees(with: mark) {
+            isFailed = true
+            outlets.failed(.diverged(mark.shard, index: mark.index, node: node))
+            return
+        }
+        outlets.verified(marks.verified)
+    }
+
+    // MARK: Shards as a whole
+
+    /// A shard's rows and how far they go; nil while they are being replaced, when the position is
+    /// ahead of what readers see.
+    private func pin(_ shard: ShardID) -> (Snapshot, ShardPosition)? {
+        guard held[shard] == nil else { return nil }
+        return files.position(of: shard).map { (files.tree.snapshot(), $0) }
+    }
+
+    /// The rows of a shard are replaced as a whole. Its next snapshot waits until the rows of this
+    /// one are there: what is held belongs to it.
+    private func install(
+        _ position: ShardPosition, _ ingest: TreeIngest, _ answer: @Sendable (Bool) -> Void
+    ) {
+        guard held[position.shard] == nil, files.canInstall else { return answer(false) }
+        let installed = outlets.installed
+        if files.install(position, ingest, done: { installed(position) }) {
+            held[position.shard] = []
+            didCut()
+            // What was erased since is not among the new rows, but still among the old.
+            noteErasure()
+        } else {
+            ingest.abandon()
+        }
+        answer(true)
+    }
+
+    /// The snapshot's rows are what readers see: what was decided meanwhile is applied to them.
+    private func resume(_ shard: ShardID) {
+        let waiting = held.removeValue(forKey: shard) ?? []
+        machine.didReplace(shard, files.position(of: shard)?.index ?? 0)
+        if !waiting.isEmpty { apply(waiting) }
+    }
+
+    // MARK: Time
+
+    private func tick() {
+        lookAtTables()
+        purgeErased()
+        let led = files.positions.map(\.shard).filter { leadership.leads($0) }
+            .compactMap { marks.newest(of: $0) }
+        if !led.isEmpty { outlets.tellMarks(led) }
+    }
+
+    /// Notes how far time has come in every shard that has one. The tree may drop what has expired
+    /// by then only when a cut holds it: a replay applies what lies above the cut again, under its
+    /// old stamps, and must find the rows that it found the first time.
+    private func sampleTimes() {
+        guard timeSample == nil, let oldestMs = times.values.min(),
+            oldestMs > files.tree.expiryHorizon
+        else { return }
+        timeSample = (oldestMs, files.positions)
+    }
+
+    private func noteInstalled(_ positions: [ShardPosition]) {
+        guard let sample = timeSample,
+            zip(positions, sample.positions).allSatisfy({ $0.index >= $1.index })
+        else { return }
+        files.tree.expiryHorizon = sample.oldestMs
+        timeSample = nil
+    }
+
+    private func noteErasure() {
+        erasedSinceMs = erasedSinceMs ?? nowMs
+        lastErasedMs = nowMs
+    }
+
+    /// What was erased must leave the tables within a day: some hours after an erasure, when a cut
+    /// has long written it out, the tables that held it are merged to the bottom.
+    private func purgeErased() {
+        guard let since = erasedSinceMs, nowMs >= since + StoreLimits.erasedMsMax else { return }
+        // The last one may not be in tables yet: it gets another round.
+        erasedSinceMs = lastErasedMs.flatMap { $0 + StoreLimits.erasedSettleMs > nowMs ? $0 : nil }
+        for keyspace in erasableKeyspaces { files.tree.requestCompaction(keyspace) }
+        machine.didPurge()
+    }
+}

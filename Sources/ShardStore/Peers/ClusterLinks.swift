@@ -1,0 +1,229 @@
+package import ChatModel
+package import Replication
+import Synchronization
+
+/// What a node knows of the others, for all its lanes: who is connected, how they are, and the way
+/// to them. A node that is alone has none.
+package final class ClusterLinks: Sendable {
+    /// Another node.
+    package struct Peer: Sendable {
+        var incarnation: UInt64
+        /// The highest level that its program knows.
+        var newest: ShardLevel
+        /// True when frames get through to it.
+        package var isConnected: Bool
+        /// What it last said of itself.
+        package var gossip: Gossip?
+        /// How far its wall clock is ahead of the own one, in milliseconds.
+        var clockOffsetMs: Int64 = 0
+    }
+
+    /// Why a channel was refused, and seconds since it was told.
+    private struct Refusal {
+        let reason: String
+        var age = 0
+    }
+
+    private struct State {
+        var peers: [NodeNumber: Peer] = [:]
+        var refusals: [NodeNumber: Refusal] = [:]
+        var map: ClusterMap
+        var placement: Placement
+        /// The highest by which a shard goes here.
+        var level = ShardLevel.first
+    }
+
+    private let own: PeerHello
+    /// True when no other node is configured.
+    package let isAlone: Bool
+    private let shards: Int
+    private let port: PeerPort?
+    private let state: Mutex<State>
+
+    /// The links of a node.
+    ///
+    /// - Parameters:
+    ///   - own: who it is, and the highest level that its program knows.
+    ///   - nodes: all nodes as they are configured, until another map is known.
+    ///   - shards: how many there are.
+    package init(own: PeerHello, nodes: [ClusterMap.Node], shards: Int, port: PeerPort?) {
+        self.own = own
+        self.shards = shards
+        self.port = port
+        isAlone = nodes.count <= 1
+        let placement = Placement(shards: shards, on: nodes.map(\.number))
+        state = Mutex(State(map: ClusterMap(epoch: 1, nodes: nodes), placement: placement))
+    }
+
+    /// Those of a store that has no peers.
+    package static var alone: ClusterLinks {
+        ClusterLinks(
+            own: PeerHello(
+                node: 0, incarnation: 0, cluster: [], clusterName: "",
+                level: ShardLevel.newest.rawValue),
+            nodes: [], shards: 1, port: nil)
+    }
+
+    /// This node.
+    package var node: NodeNumber { own.node }
+
+    private var newest: ShardLevel { ShardLevel(rawValue: own.level) }
+
+    /// The cluster's nodes and their epoch: as configured, or as the meta shard has them.
+    package var map: ClusterMap { state.withLock { $0.map } }
+
+    /// True while the map counts this node in, and it is not leaving.
+    package var isMember: Bool { state.withLock { $0.map.staying.contains(own.node) } }
+
+    /// Which map this node goes by.
+    package var epoch: UInt64 { state.withLock { $0.map.epoch } }
+
+    /// The level for what this node writes: as soon as all nodes of the map are here, the highest
+    /// that each of them knows. It never falls, so until then the one that was reached.
+    package var level: ShardLevel {
+        state.withLock { state in
+            var common = newest
+            for other in state.map.nodes where other.number != own.node {
+                guard let peer = state.peers[other.number], peer.isConnected else {
+                    return state.level
+                }
+                common = min(common, peer.newest)
+            }
+            return max(state.level, common)
+        }
+    }
+
+    /// A shard here goes by the rules of this level.
+    package func reached(_ level: ShardLevel) { state.withLock { $0.level = max($0.level, level) } }
+
+    /// Whether a node's program knows the rules that are in force here.
+    func isUpToDate(_ node: NodeNumber) -> Bool {
+        state.withLock { state in state.peers[node].map { $0.newest >= state.level } ?? false }
+    }
+
+    /// Which nodes should hold a shard, the one that should lead it first.
+    func placement(of shard: Int) -> [NodeNumber] {
+        state.withLock { $0.placement.nodes[shard] }
+    }
+
+    /// Goes by another map from now on; false when it is not newer.
+    package func take(_ map: ClusterMap) -> Bool {
+        // Those who are removed must hear it before their channels go.
+        if map.epoch > epoch { tellAll(.map(map)) }
+        let isNew = state.withLock { state in
+            guard map.epoch > state.map.epoch else { return false }
+            state.map = map
+            state.placement = Placement(shards: shards, on: map.staying)
+            return true
+        }
+        if isNew { port?.setPeers(map.nodes) }
+        return isNew
+    }
+
+    /// What is known of a node; nil for a stranger.
+    package func peer(_ node: NodeNumber) -> Peer? { state.withLock { $0.peers[node] } }
+
+    /// True when frames get through to a node.
+    package func isConnected(_ node: NodeNumber) -> Bool { peer(node)?.isConnected == true }
+
+    /// True when a node says that it serves.
+    package func isReady(_ node: NodeNumber) -> Bool { peer(node)?.gossip?.isReady == true }
+
+    /// All that are connected, ascending.
+    package var connected: [NodeNumber] {
+        state.withLock { state in
+            state.peers.keys.filter { state.peers[$0]?.isConnected == true }.sorted()
+        }
+    }
+
+    /// Why channels to nodes are refused, for `/status`.
+    package var refusals: [NodeNumber: String] {
+        state.withLock { $0.refusals.mapValues(\.reason) }
+    }
+
+    /// A second has passed: what was not told again for long is over.
+    package func ageRefusals() {
+        state.withLock { state in
+            for node in state.refusals.keys { state.refusals[node]?.age += 1 }
+            state.refusals = state.refusals.filter { $0.value.age < StoreLimits.refusalAgeMax }
+        }
+    }
+
+    /// Sends a frame; false when it is lost for certain.
+    func send(_ frame: PeerFrame, to node: NodeNumber) -> Bool {
+        send(frame.encoded(), to: node)
+    }
+
+    /// Sends a frame's bytes; false when they are lost for certain.
+    package func send(_ bytes: [UInt8], to node: NodeNumber) -> Bool {
+        guard let port, peer(node)?.isConnected == true else { return false }
+        return port.send(bytes, to: node)
+    }
+
+    /// Sends a frame to every node that is connected.
+    func tellAll(_ frame: PeerFrame) { tellAll(frame.encoded) }
+
+    /// Sends a frame's bytes to every node that is connected; without any they are not made.
+    package func tellAll(_ encoded: () -> [UInt8]) {
+        let nodes = connected
+        if nodes.isEmpty { return }
+        let bytes = encoded()
+        for node in nodes { _ = port?.send(bytes, to: node) }
+    }
+
+    func note(_ event: PeerEvent) {
+        state.withLock { state in
+            switch event {
+            case .connected(let hello):
+                let known = state.peers[hello.node]
+                state.peers[hello.node] = Peer(
+                    incarnation: hello.incarnation, newest: ShardLevel(rawValue: hello.level),
+                    isConnected: true,
+                    gossip: known?.incarnation == hello.incarnation ? known?.gossip : nil)
+                state.refusals[hello.node] = nil
+            case .disconnected(let node, let incarnation):
+                guard state.peers[node]?.incarnation == incarnation else { return }
+                state.peers[node]?.isConnected = false
+                state.peers[node]?.gossip = nil
+            case .refused(let node?, let reason): state.refusals[node] = Refusal(reason: reason)
+            case .refused(nil, _), .frame: break
+            }
+        }
+    }
+
+    /// Whether a node that is ready should lead. One that just started has not heard yet that its
+    /// clock is off, but it has told its time.
+    func shouldLead(_ node: NodeNumber) -> Bool {
+        guard let peer = peer(node), peer.gossip?.isReady == true else { return false }
+        return peer.clockOffsetMs.magnitude <= StoreLimits.clockOffsetMsMax || isClockOff
+    }
+
+    /// Takes what a node says of itself; `wallMs` is the own clock.
+    func note(_ gossip: Gossip, of node: NodeNumber, wallMs: Milliseconds) {
+        state.withLock { state in
+            state.peers[node]?.gossip = gossip
+            state.peers[node]?.clockOffsetMs =
+                Int64(clamping: gossip.wallMs) - Int64(clamping: wallMs)
+        }
+    }
+
+    /// True when the own clock is far from the majority's: the median of all clocks, the own
+    /// included, is off. Who leads stamps with it, so this node should not.
+    package var isClockOff: Bool {
+        state.withLock { state in
+            let heard = state.peers.values.filter { $0.isConnected && $0.gossip != nil }
+            guard heard.count * 2 >= state.map.nodes.count - 1, !heard.isEmpty else { return false }
+            let offsets = ([0] + heard.map(\.clockOffsetMs)).sorted()
+            // With an even number the one nearer to the own clock counts.
+            let middle = [offsets[(offsets.count - 1) / 2], offsets[offsets.count / 2]]
+            let least = middle.map(\.magnitude).min() ?? 0
+            return least > UInt64(StoreLimits.clockOffsetMsMax)
+        }
+    }
+
+    func attach(_ take: @escaping @Sendable (PeerEvent) -> Void) throws {
+        try port?.attach(PeerPort.Consumer(hello: own, take: take), peers: map.nodes)
+    }
+
+    func detach() { port?.detach() }
+}

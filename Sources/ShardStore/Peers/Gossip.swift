@@ -1,0 +1,18 @@
+import ChatModel
+
+/// How a node is, as it tells the others each second.
+package struct Gossip: Equatable, Sendable {
+    /// The least load that is not none.
+    package static let loadMin = 0.000_001
+
+    /// What it has to do, 0…1.
+    package var load: Double
+    /// True when it serves.
+    package var isReady: Bool
+    /// Shards that it leads.
+    package var groupsLed: Int
+    /// The node's wall clock.
+    var wallMs: Milliseconds
+    /// Which map of the cluster it goes by.
+    var mapEpoch: UInt64
+}

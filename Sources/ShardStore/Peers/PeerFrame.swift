@@ -1,0 +1,92 @@
+import Bytes
+import ChatModel
+import RaftCore
+import Replication
+
+/// The frames between the stores of two nodes. Kinds that are not here belong to the service; the
+/// store passes them on unread.
+///
+/// Nodes trust each other: the transport has checked who they are.
+///
+/// Layout: docs/formats/peer-frames.md.
+enum PeerFrame: Equatable, Sendable {
+    case raft([GroupMessage])
+    case propose(ForwardedBatch)
+    case proposed(request: UInt64, ForwardOutcome)
+    case readAsk(request: UInt64, shards: [GroupID])
+    case readAnswer(request: UInt64, [ReadAnswer])
+    case snapshotAsk(SnapshotCursor)
+    case snapshotChunk(SnapshotChunk)
+    case snapshotRefused(shard: GroupID, export: UInt64)
+    case gossip(Gossip)
+    case stateMarks([StateMarks.Mark])
+    /// The sender's map of the cluster, for one that goes by an older one.
+    case map(ClusterMap)
+
+    /// True for frames of the store.
+    static func isOwn(_ bytes: [UInt8]) -> Bool {
+        switch bytes.first ?? 0 {
+        case 3...10, 13...15: true
+        default: false
+        }
+    }
+
+    /// Commands of one shard that a node sends to the shard's leader.
+    struct ForwardedBatch: Equatable, Sendable {
+        let request: UInt64
+        /// Batches under way together: once one of a flight is refused, the rest are.
+        let flight: UInt64
+        let shard: GroupID
+        let epoch: UInt64
+        let commands: [[UInt8]]
+    }
+
+    /// What became of a forwarded batch.
+    enum ForwardOutcome: Equatable, Sendable {
+        /// It stands in the leader's log: its first command is number `offset` of that entry.
+        case accepted(index: LogIndex, term: Term, offset: Int)
+        /// It is nowhere; another node may take it.
+        case notLeader
+        /// It is nowhere; there is too much to do.
+        case overloaded
+        /// It is nowhere; it is too large.
+        case tooLarge
+        /// It is nowhere; the leader's release does not know such commands.
+        case unreadable
+    }
+
+    /// A shard's answer to a read; index nil: not confirmed.
+    struct ReadAnswer: Equatable, Sendable {
+        let shard: GroupID
+        let index: LogIndex?
+    }
+}
+
+/// Where a receiver of a snapshot stands.
+struct SnapshotCursor: Equatable, Sendable {
+    var shard: GroupID
+    /// The sender's name for the pinned state; 0: pin one.
+    var export: UInt64
+    var keyspace: UInt8
+    /// Which of the shard's ranges.
+    var range: UInt8
+    /// Rows behind this key are wanted.
+    var lastKey: [UInt8]
+}
+
+/// A part of a snapshot.
+struct SnapshotChunk: Equatable, Sendable {
+    var shard: GroupID
+    var export: UInt64
+    var index: LogIndex
+    var term: Term
+    var hash: UInt64
+    /// The configuration as of the index, encoded.
+    var configuration: [UInt8]
+    var keyspace: UInt8
+    var range: UInt8
+    /// Nothing of this range follows.
+    var isFinished: Bool
+    /// Rows as the tree packs them.
+    var rows: [UInt8]
+}

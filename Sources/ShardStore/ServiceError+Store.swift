@@ -1,0 +1,24 @@
+package import ChatModel
+
+/// What a store answers when a command or a read comes to nothing.
+extension ServiceError {
+    /// A queue is full.
+    package static let overloaded = ServiceError(
+        .unavailable, "the server is overloaded", retryAfterMs: StoreLimits.retryMs)
+    /// The node takes nothing more.
+    static let stopping = ServiceError(
+        .unavailable, "the node is stopping", retryAfterMs: StoreLimits.retryMs)
+    /// The command may be in the log, or not.
+    static let unknownOutcome = ServiceError(
+        .noQuorum,
+        "no majority of the shard's nodes answered in time: the outcome is unknown; "
+            + "send again with the same cid", retryAfterMs: StoreLimits.retryMs)
+    /// The command is in no log.
+    static let leaderless = ServiceError(
+        .unavailable, "the shard has no leader yet", retryAfterMs: StoreLimits.retryMs)
+    /// A read could not be confirmed.
+    static let noQuorum = ServiceError(
+        .noQuorum,
+        "no majority of the shard's nodes answers: nobody knows whether what is here is up to date",
+        retryAfterMs: StoreLimits.retryMs)
+}

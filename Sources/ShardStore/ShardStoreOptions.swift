@@ -1,0 +1,30 @@
+package import LSMTree
+package import Replication
+
+/// Limits of a store.
+package struct ShardStoreOptions: Sendable {
+    /// The tree.
+    package var tree: TreeOptions
+    /// The groups and their log.
+    package var replication = ReplicatorOptions()
+    /// A store that was written to is cut at least this often, so that what is erased leaves the
+    /// log: 10 minutes.
+    package var dirtyMsMax: UInt64 = 600_000
+    /// A cut is made so soon after a range delete, for then the tables that lie under it can go
+    /// unread: 10 seconds.
+    package var rangeDeleteMsMax: UInt64 = 10_000
+    /// Bytes of applied entries above which a cut is made although the memtable has room, so that
+    /// the log stays short and a restart quick.
+    package var logBytesMax = 256 << 20
+
+    /// Keyspaces whose tables are merged some hours after something was erased, so that it leaves
+    /// the disk.
+    package var erasableKeyspaces: [Keyspace] = []
+    /// The clockwork of consensus: heartbeats and elections count in these.
+    package var tick = Duration.milliseconds(50)
+
+    /// The defaults for a tree.
+    package init(tree: TreeOptions) {
+        self.tree = tree
+    }
+}

@@ -1,0 +1,80 @@
+package import ChatModel
+package import LSMTree
+package import RaftCore
+
+/// The rules of the service that a store keeps: what a command does to the rows, what whoever gave
+/// it in is answered, and who else hears of it. All of it runs on the apply lane, in the order of
+/// the log, so replicas come to the same rows.
+package protocol StateMachine: AnyObject {
+    /// Applies the commands of one decided entry, in this order: writes the rows, once
+    /// (``DecidedBatch/write(_:timeMs:isErasing:)``); notes what is looked up from elsewhere;
+    /// answers; tells others. So whoever hears of something finds it.
+    ///
+    /// - Throws: what makes the store stop. A refused command is an answer, no error.
+    func apply(_ entry: DecidedBatch) throws
+
+    /// An entry without commands went by.
+    func skip(_ shard: ShardID, _ index: LogIndex)
+
+    /// A shard's rows came from another node, and are as of `index`: what was remembered of the old
+    /// ones is worth nothing.
+    func didReplace(_ shard: ShardID, _ index: LogIndex)
+
+    /// A cut holds everything applied so far, and the log behind it goes: what is kept beside the
+    /// rows must not need it any more.
+    func didCut()
+
+    /// Tables are being merged so that what was erased leaves the disk: what is kept beside the
+    /// rows must let go of it, too.
+    func didPurge()
+
+    /// The lane has done what waited for it: what was gathered meanwhile goes out.
+    func endTurn()
+}
+
+extension StateMachine {
+    /// Nothing to do.
+    package func skip(_ shard: ShardID, _ index: LogIndex) {}
+    /// Nothing to do.
+    package func didReplace(_ shard: ShardID, _ index: LogIndex) {}
+    /// Nothing to do.
+    package func didCut() {}
+    /// Nothing to do.
+    package func didPurge() {}
+    /// Nothing to do.
+    package func endTurn() {}
+}
+
+/// The commands of one decided entry, on their way through the state machine.
+package struct DecidedBatch {
+    /// The shard.
+    package let shard: ShardID
+    /// The entry's place in the shard's log.
+    package let index: LogIndex
+    /// The commands, and when their leader took them.
+    package let batch: CommandBatch
+    let term: Term
+    let payloadBytes: Int
+    let waiters: [DecidedEntry.Waiters]
+    unowned let loop: ApplyLoop
+
+    /// Puts the entry's rows into the tables, visible at once.
+    ///
+    /// - Parameters:
+    ///   - timeMs: what the shard's time is now: rows that expire by it may go.
+    ///   - isErasing: something is erased that older entries and tables hold in clear.
+    package func write(_ rows: WriteBatch, timeMs: Milliseconds = 0, isErasing: Bool = false) {
+        loop.write(rows, of: self, timeMs: timeMs, isErasing: isErasing)
+    }
+
+    /// Tells whoever gave commands in here what became of them: a result for each command.
+    package func answer(_ results: [CommandResult]) {
+        for waiters in waiters {
+            for (number, answer) in waiters.answers.enumerated() {
+                let place = waiters.offset + number
+                let isThere = place < results.count
+                answer(isThere ? .success(results[place]) : .failure(.unknownOutcome))
+            }
+        }
+    }
+}

@@ -1,0 +1,130 @@
+internal import ChatModel
+
+/// Entries of a conversation: the server's side.
+extension WireWriter {
+    /// An entry with its body.
+    func entry(_ entry: Entry) -> WireEntry {
+        var wire = WireEntry()
+        wire.conversation = entry.conversation.description
+        wire.seq = entry.seq
+        wire.m = entry.m
+        if let cid = entry.cid { wire.cid = cid.description }
+        wire.from = entry.from.description
+        wire.atMs = entry.atMs
+        switch entry.body {
+        case .message(let message):
+            let place = MediaPlace.message(entry.conversation, entry.seq)
+            wire.message = self.message(message, at: place)
+        case .edit(let target, let content):
+            var edit = WireEditEntry()
+            edit.target = target
+            edit.text = content.text
+            if let replyTo = content.replyTo { edit.replyTo = replyTo }
+            edit.mentions = content.mentions.map(\.description)
+            let place = MediaPlace.message(entry.conversation, target)
+            edit.media = content.media.map { media($0, at: place) }
+            wire.edit = edit
+        case .erase(let target): wire.erase.target = target
+        case .membership(let user, let change, let role):
+            wire.membership.user = user.description
+            wire.membership.change = change.wire
+            wire.membership.role = role.wire
+        case .settings(let title, let isHistoryOpen):
+            var settings = WireSettingsEntry()
+            if let title { settings.title = title }
+            if let isHistoryOpen { settings.openHistory = isHistoryOpen }
+            wire.settings = settings
+        }
+        return wire
+    }
+
+    private func message(_ message: Message, at place: MediaPlace) -> WireMessage {
+        var wire = WireMessage()
+        wire.text = message.content.text
+        if let replyTo = message.content.replyTo { wire.replyTo = replyTo }
+        wire.mentions = message.content.mentions.map(\.description)
+        wire.media = message.content.media.map { media($0, at: place) }
+        if let editedAtMs = message.editedAtMs { wire.editedAtMs = editedAtMs }
+        wire.erased = message.isErased
+        wire.revision = message.revision
+        return wire
+    }
+
+    private func media(_ media: MediaReference, at place: MediaPlace) -> WireMedia {
+        var wire = WireMedia()
+        wire.blob = media.blob.description
+        wire.name = media.name
+        wire.url = links.url(for: media.blob, in: place)
+        wire.type = media.type
+        wire.size = media.size
+        if let width = media.width { wire.width = width }
+        if let height = media.height { wire.height = height }
+        return wire
+    }
+}
+
+/// The same entries: the client's side.
+extension WireViews {
+    /// An entry.
+    mutating func entry(_ wire: WireEntry) throws(ServiceError) -> Entry {
+        Entry(
+            conversation: try FieldReader.identifier(wire.conversation, "conversation"),
+            seq: wire.seq, m: wire.m,
+            cid: wire.hasCid ? try FieldReader.identifier(wire.cid, "cid") : nil,
+            from: try FieldReader.identifier(wire.from, "from"), atMs: wire.atMs,
+            body: try body(wire.body))
+    }
+
+    private mutating func body(
+        _ wire: WireEntry.OneOf_Body?
+    ) throws(ServiceError) -> EntryBody {
+        switch wire {
+        // A kind of later versions changes no message that this one knows.
+        case nil: return .edit(target: 0, content: MessageContent(text: ""))
+        case .message(let message):
+            return .message(
+                Message(
+                    content: try content(
+                        message.text, message.hasReplyTo ? message.replyTo : nil,
+                        message.mentions, message.media),
+                    editedAtMs: message.hasEditedAtMs ? message.editedAtMs : nil,
+                    isErased: message.erased, revision: message.revision))
+        case .edit(let edit):
+            return .edit(
+                target: edit.target,
+                content: try content(
+                    edit.text, edit.hasReplyTo ? edit.replyTo : nil, edit.mentions, edit.media))
+        case .erase(let erase): return .erase(target: erase.target)
+        case .membership(let membership):
+            guard let change = MembershipChange(membership.change) else {
+                throw FieldReader.refusal("membership.change", "is not known")
+            }
+            return .membership(
+                user: try FieldReader.identifier(membership.user, "membership.user"),
+                change: change, role: Role(membership.role) ?? .member)
+        case .settings(let settings):
+            return .settings(
+                title: settings.hasTitle ? settings.title : nil,
+                isHistoryOpen: settings.hasOpenHistory ? settings.openHistory : nil)
+        }
+    }
+
+    private mutating func content(
+        _ text: String, _ replyTo: EntrySequence?, _ mentions: [String], _ media: [WireMedia]
+    ) throws(ServiceError) -> MessageContent {
+        var references: [MediaReference] = []
+        for item in media {
+            let blob: BlobID = try FieldReader.identifier(item.blob, "media.blob")
+            references.append(
+                MediaReference(
+                    blob: blob, name: item.name, type: item.type, size: item.size,
+                    width: item.hasWidth ? item.width : nil,
+                    height: item.hasHeight ? item.height : nil))
+            noteURL(item.url, of: blob)
+        }
+        return MessageContent(
+            text: text, replyTo: replyTo,
+            mentions: try FieldReader.identifiers(mentions, "mentions", max: .max),
+            media: references)
+    }
+}

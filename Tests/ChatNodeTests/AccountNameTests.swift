@@ -1,0 +1,30 @@
+import ChatModel
+import Session
+import Testing
+
+@testable import ChatNode
+
+/// One account, however its name is written.
+struct AccountNameTests {
+    @Test("Registration, sign-in, look-up and search mean the same account")
+    func everywhere() throws {
+        let world = SimulatedNode(seed: 31)
+        #expect(world.boot())
+        let anna = try #require(world.register(" Anna"))
+        #expect(world.register("ANNA") == nil, "it is taken")
+        let request = SignInRequest(
+            username: "Ａｎｎａ ", password: "a good password", deviceName: "", network: "")
+        let signedIn = try #require(world.call { $0.signIn(request, answer: $1) }).get()
+        #expect(signedIn.user.id == anna.user && signedIn.user.username == "anna")
+        let found = try #require(world.call { $0.user(named: "aNNa", for: anna, answer: $1) }).get()
+        #expect(found.map(\.id) == [anna.user])
+        let bob = try #require(world.register("bob"))
+        #expect(world.send("a word", to: .user(bob.user), by: anna, cid: 1) != nil)
+        for name in ["Anna", "@ANNA"] {
+            let query = SearchQuery(text: "word from:\(name)")
+            let view = try #require(world.call { $0.search(query, for: bob, answer: $1) }).get()
+            #expect(view.hits.count == 1, "from:\(name)")
+        }
+        world.stop()
+    }
+}

@@ -1,0 +1,249 @@
+import ChatModel
+import LSMTree
+import Platform
+import RaftCore
+import Replication
+import Simulation
+import Synchronization
+import Testing
+
+@testable import ShardStore
+
+/// The consensus lane of node 1 of three, whose peers are this test: who gets which commands, and
+/// in which order.
+struct ForwardingTests {
+    /// Frames that node 1 sent.
+    private final class Wire: PeerTransport {
+        private struct Consumer: Sendable {
+            let take: @Sendable (PeerEvent) -> Void
+        }
+
+        private let frames = Mutex<[(node: NodeNumber, frame: PeerFrame)]>([])
+        private let consumer = Mutex<Consumer?>(nil)
+
+        func send(_ frame: [UInt8], to node: NodeNumber) -> Bool {
+            guard let frame = try? PeerFrame.decode(frame) else { return false }
+            frames.withLock { $0.append((node, frame)) }
+            return true
+        }
+
+        func start(
+            hello: @escaping @Sendable () -> PeerHello,
+            take: @escaping @Sendable (PeerEvent) -> Void
+        ) throws {
+            consumer.withLock { $0 = Consumer(take: take) }
+        }
+
+        func tell(_ event: PeerEvent) { consumer.withLock { $0 }?.take(event) }
+
+        func setPeers(_ peers: [(node: NodeNumber, address: String)]) {}
+
+        func stop() {}
+
+        func take() -> [(node: NodeNumber, frame: PeerFrame)] {
+            frames.withLock { frames in
+                defer { frames = [] }
+                return frames
+            }
+        }
+    }
+
+    private final class Bench {
+        static let shard: ShardID = 1
+        let wire = Wire()
+        let store: ShardStore
+        private let scheduler = SimulatedScheduler(seed: 1)
+
+        /// With `votes` the groups are led by node 1 alone.
+        init(votes: [NodeNumber] = [1, 2, 3]) throws {
+            var options = ShardStoreOptions(tree: TreeOptions(keyspaces: Commands.keyspaces))
+            options.replication.hasPeers = true
+            let nodes = (1...3 as ClosedRange<NodeNumber>).map {
+                ClusterMap.Node(number: $0, peerAddress: "n\($0):1", url: "")
+            }
+            store = try ShardStore(
+                fileSystem: SimulatedFileSystem(seed: 1), directory: "/data",
+                clock: scheduler.clock, scheduler: scheduler, options: options,
+                shards: [0, Self.shard].map { shard in
+                    ShardPlacement(
+                        shard: shard, replica: Self.name(1, shard),
+                        configuration: Configuration(voters: votes.map { Self.name($0, shard) }))
+                },
+                cluster: ClusterLinks(
+                    own: Self.hello(1), nodes: nodes, shards: 2, port: PeerPort(wire)),
+                failed: { Issue.record("\($0)") })
+            try store.start(NumberMachine())
+            for node in [2, 3] as [NodeNumber] { wire.tell(.connected(Self.hello(node))) }
+            scheduler.runUntilIdle()
+        }
+
+        /// What the consensus lane knows; while nothing runs.
+        var loop: ConsensusLoop? { store.parts.withLock { $0?.consensus } }
+
+        static func name(_ node: NodeNumber, _ shard: GroupID) -> ReplicaID {
+            ReplicaName.replica(of: shard, node: node, incarnation: UInt64(node))
+        }
+
+        static func hello(_ node: NodeNumber) -> PeerHello {
+            PeerHello(
+                node: node, incarnation: UInt64(node), cluster: [UInt8](repeating: 7, count: 16),
+                clusterName: "test")
+        }
+
+        func receive(_ frame: PeerFrame, from node: NodeNumber) {
+            wire.tell(.frame(from: Self.hello(node), frame.encoded()))
+            scheduler.runUntilIdle()
+        }
+
+        /// A node leads from now on.
+        func lead(_ node: NodeNumber, term: Term) {
+            let message = Message(
+                from: Self.name(node, Self.shard), to: Self.name(1, Self.shard), term: term,
+                body: .heartbeat(commit: 0, read: 0, floor: 0))
+            receive(.raft([GroupMessage(group: Self.shard, message: message)]), from: node)
+        }
+
+        func propose(_ text: String) {
+            _ = store.submit(Array(text.utf8), to: Self.shard) { _ in }
+            scheduler.runUntilIdle()
+        }
+
+        func tick() { scheduler.advance(by: .milliseconds(50)) }
+
+        /// The commands that went out since the last call: the node, the request, the text.
+        func sent() -> [(node: NodeNumber, request: UInt64, texts: [String])] {
+            wire.take().compactMap { node, frame in
+                guard case .propose(let batch) = frame else { return nil }
+                return (
+                    node, batch.request, batch.commands.map { String(decoding: $0, as: UTF8.self) }
+                )
+            }
+        }
+
+        func refuse(_ request: UInt64, from node: NodeNumber) {
+            receive(.proposed(request: request, .notLeader), from: node)
+        }
+    }
+
+    private static let command = CommandCodec.encode(
+        .setLastSeen(user: UserID(high: 1, low: 2), atMs: 3))
+
+    @Test("What comes back goes before what was asked for later")
+    func refusedGoesFirst() throws {
+        let bench = try Bench()
+        bench.lead(2, term: 1)
+        bench.propose("m1")
+        let first = try #require(bench.sent().first)
+        #expect(first.node == 2 && first.texts == ["m1"])
+        // Another leads before the refusal is here; what comes now waits behind m1.
+        bench.lead(3, term: 2)
+        bench.propose("m2")
+        #expect(bench.sent().isEmpty)
+        bench.refuse(first.request, from: 2)
+        bench.tick()
+        let again = bench.sent()
+        #expect(again.allSatisfy { $0.node == 3 } && again.flatMap(\.texts) == ["m1", "m2"])
+    }
+
+    @Test("Nothing comes between two refused batches of one flight, or goes before all are back")
+    func flight() throws {
+        let bench = try Bench()
+        bench.lead(3, term: 1)
+        bench.propose("n1")
+        bench.propose("n2")
+        let sent = bench.sent()
+        #expect(sent.map(\.texts) == [["n1"], ["n2"]])
+        bench.refuse(sent[0].request, from: 3)
+        bench.propose("n3")
+        bench.tick()
+        #expect(bench.sent().isEmpty, "n2 is still on its way")
+        bench.refuse(sent[1].request, from: 3)
+        bench.tick()
+        #expect(bench.sent().flatMap(\.texts) == ["n1", "n2", "n3"])
+    }
+
+    @Test("A flight that was refused in part is refused whole; the next one is taken")
+    func refusedFlight() throws {
+        let bench = try Bench(votes: [1])
+        #expect(bench.store.replicator.isLeading(Bench.shard))
+        func outcome(request: UInt64, flight: UInt64, epoch: UInt64) -> PeerFrame? {
+            _ = bench.wire.take()
+            bench.receive(
+                .propose(
+                    .init(
+                        request: request, flight: flight, shard: Bench.shard, epoch: epoch,
+                        commands: [Self.command])), from: 2)
+            return bench.wire.take().first?.frame
+        }
+        #expect(outcome(request: 1, flight: 1, epoch: 0) == .proposed(request: 1, .notLeader))
+        #expect(outcome(request: 2, flight: 1, epoch: 1) == .proposed(request: 2, .notLeader))
+        guard case .proposed(request: 3, .accepted) = outcome(request: 3, flight: 3, epoch: 1)
+        else {
+            Issue.record("a new flight is refused")
+            return
+        }
+    }
+
+    @Test("Commands of a later release go back, and never into the log")
+    func unreadable() throws {
+        let bench = try Bench(votes: [1])
+        func outcome(_ request: UInt64, _ commands: [[UInt8]]) -> PeerFrame.ForwardOutcome? {
+            _ = bench.wire.take()
+            bench.receive(
+                .propose(
+                    .init(
+                        request: request, flight: request, shard: Bench.shard, epoch: 1,
+                        commands: commands)), from: 2)
+            guard case .proposed(request, let outcome) = bench.wire.take().first?.frame else {
+                return nil
+            }
+            return outcome
+        }
+        let accepted = outcome(1, [Self.command])
+        var later = Self.command
+        later[1] = 99
+        for (place, command) in [later, [], [200, 1], Self.command + [0]].enumerated() {
+            #expect(outcome(UInt64(place + 2), [Self.command, command]) == .unreadable)
+        }
+        guard case .accepted(let first, _, _) = accepted,
+            case .accepted(let next, _, _) = outcome(9, [Self.command])
+        else {
+            Issue.record("commands that can be read are refused")
+            return
+        }
+        #expect(next == first + 1)
+    }
+
+    @Test("Batches for shards that there are not leave nothing behind")
+    func foreignShards() throws {
+        let bench = try Bench(votes: [1])
+        for shard in [2, 49_151, 70_000, UInt32.max] as [GroupID] {
+            bench.receive(
+                .propose(
+                    .init(
+                        request: 1, flight: 1, shard: shard, epoch: 1, commands: [Self.command])),
+                from: 2)
+        }
+        #expect(bench.loop?.forwarding.refused.isEmpty == true)
+    }
+
+    @Test("A leader whose own commands wait takes those of others")
+    func othersGoOn() throws {
+        let bench = try Bench(votes: [1])
+        let loop = try #require(bench.loop)
+        let waiting = loop.forwarding.batch(
+            [Proposal(shard: Bench.shard, command: [1], answer: { _ in })], deadline: 1_000)
+        let isParked = loop.forwarding.park(waiting, of: Bench.shard)
+        #expect(isParked)
+        _ = bench.wire.take()
+        bench.receive(
+            .propose(
+                .init(
+                    request: 1, flight: 1, shard: Bench.shard, epoch: 1, commands: [Self.command])),
+            from: 2)
+        guard case .proposed(request: 1, .accepted)? = bench.wire.take().first?.frame else {
+            Issue.record("the other node's batch is refused")
+            return
+        }
+    }
+}
