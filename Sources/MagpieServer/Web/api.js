@@ -75,12 +75,14 @@ export class Api {
     const { users } = await this.call("GET", `v1/users?username=${encodeURIComponent(name)}`);
     return users?.[0] || null;
   }
-  async conversations(cursor) {
-    return this.call("GET", `v1/conversations?limit=100${cursor ? `&cursor=${encodeURIComponent(cursor)}` : ""}`);
+  conversations(left, cursor) {
+    const fields = new URLSearchParams({ limit: 100, ...(left && { left }), ...(cursor && { cursor }) });
+    return this.call("GET", `v1/conversations?${fields}`);
   }
   conversation(id) { return this.call("GET", `v1/conversations/${id}`); }
   direct(user) { return this.call("POST", "v1/conversations", { kind: "DIRECT", members: [user] }); }
   group(title, members) { return this.call("POST", "v1/conversations", { kind: "GROUP", title, members, cid: uuid() }); }
+  openHistory(id, isOpen) { return this.call("PATCH", `v1/conversations/${id}`, { openHistory: isOpen }); }
   leave(id, user) { return this.call("DELETE", `v1/conversations/${id}/members/${user}`); }
   addMember(id, user) { return this.call("PUT", `v1/conversations/${id}/members/${user}`, { role: "MEMBER" }); }
   upload(file) { return this.call("POST", "v1/media", file, { "Content-Type": file.type || "application/octet-stream" }); }

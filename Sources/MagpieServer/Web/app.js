@@ -126,7 +126,7 @@ $("sign-out").onclick = () => {
 
 // A device stays signed in for as long as its token lives, so each day of use brings a new one.
 async function renew({ token, keptAtMs }) {
-  if (!keptAtMs || Date.now() < keptAtMs + 86_400_000) return;
+  if (!keptAtMs || Math.abs(Date.now() - keptAtMs) < 86_400_000) return; // clocks are set back, too
   try {
     const session = await api.refresh();
     keep(session, read(localStorage)?.token === token);
@@ -142,10 +142,7 @@ function start({ token, user, home }) {
   store.restoreOutbox();
   $("welcome").hidden = true;
   $("chat").hidden = false;
-  paintAvatar($("me-avatar"), user.id, user.displayName || user.username);
-  $("me-name").textContent = user.displayName || user.username;
-  $("me-user").textContent = `@${user.username}`;
-  socket = store.socket = new Socket(token, home, () => store.resumeMark());
+  socket = store.socket = new Socket(token, home, (nowMs) => store.resumeMark(nowMs));
   list = new List(store, open);
   pane = new Pane(store, close);
   search = new Search(store, { jump, current: () => pane.current });
@@ -153,7 +150,7 @@ function start({ token, user, home }) {
   const on = (type, take) => socket.addEventListener(type, (event) => { if (socket === mine) take(event.detail); });
   on("ready", ready);
   on("frame", take);
-  on("pong", (pong) => { store.feed = Math.max(store.feed, Number(pong.feed || 0)); });
+  on("pong", (pong) => store.takePong(pong));
   let isServing = false; // by HTTP, before the socket was tried
   on("offline", async ({ isRefused }) => {
     banner(isRefused && isServing ? REFUSED : "No connection. Trying again…");
@@ -163,6 +160,14 @@ function start({ token, user, home }) {
   on("denied", denied);
   store.addEventListener("change", repaint);
   store.addEventListener("people", watchPeople);
+  paintMe();
+}
+
+function paintMe() {
+  const { id, username, displayName } = store.users.get(store.me.id) || store.me;
+  paintAvatar($("me-avatar"), id, displayName || username);
+  $("me-name").textContent = displayName || username;
+  $("me-user").textContent = `@${username}`;
 }
 
 async function ready(frame) {
@@ -182,7 +187,7 @@ async function ready(frame) {
 
 // The people of the newest direct conversations: those whose dots are on the screen.
 function watchPeople() {
-  const users = store.sorted().filter((c) => c.kind === "DIRECT").slice(0, 100).map((c) => store.peer(c)).filter((u) => u !== store.me.id);
+  const users = store.sorted().map((c) => store.peer(c)).filter(Boolean).slice(0, 100);
   if (users.length) socket.tell({ watch: { conversations: [], users } });
 }
 
@@ -194,6 +199,7 @@ function take(frame) {
   } else if (frame.gap) store.takeGap(frame.gap);
   else if (frame.changed) store.takeChanged(frame.changed);
   else if (frame.mark) store.takeMark(frame.mark);
+  else if (frame.user) store.takeUser(frame.user);
   else if (frame.typing) {
     const { conversation, user } = frame.typing;
     if (user === store.me.id) return;
@@ -211,6 +217,7 @@ function repaint() {
   isPaintDue = true;
   const paint = () => {
     isPaintDue = false;
+    paintMe();
     list.paint(pane.current?.id ?? null);
     pane.paint();
     search.paint();
@@ -235,7 +242,7 @@ function open(conversation, seq) {
 
 // To a message that was found, among its neighbours.
 async function jump({ conversation: id, seq }) {
-  const conversation = store.at(id).kind ? store.at(id) : await store.learn(id);
+  const conversation = await store.known(id);
   if (conversation.kind) await open(conversation, seq);
   else tell("This conversation cannot be opened", "You can no longer read it, or there is no connection.");
 }
@@ -250,8 +257,8 @@ function close() {
 
 async function route() {
   if (!store || $("chat").hidden) return;
-  const conversation = store.conversations.get(location.hash.slice(1));
-  if (conversation?.kind) await open(conversation);
+  const id = location.hash.slice(1);
+  if (id && (await store.known(id)).kind) await open(store.at(id));
   else if (pane.current) { pane.leave(); repaint(); }
 }
 addEventListener("popstate", () => {
@@ -276,7 +283,11 @@ function begun(view) {
 
 $("new-direct").onclick = () => {
   const { input, node } = field("User name", {});
-  ask("New conversation", [node], async () => begun(await api.direct((await store.find(input.value)).id)), "Open");
+  const notes = el("button", { type: "button", class: "link", textContent: "Notes to yourself", onclick: () => {
+    input.value = store.me.username;
+    $("dialog-form").requestSubmit();
+  } });
+  ask("New conversation", [node, notes], async () => begun(await api.direct((await store.find(input.value)).id)), "Open");
 };
 
 $("new-group").onclick = () => {

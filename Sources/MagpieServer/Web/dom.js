@@ -46,8 +46,14 @@ export function marked(text, spans) {
   return [...parts, text.slice(at)].filter((part) => part !== "");
 }
 
+export const isPicture = (media) => (media.type || "").startsWith("image/");
+
 // A message of up to three emoji and nothing else is shown large.
 export const isEmojiOnly = (text) => /^(?:\p{Extended_Pictographic}(?:\uFE0F|\p{Emoji_Modifier}|\u200D\p{Extended_Pictographic})*\s*){1,3}$/u.test(text);
+
+// A text as people type it who leave out capitals and marks: "lodz" for "Łódź".
+export const plain = (text) => text.normalize("NFKD").replace(/\p{M}/gu, "").toLowerCase()
+  .replace(/[łøđħıœæßþð]/g, (c) => ({ ł: "l", ø: "o", đ: "d", ħ: "h", ı: "i", œ: "oe", æ: "ae", ß: "ss", þ: "th", ð: "d" })[c]);
 
 // A colour for a person or a group, the same on every device: FNV-1a over the id, in steps that look different.
 export function hueOf(id) {

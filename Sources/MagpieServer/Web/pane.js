@@ -1,6 +1,6 @@
 // The open conversation: entries, ticks, composer, paging.
 import { here, uuid } from "./api.js";
-import { $, ask, dayOf, el, hueOf, icon, isEmojiOnly, lastSeen, linked, paintAvatar, tell, timeOf } from "./dom.js";
+import { $, ask, dayOf, el, hueOf, icon, isEmojiOnly, isPicture, lastSeen, linked, paintAvatar, tell, timeOf } from "./dom.js";
 import { eventText } from "./list.js";
 
 const TICKS = { SENT: "sent", DELIVERED: "twice", READ: "twice" };
@@ -15,6 +15,7 @@ export class Pane {
     this.close = close;
     this.current = null;
     this.editing = null;
+    this.typedAt = -Infinity;
     this.nodes = new Map(); // key → {node, look}
     $("back").onclick = () => close();
     $("composer").onsubmit = (event) => { event.preventDefault(); this.submit(); };
@@ -145,17 +146,19 @@ export class Pane {
 
   paintHead() {
     const c = this.current, store = this.store;
-    const title = store.titleOf(c), peer = c.kind === "DIRECT" ? store.peer(c) : null;
+    const title = store.titleOf(c), peer = store.peer(c), isNotes = store.isNotes(c);
     const presence = peer && store.presence.get(peer);
     paintAvatar($("open-avatar"), peer || c.id, title, peer && (presence?.state || "OFFLINE"));
     $("open-title").textContent = title;
     const typing = [...c.typing.keys()].map((id) => store.name(id));
     const state = c.left ? "you are no longer a member"
-      : !peer ? `${c.memberCount} member${c.memberCount === 1 ? "" : "s"}`
-        : presence?.state === "ONLINE" ? "online" : presence?.state === "AWAY" ? "away" : lastSeen(Number(presence?.lastSeenMs || 0));
+      : isNotes ? "for you alone"
+        : !peer ? `${c.memberCount} member${c.memberCount === 1 ? "" : "s"}${c.openHistory ? ", open history" : ""}`
+          : presence?.state === "ONLINE" ? "online" : presence?.state === "AWAY" ? "away" : lastSeen(Number(presence?.lastSeenMs || 0));
     $("open-state").textContent = !typing.length ? state : peer ? "typing…" : `${typing.slice(0, 3).join(", ")} typing…`;
     $("open-state").classList.toggle("typing", typing.length > 0);
     $("composer").hidden = c.left;
+    $("people").hidden = c.left || isNotes;
   }
 
   paint() {
@@ -192,16 +195,16 @@ export class Pane {
       const day = dayOf(entry.atMs), text = entry.message ? "" : eventText(store, entry, c);
       if (!entry.message && !text) continue;
       if (day !== lastDay) {
-        wanted.push(this.node(`d${day}`, day, () => el("div", { class: "day", textContent: day })));
+        wanted.push(this.node(`d${entry.seq}`, day, () => el("div", { class: "day", textContent: day })));
         lastDay = day;
         last = null;
       }
       if (entry.message) {
         const isMine = entry.from === store.me.id;
-        const isFirst = last?.from !== entry.from || entry.atMs - last.atMs > RUN_MS;
+        const isFirst = last?.from !== entry.from || Math.abs(entry.atMs - last.atMs) > RUN_MS;
         const name = c.kind === "GROUP" && !isMine && isFirst ? store.name(entry.from) : "";
-        const tick = isMine ? this.tickOf(c, entry) : "";
-        const look = [entry.message.revision, tick, isFirst, name, c.left].join("|");
+        const tick = isMine && !store.isNotes(c) ? this.tickOf(c, entry) : "";
+        const look = [entry.message.revision, entry.atMs, tick, isFirst, name, c.left].join("|");
         wanted.push(this.node(`e${entry.seq}`, look, () => this.message(entry, { isMine, isFirst, name, tick })));
       } else {
         wanted.push(this.node(`e${entry.seq}`, text, () => el("div", { class: "event", textContent: text, dir: "auto" })));
@@ -243,7 +246,7 @@ export class Pane {
   }
 
   media(entry, media, index) {
-    if (!(media.type || "").startsWith("image/")) {
+    if (!isPicture(media)) {
       return el("a", { class: "file", href: here(media.url), textContent: media.name || "File", download: media.name || "" });
     }
     const pixels = media.width * media.height;
@@ -324,8 +327,8 @@ export class Pane {
   grow() { const box = $("text"); box.style.height = "auto"; box.style.height = `${box.scrollHeight + 2}px`; }
 
   sayTyping() {
-    const now = Date.now();
-    if (!this.current || this.editing || !$("text").value || now - (this.typedAt || 0) < 3000) return;
+    const now = performance.now();
+    if (!this.current || this.editing || !$("text").value || now - this.typedAt < 3000) return;
     this.typedAt = now;
     this.store.socket.tell({ typing: { conversation: this.current.id } });
   }
@@ -333,7 +336,7 @@ export class Pane {
   submit() {
     const text = $("text").value.trim(), c = this.current;
     if (!text || !c) return;
-    this.typedAt = 0;
+    this.typedAt = -Infinity;
     if (this.editing) return this.saveEdit(text);
     $("text").value = "";
     this.grow();
@@ -408,7 +411,6 @@ export class Pane {
 
   showPeople() {
     const c = this.current, store = this.store;
-    const role = c.members.find((m) => m.user === store.me.id)?.role;
     const rows = c.members.map((m) => {
       const avatar = el("span", { class: "avatar", "aria-hidden": "true" }), name = store.name(m.user);
       paintAvatar(avatar, m.user, name, store.presence.get(m.user)?.state);
@@ -418,19 +420,31 @@ export class Pane {
     });
     const body = [el("ul", {}, ...rows)];
     let submit = null;
-    if (c.kind === "GROUP" && !c.left && ["OWNER", "ADMIN"].includes(role)) {
+    if (["OWNER", "ADMIN"].includes(c.role)) {
       const input = el("input", { required: true, placeholder: "user name", autocapitalize: "none", spellcheck: false });
       body.push(el("label", {}, "Add somebody", input));
       submit = async () => store.api.addMember(c.id, (await store.find(input.value)).id);
     }
-    if (c.kind === "GROUP" && !c.left) {
+    if (c.kind === "GROUP") {
+      body.push(el("p", { textContent: c.openHistory
+        ? "Newcomers can read what was said since the history was opened."
+        : "Newcomers read only what is said after they join." }));
+      if (c.role === "OWNER") {
+        body.push(el("button", { type: "button", class: "link", textContent: c.openHistory ? "Close the history" : "Open the history", onclick: () => this.askForHistory(c) }));
+      }
       body.push(el("button", { type: "button", class: "link", textContent: "Leave this group", onclick: () => this.askToLeave(c) }));
     }
     ask(store.titleOf(c), body, submit, "Add");
   }
 
+  askForHistory(c) {
+    const isOpen = !c.openHistory, submit = () => this.store.api.openHistory(c.id, isOpen);
+    if (isOpen) ask("Open the history?", [el("p", { textContent: "Whoever joins later can read what is said from now on." })], submit, "Open");
+    else ask("Close the history?", [el("p", { textContent: "Whoever joins later reads only what is said after that." })], submit, "Close");
+  }
+
   askToLeave(c) {
-    ask(`Leave “${this.store.titleOf(c)}”?`, [el("p", { textContent: "You will see nothing more of it." })],
+    ask(`Leave “${this.store.titleOf(c)}”?`, [el("p", { textContent: "You keep what was said until now, under “Groups you left”, and see nothing new." })],
       () => this.store.api.leave(c.id, this.store.me.id), "Leave");
   }
 }

@@ -1,11 +1,28 @@
 // The search over all messages: what is asked, what was found, moving through it with the keyboard.
-import { $, el, icon, marked, paintAvatar, whenOf } from "./dom.js";
+import { $, el, icon, isPicture, marked, paintAvatar, whenOf } from "./dom.js";
 
 const PAUSE_MS = 180, PART = 20;
 const HAS = { image: "Pictures", file: "Files", link: "Links", mention: "Mentions" };
-const today = () => new Date(Date.now() - new Date().getTimezoneOffset() * 60_000).toISOString().slice(0, 10);
-// What stands for each operator until it is written over.
-const OPERATORS = [["from:", "name"], ["in:", "group"], ["before:", today], ["after:", today], ["on:", today], ["\"", "exact words\""], ["-", "without"]];
+// Operators with examples; a made-up one would find nothing, so it is asked only once it is written over.
+const OPERATORS = [
+  ["from:", "name", true], ["in:", "group", true], ["on:", "today"], ["on:", "18.12.2026"], ["before:", "2026-12"], ["during:", "december"],
+  ["has:", "photo"], ["\"", "exact words\"", true], ["-", "without", true],
+];
+const DAYS = "A day is written as on:today or on:18.12.2026, a month as before:2026-12 or during:december.";
+const HINTS = {
+  before: DAYS, after: DAYS, on: DAYS, during: DAYS,
+  from: "After from: comes somebody's user name, the one with the @.",
+  in: "After in: comes the name of a group, as in:\"Sunday walk\", or @ and a user name.",
+  has: "There are has:photo, has:video, has:audio, has:file, has:link and has:mention.",
+};
+
+// What is said of operators that were searched for as words, and how they are written.
+function misunderstood(parts) {
+  if (!parts.length) return [];
+  const were = parts.length > 1 ? "were" : "was", said = parts.map((part) => `“${part}”`).join(", ");
+  const hints = new Set(parts.map((part) => HINTS[part.split(/[:\uFF1A]/)[0].toLowerCase()]));
+  return [`${said} ${were} not understood and ${were} searched for as words.`, ...hints];
+}
 
 export class Search {
   constructor(store, { jump, current }) {
@@ -26,7 +43,7 @@ export class Search {
     $("found").onscroll = () => { if (this.isNearEnd) this.more(); };
     $("search-more").onclick = () => this.more();
     $("search-again").onclick = () => this.run();
-    $("search-help").replaceChildren("Also: ", ...OPERATORS.map(([sign, example]) => this.operator(sign, example)));
+    $("search-help").replaceChildren("Also: ", ...OPERATORS.map((operator) => this.operator(...operator)));
     $("query").value = "";
     $("hits").replaceChildren();
     store.addEventListener("erased", ({ detail }) => this.drop(this.hits.findIndex((hit) => hit.key === detail)));
@@ -120,6 +137,7 @@ export class Search {
     this.cursor = results.cursor;
     this.atLeast = Math.max(results.atLeast, this.hits.length);
     this.notes = [
+      ...misunderstood(results.notUnderstood || []),
       results.indexing && "The index is being built: messages may be missing.",
       results.partial && "This took too long: messages may be missing.",
       results.sealedNotSearched && "Encrypted conversations are not searched.",
@@ -145,15 +163,13 @@ export class Search {
   }
 
   // Writes the operator behind what is there, its value chosen so that typing replaces it.
-  operator(sign, example) {
-    const value = () => (typeof example === "function" ? example() : example);
-    return el("button", { type: "button", class: "chip", textContent: sign + value(), onclick: () => {
+  operator(sign, value, isMadeUp) {
+    return el("button", { type: "button", class: "chip", textContent: sign + value, onclick: () => {
       const box = $("query"), text = box.value.trimEnd(), start = text ? `${text} ${sign}` : sign;
-      box.value = start + value();
+      box.value = start + value;
       box.focus();
       box.setSelectionRange(start.length, box.value.length);
-      // A made-up name would find nothing: what is typed in its place is asked.
-      if (typeof example === "function") this.changed();
+      if (!isMadeUp) this.changed();
     } });
   }
 
@@ -174,7 +190,7 @@ export class Search {
     list.hidden = !this.hits.length;
     list.classList.toggle("old", this.isStale);
     this.say("search-state", this.stateText());
-    this.say("search-notes", this.isStale ? "" : this.notes.join(" "));
+    this.say("search-notes", this.isStale ? "" : this.notes.join("\n"));
     $("search-failed").hidden = !this.error;
     $("search-error").textContent = this.error ? this.error.text : "";
     $("search-more").hidden = !this.cursor || Boolean(this.error) || this.isStale;
@@ -216,9 +232,10 @@ export class Search {
     const known = this.rows.get(hit.key);
     if (known?.look === look) return known;
     const avatar = el("span", { class: "avatar", "aria-hidden": "true" });
-    paintAvatar(avatar, c.kind === "DIRECT" ? store.peer(c) : c.id, title);
-    const media = entry.message?.media?.[0];
-    const text = hit.snippet ? marked(hit.snippet, hit.highlights) : media ? [icon("picture"), media.name || "Picture"] : [];
+    paintAvatar(avatar, store.peer(c) || c.id, title);
+    const media = entry.message?.media || [], shown = media.find((one) => one.name === hit.snippet) || (!hit.snippet && media[0]);
+    const text = hit.snippet ? marked(hit.snippet, hit.highlights) : shown ? [shown.name || "File"] : [];
+    if (shown) text.unshift(icon(isPicture(shown) ? "picture" : "file"));
     return { look, node: el("li", { role: "option", id: `hit-${hit.key}`, class: isActive ? "active" : "", "aria-selected": String(isActive), data: { key: hit.key } },
       avatar, el("div", { class: "grow" },
         el("span", { class: "row" }, el("strong", { textContent: title, dir: "auto" }),

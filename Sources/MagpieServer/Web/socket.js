@@ -8,13 +8,14 @@ const offline = (message) => Object.assign(new Error(message), { code: "offline"
 
 export class Socket extends EventTarget {
   // `home` is another node's address, tried in turn with that of the page's own server; or null.
+  // `resume` answers {epoch, feed, have, usersMs} or null; it is told the server's time.
   constructor(token, home, resume) {
     super();
     this.token = token;
     const own = new URL("v1/ws", location.href);
     own.protocol = own.protocol.replace("http", "ws");
     this.addresses = home ? [home, own.href] : [own.href];
-    this.resume = resume; // () => {epoch, feed, have} or null
+    this.resume = resume;
     this.answers = new Map();
     this.nextId = 1;
     this.failures = 0;
@@ -57,7 +58,7 @@ export class Socket extends EventTarget {
     this.isGreeted = true;
     this.heartbeat = Number(hello.heartbeatSeconds || 45) * 1000;
     this.limits = hello.limits || {};
-    const resume = this.resume();
+    const resume = this.resume(Number(hello.serverTimeMs));
     try {
       const { ready } = await this.request({ auth: { token: this.token, ...(resume && { resume }) } }, true);
       clearTimeout(this.readyTimer);
@@ -90,7 +91,7 @@ export class Socket extends EventTarget {
     this.beatTimer = setTimeout(async () => {
       if (!this.isReady) return;
       try {
-        const { pong } = await this.request({ ping: { feed: String(this.resume()?.feed ?? 0) } });
+        const { pong } = await this.request({ ping: {} });
         this.emit("pong", pong);
         this.beat();
       } catch (error) { if (error.code !== "offline") this.drop(); }

@@ -3,13 +3,14 @@ import { uuid } from "./api.js";
 
 const number = (value) => Number(value || 0);
 const PAGE = 50;
+const CLOCK_SLACK_MS = 60_000; // nodes' clocks differ by less
 const WAITING = ["offline", "unavailable", "no_quorum", "rate_limited"];
 
 export class Conversation {
   constructor(id) {
     Object.assign(this, {
-      id, kind: "", title: "", members: [], memberCount: 0, head: 0, m: 0, floor: 1, unread: 0,
-      delivered: 0, read: 0, told: { delivered: 0, read: 0 }, marks: new Map(), last: null, lastAtMs: 0,
+      id, kind: "", title: "", members: [], memberCount: 0, role: "", openHistory: false, head: 0, m: 0, unread: 0,
+      delivered: 0, read: 0, told: { delivered: 0, read: 0 }, marks: new Map(), last: null, beganAtMs: 0,
       entries: [], moreBefore: false, isLoaded: false, isPulling: false, isPullingOlder: false, isPullingNewer: false,
       context: null, // {entries, moreBefore}: older entries that are shown instead, with a hole up to `entries`
       pending: [], isFlushing: false, draft: "", typing: new Map(), left: false,
@@ -18,6 +19,8 @@ export class Conversation {
 
   // The contiguous end of what is loaded; 0 when nothing is.
   get have() { return this.entries.length ? this.entries.at(-1).seq : 0; }
+
+  get lastAtMs() { return this.last ? this.last.atMs : this.beganAtMs; }
 
   // What is shown: the newest entries, or those around an older one.
   get view() { return this.context || this; }
@@ -32,10 +35,10 @@ export class Conversation {
       if (read >= this.read) this.unread = number(changed.unread);
     }
     this.head = Math.max(this.head, head);
-    this.floor = number(changed.floor) || 1;
     this.delivered = Math.max(this.delivered, this.told.delivered);
     this.read = Math.max(this.read, read);
     this.left = Boolean(changed.left);
+    if (this.left) this.unread = 0; // who is gone cannot mark it as read
     for (const mark of changed.marks || []) this.mark(mark);
     if (changed.last) this.setLast(entryOf(changed.last));
   }
@@ -45,8 +48,10 @@ export class Conversation {
     this.title = view.title || "";
     this.memberCount = number(view.memberCount);
     this.members = view.members || [];
+    this.role = view.role;
+    this.openHistory = Boolean(view.openHistory);
+    this.beganAtMs = number(view.lastAtMs);
     this.apply(view);
-    this.lastAtMs = Math.max(this.lastAtMs, number(view.lastAtMs));
   }
 
   mark({ user, delivered, read }) {
@@ -56,10 +61,11 @@ export class Conversation {
     });
   }
 
+  // The server's clock can be set back. What it had dated later than the last entry was said before that.
   setLast(entry) {
     if (this.last && this.last.seq > entry.seq) return;
+    if (entry.atMs < this.lastAtMs) for (const e of this.entries) e.atMs = Math.min(e.atMs, entry.atMs);
     this.last = entry;
-    this.lastAtMs = Math.max(this.lastAtMs, entry.atMs);
   }
 
   isTyping(user, forMs, done) {
@@ -92,7 +98,8 @@ export class Store extends EventTarget {
     this.api = api;
     this.me = me;
     this.socket = null;
-    this.users = new Map([[me.id, me]]);
+    this.users = new Map();
+    this.usersMs = 0; // the server's time up to which their names are known
     this.presence = new Map();
     this.conversations = new Map();
     this.isListed = false;
@@ -103,7 +110,10 @@ export class Store extends EventTarget {
 
   changed() { this.dispatchEvent(new CustomEvent("change")); }
 
-  sorted() { return [...this.conversations.values()].filter((c) => c.kind).sort((a, b) => b.lastAtMs - a.lastAtMs); }
+  // The newest first; groups that one left come last.
+  sorted() {
+    return [...this.conversations.values()].filter((c) => c.kind).sort((a, b) => a.left - b.left || b.lastAtMs - a.lastAtMs);
+  }
 
   at(id) {
     let conversation = this.conversations.get(id);
@@ -112,29 +122,46 @@ export class Store extends EventTarget {
   }
 
   name(id) { const u = this.users.get(id); return u ? u.displayName || u.username : "…"; }
-  peer(conversation) { return conversation.members.map((m) => m.user).find((u) => u !== this.me.id) || this.me.id; }
-  titleOf(conversation) { return conversation.kind === "DIRECT" ? this.name(this.peer(conversation)) : conversation.title || "Group"; }
+  // The other one of a direct conversation; null in groups and in notes to oneself.
+  peer(c) { return (c.kind === "DIRECT" && c.members.find((m) => m.user !== this.me.id)?.user) || null; }
+  isNotes(c) { return c.kind === "DIRECT" && !this.peer(c); }
+  titleOf(c) { return c.kind === "GROUP" ? c.title || "Group" : this.isNotes(c) ? "Notes to yourself" : this.name(this.peer(c)); }
 
   // What auth sends so that the server streams what is missing. The newest 200 loaded conversations.
-  resumeMark() {
-    if (this.epoch === null) return null;
+  resumeMark(nowMs) {
+    if (this.epoch === null) {
+      this.usersMs = nowMs; // names are read from here on
+      return null;
+    }
     const have = {};
     for (const c of this.sorted().filter((c) => c.have).slice(0, 200)) have[c.id] = String(c.have);
-    return { epoch: this.epoch, feed: String(this.feed), have };
+    // A time that is still to come was told by a wrong clock; without one the server goes back a week.
+    const isKnown = this.usersMs <= nowMs;
+    return { epoch: this.epoch, feed: String(this.feed), have, ...(isKnown && { usersMs: String(this.usersMs) }) };
+  }
+
+  takePong({ feed, serverTimeMs }) {
+    this.feed = Math.max(this.feed, number(feed));
+    this.usersMs = number(serverTimeMs);
   }
 
   // ---- what conversations there are, and who is in them ----
 
   async loadAll() {
+    await this.loadList();
+    this.isListed = true;
+    this.dispatchEvent(new CustomEvent("people"));
+  }
+
+  // The conversations that one belongs to, or the groups that one left.
+  async loadList(left = false) {
     let cursor;
     do {
-      const part = await this.api.conversations(cursor);
+      const part = await this.api.conversations(left, cursor);
       for (const view of part.conversations || []) this.at(view.id).describe(view);
       cursor = part.cursor;
     } while (cursor);
     await this.learnUsers(this.conversations.values());
-    this.isListed = true;
-    this.dispatchEvent(new CustomEvent("people"));
     this.changed();
   }
 
@@ -143,6 +170,9 @@ export class Store extends EventTarget {
     if (this.soon) return;
     this.soon = setTimeout(() => { this.soon = null; this.loadAll().catch(() => {}); }, 300);
   }
+
+  // One that is in no list, as a group that one left, is asked for.
+  async known(id) { return this.at(id).kind ? this.at(id) : this.learn(id); }
 
   async learn(id) {
     const conversation = this.at(id);
@@ -158,7 +188,7 @@ export class Store extends EventTarget {
   }
 
   async learnUsers(conversations) {
-    const wanted = new Set();
+    const wanted = new Set([this.me.id]);
     for (const c of conversations) {
       for (const { user } of c.members) wanted.add(user);
       for (const e of [...(c.last ? [c.last] : []), ...c.entries, ...c.view.entries]) {
@@ -193,6 +223,7 @@ export class Store extends EventTarget {
     const epoch = String(ready.epoch || "0");
     if (this.epoch !== null && this.epoch !== epoch) {
       this.feed = 0;
+      this.users.clear();
       for (const c of this.conversations.values()) c.forgetEntries();
     }
     this.epoch = epoch;
@@ -214,6 +245,8 @@ export class Store extends EventTarget {
     const entry = entryOf(raw), conversation = this.at(entry.conversation);
     const isNew = entry.seq > conversation.head;
     if (isNew) this.advance(conversation, entry);
+    // The server's clock was set back: what other conversations say of their times is wrong.
+    if (isNew && this.sorted()[0]?.lastAtMs > entry.atMs + CLOCK_SLACK_MS) this.loadAllSoon();
     conversation.stopsTyping(entry.from);
     this.settle(conversation, entry.cid);
     if (conversation.isLoaded) {
@@ -221,8 +254,14 @@ export class Store extends EventTarget {
       else if (entry.seq > conversation.have + 1) this.pullAfter(conversation);
     }
     if (!conversation.kind || entry.membership) this.learn(conversation.id);
-    if (entry.erase) this.dispatchEvent(new CustomEvent("erased", { detail: `${entry.conversation}-${entry.erase.target}` }));
-    if (entry.settings) conversation.title = entry.settings.title ?? conversation.title;
+    if (entry.erase) {
+      this.dispatchEvent(new CustomEvent("erased", { detail: `${entry.conversation}-${entry.erase.target}` }));
+      if (number(entry.erase.target) > conversation.read) this.recount(conversation);
+    }
+    if (entry.settings) {
+      conversation.title = entry.settings.title ?? conversation.title;
+      conversation.openHistory = entry.settings.openHistory ?? conversation.openHistory;
+    }
     if (!this.users.has(entry.from)) this.learnUsers([conversation]).then(() => this.changed(), () => {});
     this.changed();
     return { conversation, entry, isNew };
@@ -251,6 +290,11 @@ export class Store extends EventTarget {
     }
   }
 
+  takeUser(user) {
+    this.users.set(user.id, user);
+    this.changed();
+  }
+
   takeGap({ conversation: id, head }) {
     const conversation = this.at(id);
     conversation.head = Math.max(conversation.head, number(head));
@@ -264,12 +308,17 @@ export class Store extends EventTarget {
     else if (number(read) > c.read) {
       c.read = number(read);
       c.told.read = Math.max(c.told.read, c.read);
-      const isUnread = (e) => e.message && e.seq > c.read && e.from !== this.me.id;
-      if (c.read >= c.head) c.unread = 0;
-      else if (c.isLoaded) c.unread = c.entries.filter(isUnread).length;
-      else this.loadAllSoon();
+      this.recount(c);
     }
     this.changed();
+  }
+
+  // Counts what is unread anew, or asks the server when not all of it is here.
+  recount(c) {
+    const isUnread = (e) => e.message && !e.message.erased && e.seq > c.read && e.from !== this.me.id;
+    if (c.read >= c.head) c.unread = 0;
+    else if (c.isLoaded && (c.entries[0]?.seq ?? 0) <= c.read + 1) c.unread = c.entries.filter(isUnread).length;
+    else this.loadAllSoon();
   }
 
   // ---- history ----
@@ -357,7 +406,7 @@ export class Store extends EventTarget {
     if (conversation.isPulling) return;
     conversation.isPulling = true;
     try {
-      while (conversation.have < conversation.head && !conversation.left) {
+      while (conversation.have < conversation.head) {
         const page = await this.pull({ conversation: conversation.id, after: String(conversation.have), limit: 200 });
         const fresh = (page.entries || []).map(entryOf).filter((e) => e.seq > conversation.have);
         if (!fresh.length) break;
@@ -375,7 +424,7 @@ export class Store extends EventTarget {
   // ---- sending: the outbox survives a reload of the tab; a retry repeats the cid ----
 
   send(conversation, content) {
-    conversation.pending.push({ cid: uuid(), conversation: conversation.id, ...content, atMs: Date.now() });
+    conversation.pending.push({ cid: uuid(), conversation: conversation.id, ...content });
     this.saveOutbox();
     this.changed();
     this.flush(conversation);
