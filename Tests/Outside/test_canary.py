@@ -1,6 +1,7 @@
 """Who may see what: a newcomer, a removed member and a stranger ask everything there is to ask."""
 
 import json
+import re
 import socket
 import uuid
 from collections.abc import Iterator
@@ -19,10 +20,12 @@ class Cluster(Program):
         while True:
             first = free_port()
             try:
-                for port in range(first + 1, first + 6):
-                    socket.create_server(("127.0.0.1", port)).close()
+                for node in range(3):
+                    # Nodes talk to each other 1,000 ports above.
+                    for port in (first + node, first + node + 1_000):
+                        socket.create_server(("127.0.0.1", port)).close()
                 break
-            except OSError:
+            except (OSError, OverflowError):
                 continue
         command = [str(BINARIES / "magpie"), "cluster", "--nodes", "3", "--rate-limits", "off"]
         super().__init__([*command, "--data", str(folder), "--port", str(first)], folder)
@@ -170,7 +173,9 @@ def test_canaries(sites: list[Site]) -> None:
                 "media": [{"blob": blob, "name": "x"}],
             }
             assert "error" in person.socket.ask({"send": {**attach, "conversation": room}})
-        heard = {bird for bird in birds if bird in person.told.replace("q=" + bird, "")}
+        # What somebody typed comes back to them.
+        told = re.sub(r"(q=|in:)\w+", "", person.told)
+        heard = {bird for bird in birds if bird in told}
         assert not heard & hidden, heard & hidden
         assert person is stranger or heard, "the ones who may hear something do"
     assert early != other

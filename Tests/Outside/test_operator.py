@@ -1,6 +1,7 @@
 """The operator's commands find the right server, and tell nobody else their secret."""
 
 import http.server
+import json
 import os
 import pty
 import subprocess
@@ -9,8 +10,9 @@ from pathlib import Path
 
 import pytest
 from conftest import Serve
+from people import Site
 from proxies import Certificate
-from servers import BINARIES, listens, wait_until
+from servers import BINARIES, Server, listens, wait_until
 
 
 def admin(*arguments: str) -> subprocess.CompletedProcess[str]:
@@ -29,6 +31,18 @@ def test_a_server_that_speaks_tls(serve: Serve, certificate: Certificate) -> Non
         result = admin("user", "add", "grace", "--data", str(server.data))
         assert result.returncode == 0, result.stderr
         server.stop()
+
+
+def test_an_account_has_the_name_that_others_see(server: Server) -> None:
+    """As the operator wrote it, and signs in with the password that was printed."""
+    name = "Béa & Ray + co"
+    result = admin(
+        "user", "add", "bea", "--display-name", name, "--json", "--data", str(server.data)
+    )
+    assert result.returncode == 0, result.stderr
+    password = json.loads(result.stdout)["password"]
+    answer = Site(server.url).sign_in("bea", password)
+    assert answer.json()["user"]["displayName"] == name
 
 
 def test_a_stranger_gets_no_token(own_folder: Path) -> None:

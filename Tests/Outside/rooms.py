@@ -1,0 +1,118 @@
+"""What people do in conversations, each call at the node of their choice."""
+
+import copy
+import tempfile
+import uuid
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any, Self
+
+from people import Answer, LiveSocket, Person, Site
+from servers import wait_until
+from test_canary import Cluster
+
+KINDS = ["one node", "three nodes"]
+
+
+@contextmanager
+def nodes(kind: str, folder: Path, alone: Site) -> Iterator[list[Site]]:
+    """Three ways in: to the node that is alone, or to the three of a new cluster."""
+    if kind == "one node":
+        yield [alone] * 3
+        return
+    cluster = Cluster(Path(tempfile.mkdtemp(prefix="cluster", dir=folder)))
+    try:
+        yield cluster.sites
+    finally:
+        cluster.stop()
+
+
+class Member(Person):
+    """Somebody who talks to others."""
+
+    def at(self, site: Site) -> Self:
+        """The same person, at another node."""
+        other = copy.copy(self)
+        other.site = site
+        return other
+
+    def call(
+        self, method: str, path: str, body: object = None, headers: dict[str, str] | None = None
+    ) -> Answer:
+        """A request in their name."""
+        return self.site.call(method, path, body, token=self.token, headers=headers)
+
+    def get(self, path: str) -> Any:
+        """What an address shows them."""
+        answer = self.call("GET", path)
+        assert answer.status == 200, (path, answer)
+        return answer.json()
+
+    def change(self, method: str, path: str, body: object = None) -> Any:
+        """A change that is taken."""
+        answer = self.call(method, path, body)
+        assert answer.status in (200, 201, 204), (method, path, body, answer)
+        return answer.json() if answer.body else None
+
+    def group(self, *others: Person, title: str = "") -> str:
+        """A new group of their own."""
+        body = {"kind": "GROUP", "members": [other.id for other in others], "title": title}
+        return str(self.change("POST", "/v1/conversations", body)["id"])
+
+    def listed(self, left: str = "false") -> list[str]:
+        """Their conversations, in the order of the list."""
+        page = self.get(f"/v1/conversations?limit=200&left={left}")
+        return [room["id"] for room in page.get("conversations", [])]
+
+    def await_listed(self, room: str) -> None:
+        """Waits until a conversation that just began is in their list."""
+        wait_until(lambda: room in self.listed(), "a new conversation in the list")
+
+    def add(self, room: str, other: Person, role: str = "MEMBER") -> None:
+        """Lets somebody in, or gives them a role."""
+        self.change("PUT", f"/v1/conversations/{room}/members/{other.id}", {"role": role})
+
+    def remove(self, room: str, other: Person) -> None:
+        """Puts somebody out; themselves, to leave."""
+        self.change("DELETE", f"/v1/conversations/{room}/members/{other.id}")
+
+    def upload(self, content: bytes, kind: str = "image/png") -> Any:
+        """A file that no message shows yet."""
+        answer = self.call("POST", "/v1/media", content, {"Content-Type": kind})
+        assert answer.status == 201, answer
+        return answer.json()
+
+    def say(self, room: str, text: str, *files: tuple[str, str]) -> int:
+        """A message with files, each a blob and its name; returns its seq."""
+        media = [{"blob": blob, "name": name} for blob, name in files]
+        body = {"cid": str(uuid.uuid4()), "text": text, "media": media}
+        return int(self.change("POST", f"/v1/conversations/{room}/entries", body)["seq"])
+
+    def _revise(self, kind: str, room: str, target: int, **content: object) -> None:
+        change = {"conversation": room, "target": str(target), "cid": str(uuid.uuid4()), **content}
+        live = self.connect()
+        answer = live.ask({kind: change})
+        live.close()
+        assert "sent" in answer, answer
+
+    def edit(self, room: str, target: int, text: str) -> None:
+        """Says something else instead, without files."""
+        self._revise("edit", room, target, text=text)
+
+    def erase(self, room: str, target: int) -> None:
+        """Takes a message back, for all."""
+        self._revise("erase", room, target, forAll=True)
+
+    def entry(self, room: str, seq: int) -> Any:
+        """An entry as they see it; nothing when they don't."""
+        page = self.get(f"/v1/conversations/{room}/entries?around={seq}&limit=3")
+        return next((entry for entry in page["entries"] if int(entry["seq"]) == seq), None)
+
+    def link(self, room: str, seq: int) -> str:
+        """Where they load the first file of a message."""
+        return str(self.entry(room, seq)["message"]["media"][0]["url"])
+
+    def resume(self, **known: object) -> LiveSocket:
+        """A live connection that goes on where an earlier one was."""
+        return LiveSocket(self.site, self.token, {"epoch": "1", "feed": "0", **known})

@@ -1,0 +1,236 @@
+"""What the web client makes of names, notes, groups, clocks and searches."""
+
+from collections.abc import Callable, Iterator
+from typing import Any
+
+import pytest
+from people import PASSWORD, Person, Site
+from playwright.sync_api import Browser, Locator, Page, Route, expect
+
+SignIn = Callable[[Person], Page]
+
+
+@pytest.fixture
+def sign_in(browser: Browser) -> Iterator[SignIn]:
+    """Opens a tab in which somebody is signed in. No tab may have complained at the end."""
+    complaints: list[str] = []
+    pages: list[Page] = []
+
+    def sign_in(person: Person) -> Page:
+        page = browser.new_context(viewport={"width": 1000, "height": 700}).new_page()
+        pages.append(page)
+        page.set_default_timeout(20_000)
+        page.on("pageerror", lambda error: complaints.append(str(error)))
+        page.on(
+            "console", lambda said: complaints.append(said.text) if said.type == "error" else None
+        )
+        page.goto(person.site.url)
+        page.fill("[name=username]", person.name)
+        page.fill("[name=password]", PASSWORD)
+        page.click("#auth-submit")
+        expect(page.locator("#list-left")).to_be_visible()
+        return page
+
+    yield sign_in
+    for page in pages:
+        page.context.close()
+    assert complaints == []
+
+
+def call(person: Person, method: str, path: str, body: object = None) -> Any:
+    """A request that is granted; its answer."""
+    answer = person.site.call(method, path, body, token=person.token)
+    assert answer.status < 300, answer
+    return answer.json() if answer.body else None
+
+
+def group(owner: Person, title: str, *others: Person) -> str:
+    """A new group."""
+    body = {"kind": "GROUP", "title": title, "members": [other.id for other in others]}
+    return str(call(owner, "POST", "/v1/conversations", body)["id"])
+
+
+def say(person: Person, conversation: str, *texts: str) -> None:
+    """Sends messages."""
+    live = person.connect()
+    for text in texts:
+        live.write(conversation, text)
+    live.close()
+
+
+def row(page: Page, title: str) -> Locator:
+    """A conversation in the list."""
+    return page.locator("#list li", has_text=title)
+
+
+def rename(person: Person, name: str) -> None:
+    """Gives somebody another name."""
+    call(person, "PATCH", "/v1/me", {"displayName": name})
+
+
+def test_names_change_while_one_looks(site: Site, sign_in: SignIn) -> None:
+    """In the list, the header and above messages; also what changed while one was away."""
+    ada, ben = Person(site), Person(site)
+    say(ben, group(ada, "Walks", ben), "Hello")
+    say(ben, ada.direct(ben), "Psst")
+    page = sign_in(ada)
+    row(page, "Psst").click()
+    rename(ben, "Benjamin")
+    expect(row(page, "Psst")).to_contain_text("Benjamin")
+    expect(page.locator("#open-title")).to_have_text("Benjamin")
+    row(page, "Walks").click()
+    expect(page.locator(".msg .who")).to_have_text("Benjamin")
+
+    page.context.set_offline(True)
+    expect(page.locator("#banner")).to_be_visible()
+    rename(ben, "<b>Big Ben</b>")
+    rename(ada, "Ada L.")
+    page.context.set_offline(False)
+    expect(page.locator(".msg .who")).to_have_text("<b>Big Ben</b>")
+    expect(page.locator("#me-name")).to_have_text("Ada L.")
+
+
+@pytest.mark.parametrize("way", ["by one's own name", "by the link"])
+def test_notes_to_oneself(site: Site, sign_in: SignIn, way: str) -> None:
+    """They have a title, and nobody whose presence or receipts could be shown."""
+    ada = Person(site)
+    page = sign_in(ada)
+    page.click("#new-direct")
+    if way == "by the link":
+        page.get_by_role("button", name="Notes to yourself").click()
+    else:
+        page.fill("#dialog-body input", ada.name)
+        page.press("#dialog-body input", "Enter")
+    expect(page.locator("#open-title")).to_have_text("Notes to yourself")
+    page.fill("#text", "Buy seeds")
+    page.press("#text", "Enter")
+    expect(page.locator(".msg:not(.pending)")).to_contain_text("Buy seeds")
+    say(ada, ada.direct(ada), "From my phone")
+    expect(page.locator(".msg")).to_have_count(2)
+    expect(row(page, "Notes to yourself").locator("small").last).to_have_text("From my phone")
+    expect(page.locator(".tick, .count, #chat [data-presence]")).to_have_count(0)
+
+
+def test_newcomers_read_an_open_history(site: Site, sign_in: SignIn) -> None:
+    """An owner opens it, all members see that, and who joins later reads from there on."""
+    ada, ben, eve = Person(site), Person(site), Person(site)
+    room = group(ada, "Garden", ben)
+    say(ada, room, "Before")
+    owner, member = sign_in(ada), sign_in(ben)
+    for page in (owner, member):
+        row(page, "Garden").click()
+        expect(page.locator("#open-state")).to_have_text("2 members")
+        page.click("#people")
+    expect(member.get_by_role("button", name="Open the history")).to_have_count(0)
+    member.click("#dialog-cancel")
+    owner.get_by_role("button", name="Open the history").click()
+    owner.click("#dialog-ok")
+    for page in (owner, member):
+        expect(page.locator("#open-state")).to_have_text("2 members, open history")
+        expect(page.locator(".event").last).to_contain_text("opened the history")
+    say(ben, room, "After")
+    call(ada, "PUT", f"/v1/conversations/{room}/members/{eve.id}")
+    newcomer = sign_in(eve)
+    row(newcomer, "Garden").click()
+    expect(newcomer.locator(".msg .body")).to_have_text(["After"])
+    call(ada, "PATCH", f"/v1/conversations/{room}", {"openHistory": False})
+    for page in (owner, member, newcomer):
+        expect(page.locator("#open-state")).to_have_text("3 members")
+        expect(page.locator(".event").last).to_contain_text("closed the history")
+
+
+def test_who_came_back_reads_across_the_hole(site: Site, sign_in: SignIn) -> None:
+    """What was said while they were away is not there; what lies before it is."""
+    ada, ben = Person(site), Person(site)
+    room = group(ada, "Harbour", ben)
+    place = f"/v1/conversations/{room}/members/{ben.id}"
+    say(ada, room, *(f"early {number}" for number in range(70)))
+    page = sign_in(ben)
+    row(page, "Harbour").click()
+    expect(page.locator(".msg").last).to_contain_text("early 69")
+    call(ada, "DELETE", place)
+    expect(page.locator("#composer")).to_be_hidden()
+    say(ada, room, *(f"secret {number}" for number in range(70)))
+    call(ada, "PUT", place)
+    expect(page.locator("#composer")).to_be_visible()
+    say(ada, room, *(f"late {number}" for number in range(70)))
+    expect(page.locator(".msg").last).to_contain_text("late 69")
+    for _ in ("as it grew", "as it is loaded"):
+        expect(page.locator(".msg").last).to_contain_text("late 69")
+        while page.locator(".msg", has_text="early 0").count() == 0:
+            page.locator("#entries").evaluate("box => { box.scrollTop = 0; }")
+            page.wait_for_timeout(50)
+        expect(page.locator(".msg")).to_have_count(140)
+        page.reload()
+
+
+def test_left_groups_can_be_read(site: Site, sign_in: SignIn) -> None:
+    """They are listed on request, at the end, and nothing can be written there."""
+    ada, ben = Person(site), Person(site)
+    room = group(ada, "Old choir", ben)
+    say(ada, room, "La la")
+    call(ben, "DELETE", f"/v1/conversations/{room}/members/{ben.id}")
+    say(ada, group(ada, "New choir", ben), "Do re mi")
+    page = sign_in(ben)
+    expect(row(page, "New choir")).to_be_visible()
+    expect(row(page, "Old choir")).to_have_count(0)
+    page.click("#list-left")
+    expect(page.locator("#list strong")).to_have_text(["New choir", "Old choir"])
+    row(page, "Old choir").click()
+    expect(page.locator(".msg")).to_contain_text("La la")
+    expect(page.locator("#composer")).to_be_hidden()
+    page.reload()
+    expect(page.locator(".msg")).to_contain_text("La la")
+
+
+def test_the_list_is_right_when_a_clock_was_put_right(site: Site, sign_in: SignIn) -> None:
+    """A conversation that was dated a year ahead goes down with the next message elsewhere."""
+    ada, ben, eve = Person(site), Person(site), Person(site)
+    wrong, right = ada.direct(ben), ada.direct(eve)
+    say(ada, right, "right")
+    say(ada, wrong, "wrong")
+    page = sign_in(ada)
+    is_wrong = True
+
+    def dated_ahead(route: Route) -> None:
+        answer = route.fetch()
+        body = answer.json()
+        for view in body["conversations"] if is_wrong else []:
+            if view["id"] == wrong:
+                late = str(int(view["lastAtMs"]) + 400 * 86_400_000)
+                view["lastAtMs"] = view["last"]["atMs"] = late
+        route.fulfill(response=answer, json=body)
+
+    page.route("**/v1/conversations?*", dated_ahead)
+    page.reload()
+    expect(row(page, "wrong").locator("small").first).to_contain_text(", 2")  # a day with its year
+    is_wrong = False
+    say(eve, right, "right now")
+    expect(page.locator("#list li").first).to_contain_text("right now")
+    expect(row(page, "wrong").locator("small").first).to_contain_text(":")
+
+
+def test_search_says_what_it_did_not_understand(site: Site, sign_in: SignIn) -> None:
+    """With a hint; files are shown by the names that were found, and examples can be clicked."""
+    ada = Person(site)
+    headers = {"Content-Type": "application/pdf"}
+    blob = site.call("POST", "/v1/media", b"%PDF", token=ada.token, headers=headers).json()["blob"]
+    live = ada.connect()
+    notes = ada.direct(ada)
+    live.write(notes, "Here you are", [{"blob": blob, "name": "Invoice <i>12</i>.pdf"}])
+    live.write(notes, "on:tomorow we dance")
+    live.close()
+    page = sign_in(ada)
+    page.click("#search-open")
+    page.get_by_role("button", name="on:today").click()
+    expect(page.locator("#hits li")).to_have_count(2)
+    page.fill("#query", "invoice")
+    expect(page.locator("#hits .snippet")).to_have_text(["You: Invoice <i>12</i>.pdf"])
+    expect(page.locator("#search-notes")).to_be_empty()
+    page.fill("#query", "dance on:tomorow")
+    expect(page.locator("#hits .snippet")).to_have_text(["You: on:tomorow we dance"])
+    notes_shown = page.locator("#search-notes")
+    expect(notes_shown).to_contain_text(
+        "“on:tomorow” was not understood and was searched for as words."
+    )
+    expect(notes_shown).to_contain_text("on:today")
