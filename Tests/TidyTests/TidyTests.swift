@@ -95,4 +95,34 @@ import Testing
         #expect(TreeRules.topLevel(["Sources", ".ci", "README.md"]).isEmpty)
         #expect(TreeRules.topLevel(["data"]).count == 1)
     }
+
+    @Test("Documents name no days, but for the changelog and what stands in code")
+    func dates() {
+        func findings(_ line: String, _ path: String = "docs/a.md") -> Int {
+            TreeRules.document(path: path, text: "# A\n\(line)\n") { _ in true }.count
+        }
+        for line in ["as of 30 November 2026", "on May 3, 2026", "since 2026-05-03", "in May 2026"]
+        {
+            #expect(findings(line) == 1, "\(line)")
+            #expect(findings(line, "docs/CHANGELOG.md") == 0)
+            #expect(findings("`\(line)`") == 0 && findings("```\n\(line)\n```") == 0)
+        }
+        #expect(findings("May 20 seeds, 2026 of them, at 2.0") == 0)
+    }
+
+    @Test("A row of the import table names nothing that its target does not import")
+    func slack() {
+        let file = SourceFile(path: "Sources/FanOut/A.swift", text: "import Bytes\n")
+        #expect(TreeRules.slack([file]).map(\.message).allSatisfy { $0.contains("ChatModel") })
+        #expect(TreeRules.slack([file]).count == 1)
+        let better = SourceFile(path: "Sources/FanOut/A.swift", text: "import ChatModel\n")
+        #expect(TreeRules.slack([better]).isEmpty)
+    }
+
+    @Test("The subject of a commit has at most 72 characters")
+    func subjects() {
+        let long = String(repeating: "a", count: 73)
+        #expect(TreeRules.subjects([String(long.dropLast())]).isEmpty)
+        #expect(TreeRules.subjects([long]).count == 1)
+    }
 }

@@ -38,11 +38,42 @@ enum TreeRules {
         }
     }
 
+    /// Modules that a row of the import table names and no file of its target imports: a table with
+    /// slack holds nobody back.
+    static func slack(_ files: [SourceFile]) -> [Finding] {
+        var imported: [String: Set<String>] = [:]
+        for file in files {
+            guard let target = file.target else { continue }
+            imported[target, default: []].formUnion(file.code.compactMap(CodeRules.importedModule))
+        }
+        return House.rooms.keys.sorted().flatMap { target -> [Finding] in
+            guard let room = House.rooms[target], let used = imported[target] else { return [] }
+            return room.house.union(room.outside).subtracting(used).sorted().map {
+                Finding(
+                    path: "Tools/Tidy/House.swift", line: 1,
+                    message: "\(target)'s row names \($0), which none of its files imports")
+            }
+        }
+    }
+
+    /// The last commit before the rule for subjects.
+    static let subjectsSince = "46bc526"
+
+    /// A subject fits into one line of a log.
+    static func subjects(_ subjects: [String]) -> [Finding] {
+        subjects.filter { $0.count > 72 }.map {
+            Finding(
+                path: "git log", line: 1,
+                message: "\($0.count) characters; the subject of a commit has at most 72: \($0)")
+        }
+    }
+
     private static func key(_ text: String) -> String {
         text.lowercased().filter { $0.isLetter || $0.isNumber }
     }
 
-    /// One title a document, and no link to a file that is not there.
+    /// One title a document, no link to a file that is not there, and no dates: what happened when
+    /// stands in the changelog and in git.
     static func document(
         path: String, text: String, exists: (String) -> Bool
     ) -> [Finding] {
@@ -55,6 +86,14 @@ enum TreeRules {
             if line.hasPrefix("```") { isInFence.toggle() }
             if isInFence { continue }
             if line.hasPrefix("# ") { titles += 1 }
+            if path.contains("docs/") || path == "README.md", !path.hasSuffix("CHANGELOG.md"),
+                hasDate(line)
+            {
+                findings.append(
+                    Finding(
+                        path: path, line: index + 1,
+                        message: "a date: documents say what is, not since when"))
+            }
             for link in links(in: line) {
                 let file = String(link.split(separator: "#", omittingEmptySubsequences: false)[0])
                 if file.isEmpty || file.contains("://") || file.hasPrefix("mailto:") { continue }
@@ -70,6 +109,14 @@ enum TreeRules {
                 Finding(path: path, line: 1, message: "\(titles) titles; a document has one"))
         }
         return findings
+    }
+
+    /// Whether a line names a day of a year outside of code.
+    private static func hasDate(_ line: Substring) -> Bool {
+        let parts = line.split(separator: "`", omittingEmptySubsequences: false)
+        let text = stride(from: 0, to: parts.count, by: 2).map { parts[$0] }.joined(separator: " ")
+        let isDay = text.contains(/\b20\d\d-\d\d-\d\d\b/)
+        return isDay || text.contains(/\b[A-Z][a-z]{2,8}( \d{1,2},)? 20\d\d\b/)
     }
 
     private static func links(in line: Substring) -> [String] {
