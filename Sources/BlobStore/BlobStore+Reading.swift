@@ -62,8 +62,8 @@ extension BlobStore {
             state.withLock { state in
                 if state.index[hash] == location { state.damaged.insert(hash) }
             }
-            throw .rot(
-                BlobDamage(file: file.path, offset: offset, expected: expected, found: found))
+            throw .corrupt(
+                BlobCorruption(file: file.path, offset: offset, expected: expected, found: found))
         }
         return bytes
     }

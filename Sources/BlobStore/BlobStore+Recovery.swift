@@ -18,7 +18,7 @@ extension BlobStore {
         let files = VolumeFiles(
             fileSystem: fileSystem, directory: directory, openMax: options.openFilesMax)
         var state = State()
-        var damage: [BlobDamage] = []
+        var damage: [BlobCorruption] = []
         do throws(DiskError) {
             try fileSystem.makeDirectory(directory)
             for name in try fileSystem.list(directory) {
@@ -42,7 +42,7 @@ extension BlobStore {
     /// Takes one volume into the index; what is damaged in it.
     private static func read(
         _ id: UInt64, _ files: VolumeFiles, _ options: BlobStoreOptions, _ state: inout State
-    ) throws(DiskError) -> [BlobDamage] {
+    ) throws(DiskError) -> [BlobCorruption] {
         let file = try files.file(id)
         let scan = try VolumeScanner.scan(file, id: id)
         guard let header = scan.header else {

@@ -77,11 +77,11 @@ package final class BlobStore: Sendable {
     /// Held while something is synced: so no sync can hide the failure of another.
     private let syncing = Mutex(())
     /// What the start could not read, below what was durable.
-    package let damage: [BlobDamage]
+    package let damage: [BlobCorruption]
 
     init(
         fileSystem: any FileSystem, directory: String, options: BlobStoreOptions,
-        random: any RandomSource, files: VolumeFiles, state: sending State, damage: [BlobDamage]
+        random: any RandomSource, files: VolumeFiles, state: sending State, damage: [BlobCorruption]
     ) {
         self.fileSystem = fileSystem
         self.directory = directory

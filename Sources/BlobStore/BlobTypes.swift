@@ -66,7 +66,7 @@ package struct BlobLocation: Hashable, Sendable {
 }
 
 /// Bytes that had been durable and can't be read.
-package struct BlobDamage: Equatable, Sendable, CustomStringConvertible {
+package struct BlobCorruption: Equatable, Sendable, CustomStringConvertible {
     /// The volume.
     package let file: String
     /// Where in it.
@@ -91,7 +91,7 @@ package enum BlobError: DiskErrorCarrier, Equatable, Sendable, CustomStringConve
     /// The blob is longer than the store takes.
     case tooLong(maximum: UInt64)
     /// Stored bytes are damaged.
-    case rot(BlobDamage)
+    case corrupt(BlobCorruption)
     /// The disk refused.
     case disk(DiskError)
     /// An earlier sync failed: the store takes no more blobs.
@@ -108,7 +108,7 @@ package enum BlobError: DiskErrorCarrier, Equatable, Sendable, CustomStringConve
         case .missing(let hash): "no blob \(hash)"
         case .range(let length): "the range is not inside a blob of \(length) bytes"
         case .tooLong(let maximum): "the blob is longer than \(maximum) bytes"
-        case .rot(let damage): "\(damage)"
+        case .corrupt(let damage): "\(damage)"
         case .disk(let error): "\(error)"
         case .dead: "the blob store is dead: an earlier sync failed"
         case .finished: "the upload has ended"

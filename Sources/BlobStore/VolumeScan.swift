@@ -5,7 +5,7 @@ import Platform
 struct VolumeScan {
     /// Blobs in the order of their offsets.
     var blobs: [(hash: BlobHash, location: BlobLocation)] = []
-    var damage: [BlobDamage] = []
+    var damage: [BlobCorruption] = []
     var header: VolumeHeader?
     /// Where the records end.
     var end = BlobFormat.firstRecord
@@ -158,7 +158,7 @@ struct VolumeScanner {
 
     private mutating func addDamage(_ offset: UInt64, _ expected: String, _ found: String) {
         scan.damage.append(
-            BlobDamage(file: file.path, offset: offset, expected: expected, found: found))
+            BlobCorruption(file: file.path, offset: offset, expected: expected, found: found))
     }
 }
 

@@ -3,7 +3,7 @@ package import Platform
 /// Why a log or a record file can't go on.
 package enum LogError: DiskErrorCarrier, Equatable, Sendable, CustomStringConvertible {
     /// Bytes that had been durable can't be read: never cut, never guessed.
-    case rot(file: String, offset: UInt64, expected: String, found: String)
+    case corrupt(file: String, offset: UInt64, expected: String, found: String)
     /// The disk refused.
     case disk(DiskError)
     /// An earlier write or sync failed; nothing written since can be trusted.
@@ -28,7 +28,7 @@ package enum LogError: DiskErrorCarrier, Equatable, Sendable, CustomStringConver
     /// One line for people.
     package var description: String {
         switch self {
-        case .rot(let file, let offset, let expected, let found):
+        case .corrupt(let file, let offset, let expected, let found):
             "\(file) is damaged at byte \(offset): expected \(expected), found \(found)"
         case .disk(let error): "\(error)"
         case .dead: "the log is dead: an earlier write or sync failed"

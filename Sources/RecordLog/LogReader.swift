@@ -42,7 +42,7 @@ package final class LogReader: Sendable {
         _ position: LogPosition, _ file: any File
     ) throws(LogError) -> LogRecord {
         func rot(_ expected: String, _ found: String) -> LogError {
-            .rot(file: file.path, offset: position.offset, expected: expected, found: found)
+            .corrupt(file: file.path, offset: position.offset, expected: expected, found: found)
         }
         var raw = try onDisk { () throws(DiskError) in
             try file.read(guessBytes, at: position.offset)

@@ -126,7 +126,7 @@ package enum RecordFileReader {
                 let isHeader =
                     summary.end == 0 && header.type == RecordFormat.segmentHeaderType
                 guard header.mark <= summary.end || isHeader else {
-                    throw .rot(
+                    throw .corrupt(
                         file: file.path, offset: summary.end,
                         expected: "a mark at or before the record", found: "\(header.mark)")
                 }
@@ -138,7 +138,7 @@ package enum RecordFileReader {
             case .unreadable(let expected, let found):
                 let proof = try scanner.proof(beyond: summary.end)
                 if summary.mark > summary.end || proof != nil {
-                    throw .rot(
+                    throw .corrupt(
                         file: file.path, offset: summary.end, expected: expected, found: found)
                 }
                 summary.cutBytes = scanner.size - summary.end

@@ -52,7 +52,7 @@ struct RecordScanner: ~Copyable {
         let payload = UnsafeRawBufferPointer(
             rebasing: raw[RecordFormat.headerBytes..<(RecordFormat.headerBytes + header.length)])
         if header.flags != 0 {
-            throw .rot(
+            throw .corrupt(
                 file: file.path, offset: offset, expected: "flags 0", found: "\(header.flags)")
         }
         return .record(header, payload: payload, end: offset + UInt64(total))

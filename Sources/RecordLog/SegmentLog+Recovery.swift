@@ -110,7 +110,7 @@ private struct LogStart {
         }
         if chain.isEmpty {
             if options.mayBeNew { return }
-            throw .rot(
+            throw .corrupt(
                 file: directory, offset: 0, expected: "the segments of a log that was in use",
                 found: ids.isEmpty ? "none" : "only files that never held a record")
         }
@@ -119,7 +119,7 @@ private struct LogStart {
         {
             let id = oldest.header.previous
             guard ids.contains(id), var found = try open(id) else {
-                throw .rot(
+                throw .corrupt(
                     file: path(id), offset: 0,
                     expected: "the segment before \(path(oldest.header.segment))",
                     found: ids.contains(id) ? "no valid header" : "no file")
@@ -138,14 +138,14 @@ private struct LogStart {
             guard record.type == RecordFormat.segmentHeaderType,
                 let header = SegmentHeader(payload), header.segment == id
             else {
-                throw .rot(
+                throw .corrupt(
                     file: path(id), offset: 0, expected: "a segment header of version 1",
                     found: "type \(record.type), \(record.length) bytes")
             }
             return Found(header: header, file: file, mark: record.mark)
         case .unreadable(let expected, let found):
             if try scanner.proof(beyond: 0) != nil {
-                throw .rot(file: path(id), offset: 0, expected: expected, found: found)
+                throw .corrupt(file: path(id), offset: 0, expected: expected, found: found)
             }
             file.close()
             return nil
@@ -177,7 +177,7 @@ private struct LogStart {
                     }
                 #endif
                 if mark > offset || proof != nil {
-                    throw .rot(file: path(id), offset: offset, expected: expected, found: found)
+                    throw .corrupt(file: path(id), offset: offset, expected: expected, found: found)
                 }
                 break reading
             }
@@ -219,9 +219,9 @@ private struct LogStart {
     ) throws(LogError) -> LogError {
         switch try scanner.scan(at: offset) {
         case .unreadable(let expected, let found):
-            .rot(file: scanner.file.path, offset: offset, expected: expected, found: found)
+            .corrupt(file: scanner.file.path, offset: offset, expected: expected, found: found)
         case .record:
-            .rot(
+            .corrupt(
                 file: scanner.file.path, offset: offset, expected: "a record that ends by \(end)",
                 found: "a longer one")
         }

@@ -72,7 +72,7 @@ struct GroupRecovery {
     /// The state of every group at the end; throws when entries are missing.
     func finish(_ directory: String) throws(LogError) -> [Group] {
         for group in groups where group.isGapped {
-            throw .rot(
+            throw .corrupt(
                 file: directory, offset: 0,
                 expected: "entries of group \(group.start.group) from \(group.log.baseIndex + 1)",
                 found: "only later ones")

@@ -32,7 +32,7 @@ package enum ShardStoreError: DiskErrorCarrier, Sendable, CustomStringConvertibl
 
 extension LogError {
     /// True when bytes that were durable can't be read.
-    package var isRot: Bool { if case .rot = self { true } else { false } }
+    package var isCorrupt: Bool { if case .corrupt = self { true } else { false } }
 }
 
 extension TreeError {

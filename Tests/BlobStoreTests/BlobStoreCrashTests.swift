@@ -106,7 +106,7 @@ import Testing
                             bytes == BlobWorld.bytes(number, Self.length(number)),
                             "\(path) \(offset)")
                     } catch {
-                        guard case BlobError.rot(let damage) = error else { throw error }
+                        guard case BlobError.corrupt(let damage) = error else { throw error }
                         #expect(damage.file == path && damage.offset <= UInt64(offset))
                     }
                 }

@@ -143,7 +143,7 @@ import Testing
                 try store.verify(hash)
                 Issue.record("rot was not seen")
             } catch {
-                guard case BlobError.rot(let damage) = error else { throw error }
+                guard case BlobError.corrupt(let damage) = error else { throw error }
                 #expect(damage.file == path && damage.offset == location.offset + 64)
             }
             #expect(!store.contains(hash))

@@ -101,7 +101,7 @@ import Testing
                 let disk = journal.disk.copy()
                 disk.setContents(path, Array(whole[..<boundary]))
                 let error = #expect(throws: LogError.self) { try Journal(disk) }
-                guard case .rot(path, _, _, _) = error else {
+                guard case .corrupt(path, _, _, _) = error else {
                     Issue.record("cut at \(boundary): \(String(describing: error))")
                     return
                 }
@@ -131,7 +131,7 @@ import Testing
         let rotten = journal.disk.copy()
         rotten.flipBit(path, offset: durable / 2, bit: 3)
         let error = #expect(throws: LogError.self) { try Journal(rotten) }
-        guard case .rot(path, _, _, _) = error else {
+        guard case .corrupt(path, _, _, _) = error else {
             Issue.record("\(String(describing: error))")
             return
         }

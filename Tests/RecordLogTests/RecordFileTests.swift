@@ -116,7 +116,7 @@ import Testing
                     #expect(Self.isPrefix(seen, records) && summary.end <= UInt64(offset))
                     #expect(summary.end >= durable)
                 } catch {
-                    guard case .rot(let file, let place, _, _) = error else { throw error }
+                    guard case .corrupt(let file, let place, _, _) = error else { throw error }
                     #expect(file == "/m" && UInt64(offset) < durable)
                     #expect(place <= UInt64(offset) && place % 8 == 0)
                 }
@@ -149,7 +149,7 @@ import Testing
             let (seen, _) = try Self.read(disk)
             #expect(Self.isPrefix(seen, Array(Self.batches(seed, 4).joined())), "seed \(seed)")
         } catch {
-            guard case .rot = error else { throw error }
+            guard case .corrupt = error else { throw error }
         }
     }
 

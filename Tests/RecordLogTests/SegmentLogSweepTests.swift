@@ -56,7 +56,7 @@ import Testing
                 if let first = seen.numbers.first { #expect(first <= world.released, "\(comment)") }
                 return false
             } catch {
-                guard case .rot(let file, _, _, _) = error else {
+                guard case .corrupt(let file, _, _, _) = error else {
                     Issue.record("\(comment): \(error)")
                     return true
                 }

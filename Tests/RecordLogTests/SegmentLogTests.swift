@@ -99,7 +99,7 @@ import Testing
                     Self.check(seen, synced: 12, appended: 14, released: 0, "\(path) \(offset)")
                     if seen.numbers.count < 14 { cuts += 1 }
                 } catch {
-                    guard case .rot(let file, let place, _, _) = error else { throw error }
+                    guard case .corrupt(let file, let place, _, _) = error else { throw error }
                     #expect(file == path && place <= UInt64(offset))
                 }
             }
@@ -129,7 +129,7 @@ import Testing
                     _ = try LogWorld(disk: disk).recover()
                     Issue.record("a log without \(path) was accepted")
                 } catch {
-                    guard case .rot(let file, 0, _, _) = error else { throw error }
+                    guard case .corrupt(let file, 0, _, _) = error else { throw error }
                     #expect(file == path)
                 }
             }

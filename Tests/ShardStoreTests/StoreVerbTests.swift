@@ -145,7 +145,7 @@ import Testing
             try Self.open(disk, scheduler).close()
             Issue.record("it opens")
         } catch let error as ShardStoreError {
-            guard case .log(.rot(let file, _, _, _)) = error else { throw error }
+            guard case .log(.corrupt(let file, _, _, _)) = error else { throw error }
             #expect(file == "/data/log")
         }
     }

@@ -45,7 +45,7 @@ final class Report {
             addCorrupt(file: file, offset: offset, expected: expected, found: found)
         } catch TreeError.corrupt(let file, let offset, let expected, let found) {
             addCorrupt(file: file, offset: offset, expected: expected, found: found)
-        } catch LogError.rot(let file, let offset, let expected, let found) {
+        } catch LogError.corrupt(let file, let offset, let expected, let found) {
             addCorrupt(file: file, offset: offset, expected: expected, found: found)
         } catch LogError.rejected(let position, let why) {
             addCorrupt(

@@ -87,7 +87,7 @@ struct NodeOpening {
             return try openOnce()
         } catch let error as ShardStoreError where hasPeers {
             switch error {
-            case .log(let damage) where damage.isRot:
+            case .log(let damage) where damage.isCorrupt:
                 try setAside(isTreeSound: true, "\(error)")
             case .tree(let damage) where damage.isDamage:
                 try setAside(isTreeSound: false, "\(error)")
@@ -152,7 +152,7 @@ struct NodeOpening {
     private static func isDamage(_ error: any Error) -> Bool {
         switch error as? ShardStoreError {
         case .tree(let error): error.isDamage
-        case .log(let error): error.isRot
+        case .log(let error): error.isCorrupt
         default: DiskError.behind(error).map { $0.reason == .inputOutput } ?? true
         }
     }

@@ -111,7 +111,7 @@ extension TreeError {
     init(_ error: LogError, file: String) {
         switch error {
         case .disk(let error): self = .disk(error)
-        case .rot(let file, let offset, let expected, let found):
+        case .corrupt(let file, let offset, let expected, let found):
             self = .corrupt(file: file, offset: offset, expected: expected, found: found)
         case .dead:
             self = .disk(DiskError(.closed, "append", file))
