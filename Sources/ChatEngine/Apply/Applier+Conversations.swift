@@ -17,7 +17,8 @@ extension Applier {
         }
         var head = try openDirect(conversation, by: user, peer: peer)
         // Nobody has a conversation in their list in which nothing was said to them.
-        noteChange(conversation, &head, cameOrWent: [user], isQuiet: level >= .discreet)
+        let isQuiet = level >= .discreet
+        noteChange(conversation, &head, cameOrWent: isQuiet ? [user] : [], isQuiet: isQuiet)
         return .conversation(conversation, isNew: true)
     }
 
