@@ -93,6 +93,40 @@ import Testing
         }
     }
 
+    @Test(
+        "A clock that comes back in steps, or not quite, changes no earlier date",
+        arguments: [[-26_000_000, -3_000_000, 1], [-26_000_000, -2], [-1_440, 0], [-180, -2]])
+    func comesBack(minutes: [Int64]) throws {
+        var world = World()
+        world.nowMs = 1_790_000_000_000
+        let group = try world.group(users)
+        // The server was off for a day.
+        world.nowMs += 24 * Self.hour
+        let before = try world.send("before", by: users[0], to: group)
+        for minute in minutes {
+            world.nowMs = Milliseconds(Int64(before.atMs) + minute * 60_000)
+            _ = try world.run([])
+        }
+        #expect(try world.ask.page(of: group, asker: users[1])?.entries.last?.atMs == before.atMs)
+    }
+
+    @Test(
+        "Times of a server that began ahead stay healed after a night",
+        arguments: [3, 24, 8_766] as [Milliseconds], [ShardLevel.first, .newest])
+    func staysHealed(hours: Milliseconds, level: ShardLevel) throws {
+        var world = World()
+        let right: Milliseconds = 1_790_000_000_000
+        (world.level, world.nowMs) = (level, right + hours * Self.hour)
+        let group = try world.group(users)
+        world.level = .newest
+        for nowMs in [right, right + 10 * Self.hour] {
+            world.nowMs = nowMs
+            _ = try world.run([])
+        }
+        let entries = try #require(try world.ask.page(of: group, asker: users[1])).entries
+        #expect(entries.allSatisfy { $0.atMs <= right })
+    }
+
     @Test("A conversation and a shard remember the last falls of a clock, not all")
     func manyFalls() throws {
         var world = World()

@@ -8,39 +8,43 @@ struct ClockFalls: Equatable {
         let fromMs: Milliseconds
         /// 0: the clock was right before this fall, and wrong after it.
         var toMs: Milliseconds
-        /// The shard's inner time; 0: the fall took back a leap, so the clock was wrong before it.
+        /// The shard's inner time.
         let innerMs: Milliseconds
     }
 
     private static let keptMax = 8
-    private static let driftMs: Milliseconds = 60_000
+    /// A clock that is set to the wrong time zone is off by at most this.
+    private static let zonesMs: Milliseconds = 26 * 3_600_000
     /// How long a shard may have been without a batch, twice.
     private static let slackMs: Milliseconds = 20 * 60_000
 
     private(set) var count: UInt64 = 0
     private var last: [Fall] = []
-    /// By how much the clock was set ahead last, or a server was off.
-    private var leapMs: Milliseconds = 0
 
     mutating func fell(
         from fromMs: Milliseconds, to toMs: Milliseconds, innerMs: Milliseconds
     ) {
         count += 1
         if last.count == Self.keptMax { last.removeFirst() }
-        let fallMs = fromMs - toMs
-        let takesBack = leapMs > 0 && max(fallMs, leapMs) - min(fallMs, leapMs) <= Self.slackMs
-        last.append(Fall(fromMs: fromMs, toMs: max(toMs, 2) - 1, innerMs: takesBack ? 0 : innerMs))
+        last.append(Fall(fromMs: fromMs, toMs: max(toMs, 2) - 1, innerMs: innerMs))
     }
 
-    /// A clock that leaps at least to where it would be had it not fallen was right before that
-    /// fall: many a small server begins in the past, until it hears the time.
+    /// Forgets the falls that a leap takes back: the clock was right before them.
+    ///
+    /// A server that was off leaps too, and a night is longer than a fall of hours, so only a leap
+    /// of the same size within a day takes back a short fall. A long one is taken back once the
+    /// clock is about where it would be without it: small servers start years in the past until
+    /// they get the time.
     mutating func leapt(from fromMs: Milliseconds, to toMs: Milliseconds, innerMs: Milliseconds) {
-        leapMs = toMs - fromMs
-        for place in last.indices where last[place].innerMs > 0 && last[place].toMs > 0 {
-            let expected = last[place].fromMs &+ (innerMs - min(last[place].innerMs, innerMs))
-            if toMs &+ Self.driftMs < expected { continue }
-            last[place].toMs = 0
-            leapMs = 0
+        let leapMs = toMs - fromMs
+        for (place, fall) in last.enumerated() where fall.toMs > 0 {
+            let fallMs = fall.fromMs &- fall.toMs
+            let ageMs = innerMs - min(fall.innerMs, innerMs)
+            let isTakenBack =
+                fallMs <= Self.zonesMs
+                ? ageMs <= Self.zonesMs && max(fallMs, leapMs) - min(fallMs, leapMs) <= Self.slackMs
+                : toMs &+ min(fallMs / 10, Self.zonesMs) >= fall.fromMs &+ ageMs
+            if isTakenBack { last[place].toMs = 0 }
         }
     }
 
@@ -60,7 +64,6 @@ struct ClockFalls: Equatable {
 
     init(_ reader: inout ByteReader) throws(DecodeError) {
         count = try reader.readVarint()
-        leapMs = try reader.readVarint()
         for _ in 0..<min(count, UInt64(Self.keptMax)) {
             last.append(
                 Fall(
@@ -71,7 +74,6 @@ struct ClockFalls: Equatable {
 
     func write(_ writer: inout ByteWriter) {
         writer.write(varint: count)
-        writer.write(varint: leapMs)
         for fall in last {
             writer.write(varint: fall.fromMs)
             writer.write(varint: fall.toMs)
