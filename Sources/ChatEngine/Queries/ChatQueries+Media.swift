@@ -31,8 +31,8 @@ extension ChatQueries {
         return try user.map { try isShown(blob, to: $0) } ?? false
     }
 
-    /// The files of a message that a user is about to erase; none when they may not. Throws when
-    /// there is no such message here yet.
+    /// The files that the sender uploaded for a message that a user is about to erase; none when
+    /// the user may not erase it. Throws when there is no such message.
     package func mediaOfErasure(
         _ conversation: ConversationID, _ seq: EntrySequence, by user: UserID
     ) throws -> [BlobID] {
@@ -41,7 +41,10 @@ extension ChatQueries {
         else { throw ServiceError(.notFound, "no such message") }
         guard entry.from == user || member.role >= .admin, case .message(let message) = entry.body
         else { return [] }
-        return message.content.media.map(\.blob)
+        return try message.content.media.map(\.blob).filter {
+            // The row of an upload may not have arrived here yet.
+            try blob($0).map { $0.uploader == entry.from } ?? true
+        }
     }
 
     /// Whether a user may put a blob into a message: they uploaded it, or an entry they may read

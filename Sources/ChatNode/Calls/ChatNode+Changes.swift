@@ -42,9 +42,7 @@ extension ChatNode {
                 propose(command(request, user, Found()), answer: answer)
                 return done()
             }
-            // Rows that are still being fetched lack more than what is new.
-            let isWhole = meters.isCaughtUp.load(ordering: .acquiring)
-            lookUp(request, user, isWhole ? .any : .all) { [self] looked in
+            lookUp(request, user, freshness(for: request)) { [self] looked in
                 switch looked {
                 case .success(let found):
                     retire(found.erased[...]) { [self] refusal in
@@ -62,6 +60,17 @@ extension ChatNode {
             }
         }
         if !isQueued { refuse(answer, .overloaded) }
+    }
+
+    /// How new the rows must be for the first look-up.
+    private func freshness(for request: ChangeRequest) -> Freshness {
+        // Rows that are still being fetched lack more than what is new.
+        guard meters.isCaughtUp.load(ordering: .acquiring) else { return .all }
+        // With an outdated role, an admin would erase a message and leave its files.
+        guard case .message(let message) = request, case .erase = message.change,
+            let conversation = message.conversation
+        else { return .any }
+        return fresh(conversation)
     }
 
     /// Ends the links of uploads before the message that shows them is erased: behind it nobody
