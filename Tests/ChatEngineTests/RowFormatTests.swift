@@ -58,20 +58,19 @@ import Testing
                     expiryMs: 1_762_592_000_000, seq: 300, m: 200, atMs: stamp,
                     contentHash: 0x0123_4567_89AB_CDEF)
             ),
-            ("number", NumberRow(500)),
+            ("number", UInt64(500)),
             (
                 "cluster map",
-                ClusterMapRow(
-                    map: ClusterMap(
-                        epoch: 300,
-                        nodes: [
-                            .init(number: 1, peerAddress: "a:1", url: "https://a"),
-                            .init(number: 300, peerAddress: "c:1", url: ""),
-                        ]))
+                ClusterMap(
+                    epoch: 300,
+                    nodes: [
+                        .init(number: 1, peerAddress: "a:1", url: "https://a"),
+                        .init(number: 300, peerAddress: "c:1", url: ""),
+                    ])
             ),
             ("head open", open), ("head healed", healed), ("member back", back),
             ("marks own", marks),
-            ("erased", UserRow(id(1))), ("profile changed", profile),
+            ("erased", id(1) as UserID), ("profile changed", profile),
             ("device used", DeviceRow(createdAtMs: stamp, name: "phone", usedAtMs: 1760000118784)),
             ("stamp", time),
         ]

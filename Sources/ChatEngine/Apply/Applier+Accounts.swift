@@ -115,10 +115,10 @@ extension Applier {
     /// Last seen goes back only from a time that is still to come, and is never in the future.
     mutating func setLastSeen(_ user: UserID, atMs: Milliseconds) throws -> CommandResult {
         let key = KeySchema.lastSeen(user)
-        let before = try rows.row(.presence, key, NumberRow.self)?.value ?? 0
+        let before = try rows.row(.presence, key, UInt64.self) ?? 0
         let after = min(atMs, stampMs)
         if after > before || (before > stampMs && level >= .discreet) {
-            rows.put(.presence, key, NumberRow(after))
+            rows.put(.presence, key, after)
         }
         return .done
     }
@@ -142,7 +142,7 @@ extension RowView {
                 throw EngineError.corruptRow(
                     keyspace: Keyspace.accounts.rawValue, key: key, found: "a key's length")
             }
-            let row = try decode(.accounts, key) { try DeviceRow(decoding: [UInt8](value)) }
+            let row: DeviceRow = try self.row(.accounts, key, value: value)
             devices.append((id, row))
             return true
         }

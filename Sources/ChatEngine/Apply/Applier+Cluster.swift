@@ -10,7 +10,7 @@ extension Applier {
             throw ServiceError(
                 .conflict, "the cluster's map has epoch \(epoch): look at it and try again")
         }
-        rows.put(.meta, KeySchema.clusterMap, ClusterMapRow(map: map))
+        rows.put(.meta, KeySchema.clusterMap, map)
         events.append(.map(map))
         return .done
     }
@@ -24,7 +24,7 @@ extension Applier {
         guard key.number == number + 1 else {
             throw ServiceError(.conflict, "somebody else has just made a new key")
         }
-        rows.put(.meta, KeySchema.clusterKey, ClusterKeyRow(key: key))
+        rows.put(.meta, KeySchema.clusterKey, key)
         events.append(.key(key))
         return .done
     }
@@ -33,12 +33,12 @@ extension Applier {
 extension RowView {
     /// The cluster's map; nil while it is as the nodes' configuration says.
     func clusterMap() throws -> ClusterMap? {
-        try row(.meta, KeySchema.clusterMap, ClusterMapRow.self)?.map
+        try row(.meta, KeySchema.clusterMap, ClusterMap.self)
     }
 
     /// The key that the cluster signs with; nil while it is that with which it began.
     func clusterKey() throws -> ClusterKey? {
-        try row(.meta, KeySchema.clusterKey, ClusterKeyRow.self)?.key
+        try row(.meta, KeySchema.clusterKey, ClusterKey.self)
     }
 }
 
@@ -53,32 +53,4 @@ extension ChatQueries {
 
     /// The key that the cluster signs with; nil while it is that with which it began.
     package func clusterKey() throws -> ClusterKey? { try view.clusterKey() }
-}
-
-/// A map as a row.
-struct ClusterMapRow: StoredRow {
-    var map: ClusterMap
-
-    init(map: ClusterMap) { self.map = map }
-
-    init(decoding bytes: [UInt8]) throws {
-        map = try RowFormat.read(bytes) { reader in
-            try ClusterMap(from: &reader)
-        }
-    }
-
-    func encoded() -> [UInt8] { RowFormat.write { map.write(to: &$0) } }
-}
-
-/// A key as a row.
-struct ClusterKeyRow: StoredRow {
-    var key: ClusterKey
-
-    init(key: ClusterKey) { self.key = key }
-
-    init(decoding bytes: [UInt8]) throws {
-        key = try RowFormat.read(bytes) { try ClusterKey(from: &$0) }
-    }
-
-    func encoded() -> [UInt8] { RowFormat.write { key.write(to: &$0) } }
 }

@@ -92,7 +92,7 @@ extension Applier {
         if level >= .discreet {
             // Who left before sees it still.
             let key = KeySchema.formerTitle(conversation, until: head.seq + 1)
-            rows.put(.conversations, key, TextRow(head.title))
+            rows.put(.conversations, key, head.title)
         }
         head.title = title
         append(

@@ -28,7 +28,7 @@ extension Applier {
             }
         }
         rows.put(.feeds, KeySchema.feedIndex(user, position, touch.conversation), [])
-        rows.put(.feeds, KeySchema.feedHead(user), NumberRow(position))
+        rows.put(.feeds, KeySchema.feedHead(user), position)
         events.append(
             .feed(
                 user: user, position: position, conversation: touch.conversation,
@@ -50,13 +50,13 @@ extension Applier {
 
     mutating func registerBlob(_ record: BlobRecord) throws -> CommandResult {
         let key = KeySchema.blob(record.blob)
-        if let existing: BlobRow = try rows.row(.media, key) {
-            guard existing.record == record else {
+        if let existing: BlobRecord = try rows.row(.media, key) {
+            guard existing == record else {
                 throw ServiceError(.conflict, "blob: the id is taken")
             }
             return .done
         }
-        rows.put(.media, key, BlobRow(record))
+        rows.put(.media, key, record)
         return .done
     }
 
@@ -76,19 +76,17 @@ extension RowView {
         _ body: (_ key: [UInt8], _ change: UInt64) throws -> Void
     ) throws {
         let key = KeySchema.work(conversation, kind)
-        if let row: NumberRow = try row(.work, key) { try body(key, row.value) }
+        if let change: UInt64 = try row(.work, key) { try body(key, change) }
         guard let upper = OrderedKey.successor(ofPrefix: key) else { return }
         try scan(.work, from: key + [0], to: upper, isReversed: false) { found, value in
-            let row = try decode(.work, [UInt8](found)) {
-                try NumberRow(decoding: [UInt8](value))
-            }
-            try body([UInt8](found), row.value)
+            let change: UInt64 = try row(.work, found, value: value)
+            try body([UInt8](found), change)
             return true
         }
     }
 
     /// The last position of a user's feed; 0 before the first.
     func feedPosition(_ user: UserID) throws -> FeedPosition {
-        try row(.feeds, KeySchema.feedHead(user), NumberRow.self)?.value ?? 0
+        try row(.feeds, KeySchema.feedHead(user), UInt64.self) ?? 0
     }
 }

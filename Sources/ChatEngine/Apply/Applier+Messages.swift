@@ -107,7 +107,7 @@ extension Applier {
         if level >= .discreet {
             // Nobody has it to read any more.
             rows.put(
-                .conversations, KeySchema.erased(conversation, target), UserRow(stored.entry.from))
+                .conversations, KeySchema.erased(conversation, target), stored.entry.from)
         }
         let entry = append(
             .erase(target: target), from: author.user, cid: author.cid, to: conversation, &head,

@@ -134,7 +134,7 @@ struct Applier {
         head.change += 1
         rows.put(.conversations, KeySchema.head(conversation), head)
         let isForAll = !isQuiet && (wasSmall || isSmall(head))
-        let change = NumberRow(head.change)
+        let change = head.change
         if isForAll { rows.put(.work, KeySchema.work(conversation, .feeds), change) }
         for user in users {
             rows.put(.work, KeySchema.work(conversation, .feeds, user), change)

@@ -80,9 +80,7 @@ extension ChatQueries {
             .conversations, from: KeySchema.erased(conversation, marks.read &+ 1),
             to: KeySchema.erased(conversation, last &+ 1), isReversed: false
         ) { key, value in
-            let sender = try view.decode(.conversations, [UInt8](key)) {
-                try UserRow(decoding: [UInt8](value)).user
-            }
+            let sender: UserID = try view.row(.conversations, key, value: value)
             if sender != asker { left -= 1 }
             return left > 0
         }

@@ -6,7 +6,7 @@ import LSMTree
 extension ChatQueries {
     /// What is kept about an upload, or nil.
     package func blob(_ blob: BlobID) throws -> BlobRecord? {
-        try view.row(.media, KeySchema.blob(blob), BlobRow.self)?.record
+        try view.row(.media, KeySchema.blob(blob), BlobRecord.self)
     }
 
     /// The name of a file as it is shown at a place now, empty for a picture of somebody; nil when

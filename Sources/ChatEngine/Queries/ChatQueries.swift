@@ -75,7 +75,7 @@ package struct ChatQueries<View: RowView> {
     package func lastSeen(_ user: UserID, asker: UserID) throws -> Milliseconds? {
         let profile: ProfileRow? = try view.row(.accounts, KeySchema.profile(user))
         guard user == asker || profile?.isLastSeenVisible ?? false else { return nil }
-        return try view.row(.presence, KeySchema.lastSeen(user), NumberRow.self)?.value
+        return try view.row(.presence, KeySchema.lastSeen(user), UInt64.self)
     }
 
     /// What an earlier try of a change came to, while that is remembered. The media of its content

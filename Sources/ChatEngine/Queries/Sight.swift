@@ -102,9 +102,7 @@ extension RowView {
             .conversations, from: KeySchema.formerTitle(conversation, until: seq &+ 1),
             to: KeySchema.formerTitle(conversation, until: .max), isReversed: false
         ) { key, value in
-            title = try decode(.conversations, [UInt8](key)) {
-                try TextRow(decoding: [UInt8](value)).text
-            }
+            title = try row(.conversations, key, value: value)
             return false
         }
         return title

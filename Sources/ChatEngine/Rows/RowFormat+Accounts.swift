@@ -5,36 +5,25 @@ import ChatModel
 struct ProfileRow: StoredRow {
     var name: String
     var displayName: String
-    var avatar: String
-    var isLastSeenVisible: Bool
+    var avatar = ""
+    var isLastSeenVisible = true
     /// When the shown name or the picture was last changed, if since version 0.1.0.
     var changedMs: Milliseconds?
 
-    init(name: String, displayName: String, avatar: String = "", isLastSeenVisible: Bool = true) {
-        self.name = name
-        self.displayName = displayName
-        self.avatar = avatar
-        self.isLastSeenVisible = isLastSeenVisible
+    static func read(_ reader: inout ByteReader) throws -> Self {
+        var row = ProfileRow(
+            name: try reader.readText(), displayName: try reader.readText(),
+            avatar: try reader.readText(), isLastSeenVisible: try reader.readFlag())
+        row.changedMs = try RowFormat.readRest(&reader)
+        return row
     }
 
-    init(decoding bytes: [UInt8]) throws {
-        self = try RowFormat.read(bytes) { reader in
-            var row = ProfileRow(
-                name: try reader.readText(), displayName: try reader.readText(),
-                avatar: try reader.readText(), isLastSeenVisible: try reader.readFlag())
-            row.changedMs = try RowFormat.readRest(&reader)
-            return row
-        }
-    }
-
-    func encoded() -> [UInt8] {
-        RowFormat.write { writer in
-            writer.write(text: name)
-            writer.write(text: displayName)
-            writer.write(text: avatar)
-            writer.write(flag: isLastSeenVisible)
-            if let changedMs { writer.write(varint: changedMs) }
-        }
+    func write(to writer: inout ByteWriter) {
+        writer.write(text: name)
+        writer.write(text: displayName)
+        writer.write(text: avatar)
+        writer.write(flag: isLastSeenVisible)
+        if let changedMs { writer.write(varint: changedMs) }
     }
 }
 
@@ -45,12 +34,6 @@ struct DeviceRow: StoredRow {
     /// The last use that was noted.
     var usedAtMs: Milliseconds?
 
-    init(createdAtMs: Milliseconds, name: String, usedAtMs: Milliseconds? = nil) {
-        self.createdAtMs = createdAtMs
-        self.name = name
-        self.usedAtMs = usedAtMs
-    }
-
     /// When it was last used, to a day.
     var lastUsedMs: Milliseconds { usedAtMs ?? createdAtMs }
 
@@ -59,21 +42,17 @@ struct DeviceRow: StoredRow {
         max(nowMs, lastUsedMs) - min(nowMs, lastUsedMs) >= 86_400_000
     }
 
-    init(decoding bytes: [UInt8]) throws {
-        self = try RowFormat.read(bytes) { reader in
-            var row = DeviceRow(
-                createdAtMs: try reader.readVarint(), name: try reader.readText())
-            row.usedAtMs = try RowFormat.readRest(&reader)
-            return row
-        }
+    static func read(_ reader: inout ByteReader) throws -> Self {
+        var row = DeviceRow(
+            createdAtMs: try reader.readVarint(), name: try reader.readText())
+        row.usedAtMs = try RowFormat.readRest(&reader)
+        return row
     }
 
-    func encoded() -> [UInt8] {
-        RowFormat.write { writer in
-            writer.write(varint: createdAtMs)
-            writer.write(text: name)
-            if let usedAtMs { writer.write(varint: usedAtMs) }
-        }
+    func write(to writer: inout ByteWriter) {
+        writer.write(varint: createdAtMs)
+        writer.write(text: name)
+        if let usedAtMs { writer.write(varint: usedAtMs) }
     }
 }
 
@@ -88,48 +67,35 @@ struct FeedRow: StoredRow {
     /// The conversation has its row in the index of large ones.
     var isLarge: Bool
 
-    init(
-        position: FeedPosition, head: EntrySequence, m: MessageNumber, change: UInt64,
-        leftSeq: EntrySequence?, isLarge: Bool
-    ) {
-        self.position = position
-        self.head = head
-        self.m = m
-        self.change = change
-        self.leftSeq = leftSeq
-        self.isLarge = isLarge
+    static func read(_ reader: inout ByteReader) throws -> Self {
+        FeedRow(
+            position: try reader.readVarint(), head: try reader.readVarint(),
+            m: try reader.readVarint(), change: try reader.readVarint(),
+            leftSeq: try reader.readOptionalVarint(), isLarge: try reader.readFlag())
     }
 
-    init(decoding bytes: [UInt8]) throws {
-        self = try RowFormat.read(bytes) { reader in
-            FeedRow(
-                position: try reader.readVarint(), head: try reader.readVarint(),
-                m: try reader.readVarint(), change: try reader.readVarint(),
-                leftSeq: try reader.readOptionalVarint(), isLarge: try reader.readFlag())
-        }
-    }
-
-    func encoded() -> [UInt8] {
-        RowFormat.write { writer in
-            writer.write(varint: position)
-            writer.write(varint: head)
-            writer.write(varint: m)
-            writer.write(varint: change)
-            writer.write(optionalVarint: leftSeq)
-            writer.write(flag: isLarge)
-        }
+    func write(to writer: inout ByteWriter) {
+        writer.write(varint: position)
+        writer.write(varint: head)
+        writer.write(varint: m)
+        writer.write(varint: change)
+        writer.write(optionalVarint: leftSeq)
+        writer.write(flag: isLarge)
     }
 }
 
-/// An upload.
-struct BlobRow: StoredRow {
-    var record: BlobRecord
-
-    init(_ record: BlobRecord) { self.record = record }
-
-    init(decoding bytes: [UInt8]) throws {
-        self.record = try RowFormat.read(bytes) { try CommandCodec.readBlob(&$0) }
+extension BlobRecord: StoredRow {
+    static func read(_ reader: inout ByteReader) throws -> Self {
+        try CommandCodec.readBlob(&reader)
     }
 
-    func encoded() -> [UInt8] { RowFormat.write { CommandCodec.write(record, to: &$0) } }
+    func write(to writer: inout ByteWriter) { CommandCodec.write(self, to: &writer) }
+}
+
+extension ClusterMap: StoredRow {
+    static func read(_ reader: inout ByteReader) throws -> Self { try Self(from: &reader) }
+}
+
+extension ClusterKey: StoredRow {
+    static func read(_ reader: inout ByteReader) throws -> Self { try Self(from: &reader) }
 }

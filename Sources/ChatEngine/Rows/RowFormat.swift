@@ -9,22 +9,6 @@ import ChatModel
 enum RowFormat {
     static let version: UInt8 = 1
 
-    static func write(_ body: (inout ByteWriter) -> Void) -> [UInt8] {
-        var writer = ByteWriter(capacity: 48)
-        writer.write(version)
-        body(&writer)
-        return writer.bytes
-    }
-
-    static func read<Row>(
-        _ bytes: [UInt8], _ body: (inout ByteReader) throws -> Row
-    ) throws -> Row {
-        try ByteReader.readAll(bytes) { reader in
-            try expectVersion(&reader)
-            return try body(&reader)
-        }
-    }
-
     /// What stands at the end of a row only when it is not 0.
     static func readRest(_ reader: inout ByteReader) throws(DecodeError) -> UInt64? {
         guard reader.remaining > 0 else { return nil }
@@ -42,10 +26,30 @@ enum RowFormat {
     }
 }
 
-/// A row's value and its bytes.
+/// A row's value: the version, then its fields.
 protocol StoredRow: Equatable, Sendable {
-    init(decoding bytes: [UInt8]) throws
-    func encoded() -> [UInt8]
+    /// False for a row that places the version among its fields.
+    static var startsWithVersion: Bool { get }
+    static func read(_ reader: inout ByteReader) throws -> Self
+    func write(to writer: inout ByteWriter)
+}
+
+extension StoredRow {
+    static var startsWithVersion: Bool { true }
+
+    init(decoding bytes: [UInt8]) throws {
+        self = try ByteReader.readAll(bytes) { reader in
+            if Self.startsWithVersion { try RowFormat.expectVersion(&reader) }
+            return try Self.read(&reader)
+        }
+    }
+
+    func encoded() -> [UInt8] {
+        var writer = ByteWriter(capacity: 48)
+        if Self.startsWithVersion { writer.write(RowFormat.version) }
+        write(to: &writer)
+        return writer.bytes
+    }
 }
 
 /// What a conversation is and how far it has come.
@@ -67,45 +71,34 @@ struct HeadRow: StoredRow {
     /// What was written while the clock was wrong.
     var eras = EntryEras()
 
-    init(kind: ConversationKind, createdBy: UserID, lastAtMs: Milliseconds, title: String) {
-        self.kind = kind
-        self.createdBy = createdBy
-        self.lastAtMs = lastAtMs
-        self.title = title
+    static func read(_ reader: inout ByteReader) throws -> Self {
+        guard let kind = ConversationKind(rawValue: try reader.readByte()) else {
+            throw DecodeError.invalid(offset: 1, what: "conversation kind")
+        }
+        let counters = try (0..<5).map { _ in try reader.readVarint() }
+        var row = HeadRow(
+            kind: kind, createdBy: try reader.readID(), lastAtMs: try reader.readVarint(),
+            title: try reader.readText())
+        (row.seq, row.m, row.change) = (counters[0], counters[1], counters[2])
+        (row.memberCount, row.ownerCount) = (counters[3], counters[4])
+        guard row.m <= row.seq else { throw DecodeError.invalid(offset: 3, what: "m") }
+        if reader.remaining == 0 { return row }
+        let openSince = try reader.readVarint()
+        row.openSince = openSince > 0 ? openSince : nil
+        if reader.remaining > 0 || openSince == 0 { row.eras = try EntryEras(&reader) }
+        return row
     }
 
-    init(decoding bytes: [UInt8]) throws {
-        self = try RowFormat.read(bytes) { reader in
-            guard let kind = ConversationKind(rawValue: try reader.readByte()) else {
-                throw DecodeError.invalid(offset: 1, what: "conversation kind")
-            }
-            let counters = try (0..<5).map { _ in try reader.readVarint() }
-            var row = HeadRow(
-                kind: kind, createdBy: try reader.readID(), lastAtMs: try reader.readVarint(),
-                title: try reader.readText())
-            (row.seq, row.m, row.change) = (counters[0], counters[1], counters[2])
-            (row.memberCount, row.ownerCount) = (counters[3], counters[4])
-            guard row.m <= row.seq else { throw DecodeError.invalid(offset: 3, what: "m") }
-            if reader.remaining == 0 { return row }
-            let openSince = try reader.readVarint()
-            row.openSince = openSince > 0 ? openSince : nil
-            if reader.remaining > 0 || openSince == 0 { row.eras = try EntryEras(&reader) }
-            return row
+    func write(to writer: inout ByteWriter) {
+        writer.write(kind.rawValue)
+        for counter in [seq, m, change, memberCount, ownerCount] {
+            writer.write(varint: counter)
         }
-    }
-
-    func encoded() -> [UInt8] {
-        RowFormat.write { writer in
-            writer.write(kind.rawValue)
-            for counter in [seq, m, change, memberCount, ownerCount] {
-                writer.write(varint: counter)
-            }
-            writer.write(id: createdBy)
-            writer.write(varint: lastAtMs)
-            writer.write(text: title)
-            if openSince != nil || !eras.isEmpty { writer.write(varint: openSince ?? 0) }
-            if !eras.isEmpty { eras.write(&writer) }
-        }
+        writer.write(id: createdBy)
+        writer.write(varint: lastAtMs)
+        writer.write(text: title)
+        if openSince != nil || !eras.isEmpty { writer.write(varint: openSince ?? 0) }
+        if !eras.isEmpty { eras.write(&writer) }
     }
 }
 
@@ -147,43 +140,30 @@ struct MemberRow: StoredRow {
 
     private static let notTakenPart: UInt8 = 0x80
 
-    init(
-        role: Role, joinedSeq: EntrySequence, floor: EntrySequence, joinedM: MessageNumber,
-        left: LeftMark? = nil
-    ) {
-        self.role = role
-        self.joinedSeq = joinedSeq
-        self.floor = floor
-        self.joinedM = joinedM
-        self.left = left
-    }
-
-    init(decoding bytes: [UInt8]) throws {
-        self = try RowFormat.read(bytes) { reader in
-            let roles = try reader.readByte()
-            guard let role = Role(rawValue: roles & ~Self.notTakenPart) else {
-                throw DecodeError.invalid(offset: 1, what: "role")
-            }
-            var row = MemberRow(
-                role: role, joinedSeq: try reader.readVarint(),
-                floor: try reader.readVarint(), joinedM: try reader.readVarint())
-            guard row.floor >= 1, row.floor <= row.joinedSeq else {
-                throw DecodeError.invalid(offset: 2, what: "floor")
-            }
-            row.hasTakenPart = roles & Self.notTakenPart == 0
-            let start = reader.offset
-            let left = try reader.readByte()
-            guard left <= 2 else { throw DecodeError.invalid(offset: start, what: "left") }
-            if left > 0 {
-                row.left = LeftMark(
-                    seq: try reader.readVarint(), m: try reader.readVarint(),
-                    memberCount: left == 2 ? try reader.readVarint() : 0)
-            }
-            if reader.remaining > 0 {
-                row.earlier = try Self.readEarlier(&reader, below: row.floor)
-            }
-            return row
+    static func read(_ reader: inout ByteReader) throws -> Self {
+        let roles = try reader.readByte()
+        guard let role = Role(rawValue: roles & ~Self.notTakenPart) else {
+            throw DecodeError.invalid(offset: 1, what: "role")
         }
+        var row = MemberRow(
+            role: role, joinedSeq: try reader.readVarint(),
+            floor: try reader.readVarint(), joinedM: try reader.readVarint())
+        guard row.floor >= 1, row.floor <= row.joinedSeq else {
+            throw DecodeError.invalid(offset: 2, what: "floor")
+        }
+        row.hasTakenPart = roles & Self.notTakenPart == 0
+        let start = reader.offset
+        let left = try reader.readByte()
+        guard left <= 2 else { throw DecodeError.invalid(offset: start, what: "left") }
+        if left > 0 {
+            row.left = LeftMark(
+                seq: try reader.readVarint(), m: try reader.readVarint(),
+                memberCount: left == 2 ? try reader.readVarint() : 0)
+        }
+        if reader.remaining > 0 {
+            row.earlier = try Self.readEarlier(&reader, below: row.floor)
+        }
+        return row
     }
 
     private static func readEarlier(
@@ -204,26 +184,24 @@ struct MemberRow: StoredRow {
         return earlier
     }
 
-    func encoded() -> [UInt8] {
-        RowFormat.write { writer in
-            writer.write(role.rawValue | (hasTakenPart ? 0 : Self.notTakenPart))
-            writer.write(varint: joinedSeq)
-            writer.write(varint: floor)
-            writer.write(varint: joinedM)
-            if let left {
-                writer.write(UInt8(left.memberCount > 0 ? 2 : 1))
-                writer.write(varint: left.seq)
-                writer.write(varint: left.m)
-                if left.memberCount > 0 { writer.write(varint: left.memberCount) }
-            } else {
-                writer.write(UInt8(0))
-            }
-            if earlier.ranges.isEmpty { return }
-            writer.write(varint: UInt64(earlier.ranges.count))
-            for range in earlier.ranges {
-                writer.write(varint: range.lowerBound)
-                writer.write(varint: range.upperBound)
-            }
+    func write(to writer: inout ByteWriter) {
+        writer.write(role.rawValue | (hasTakenPart ? 0 : Self.notTakenPart))
+        writer.write(varint: joinedSeq)
+        writer.write(varint: floor)
+        writer.write(varint: joinedM)
+        if let left {
+            writer.write(UInt8(left.memberCount > 0 ? 2 : 1))
+            writer.write(varint: left.seq)
+            writer.write(varint: left.m)
+            if left.memberCount > 0 { writer.write(varint: left.memberCount) }
+        } else {
+            writer.write(UInt8(0))
+        }
+        if earlier.ranges.isEmpty { return }
+        writer.write(varint: UInt64(earlier.ranges.count))
+        for range in earlier.ranges {
+            writer.write(varint: range.lowerBound)
+            writer.write(varint: range.upperBound)
         }
     }
 }
@@ -236,32 +214,22 @@ struct MarkRow: StoredRow {
     /// Messages above `read` that are the member's own: nobody has those to read.
     var own: UInt64 = 0
 
-    init(delivered: EntrySequence, read: EntrySequence, readM: MessageNumber) {
-        self.delivered = delivered
-        self.read = read
-        self.readM = readM
+    static func read(_ reader: inout ByteReader) throws -> Self {
+        var row = MarkRow(
+            delivered: try reader.readVarint(), read: try reader.readVarint(),
+            readM: try reader.readVarint())
+        row.own = try RowFormat.readRest(&reader) ?? 0
+        guard row.readM <= row.read, row.read <= row.delivered else {
+            throw DecodeError.invalid(offset: 1, what: "marks")
+        }
+        return row
     }
 
-    init(decoding bytes: [UInt8]) throws {
-        self = try RowFormat.read(bytes) { reader in
-            var row = MarkRow(
-                delivered: try reader.readVarint(), read: try reader.readVarint(),
-                readM: try reader.readVarint())
-            row.own = try RowFormat.readRest(&reader) ?? 0
-            guard row.readM <= row.read, row.read <= row.delivered else {
-                throw DecodeError.invalid(offset: 1, what: "marks")
-            }
-            return row
-        }
-    }
-
-    func encoded() -> [UInt8] {
-        RowFormat.write { writer in
-            writer.write(varint: delivered)
-            writer.write(varint: read)
-            writer.write(varint: readM)
-            if own > 0 { writer.write(varint: own) }
-        }
+    func write(to writer: inout ByteWriter) {
+        writer.write(varint: delivered)
+        writer.write(varint: read)
+        writer.write(varint: readM)
+        if own > 0 { writer.write(varint: own) }
     }
 }
 
@@ -276,75 +244,41 @@ struct DedupRow: StoredRow {
 
     /// Instead of the hash of what was erased.
     static let forgotten: UInt64 = 0
+    /// The tree expects the expiry in the first bytes.
+    static let startsWithVersion = false
 
-    init(
-        expiryMs: Milliseconds, seq: EntrySequence, m: MessageNumber, atMs: Milliseconds,
-        contentHash: UInt64
-    ) {
-        self.expiryMs = expiryMs
-        self.seq = seq
-        self.m = m
-        self.atMs = atMs
-        self.contentHash = contentHash
+    static func read(_ reader: inout ByteReader) throws -> Self {
+        let expiryMs = try reader.readFixed(UInt64.self)
+        try RowFormat.expectVersion(&reader)
+        return DedupRow(
+            expiryMs: expiryMs, seq: try reader.readVarint(), m: try reader.readVarint(),
+            atMs: try reader.readVarint(), contentHash: try reader.readFixed(UInt64.self))
     }
 
-    init(decoding bytes: [UInt8]) throws {
-        self = try ByteReader.readAll(bytes) { reader in
-            let expiryMs = try reader.readFixed(UInt64.self)
-            try RowFormat.expectVersion(&reader)
-            return DedupRow(
-                expiryMs: expiryMs, seq: try reader.readVarint(), m: try reader.readVarint(),
-                atMs: try reader.readVarint(), contentHash: try reader.readFixed(UInt64.self))
-        }
-    }
-
-    func encoded() -> [UInt8] {
-        var writer = ByteWriter(capacity: 40)
+    func write(to writer: inout ByteWriter) {
         writer.write(fixed: expiryMs)
         writer.write(RowFormat.version)
         writer.write(varint: seq)
         writer.write(varint: m)
         writer.write(varint: atMs)
         writer.write(fixed: contentHash)
-        return writer.bytes
     }
 }
 
-/// A lone user: whose message was erased.
-struct UserRow: StoredRow {
-    var user: UserID
-
-    init(_ user: UserID) { self.user = user }
-
-    init(decoding bytes: [UInt8]) throws {
-        self.user = try RowFormat.read(bytes) { try $0.readID() }
-    }
-
-    func encoded() -> [UInt8] { RowFormat.write { $0.write(id: user) } }
+/// The sender of an erased message.
+extension Identifier: StoredRow {
+    static func read(_ reader: inout ByteReader) throws -> Self { try reader.readID() }
+    func write(to writer: inout ByteWriter) { writer.write(id: self) }
 }
 
-/// A lone number: last seen, a work row's change, a feed's head.
-struct NumberRow: StoredRow {
-    var value: UInt64
-
-    init(_ value: UInt64) { self.value = value }
-
-    init(decoding bytes: [UInt8]) throws {
-        self.value = try RowFormat.read(bytes) { try $0.readVarint() }
-    }
-
-    func encoded() -> [UInt8] { RowFormat.write { $0.write(varint: value) } }
+/// Last seen, a work row's change, a feed's head.
+extension UInt64: StoredRow {
+    static func read(_ reader: inout ByteReader) throws -> Self { try reader.readVarint() }
+    func write(to writer: inout ByteWriter) { writer.write(varint: self) }
 }
 
-/// A lone text: a former title.
-struct TextRow: StoredRow {
-    var text: String
-
-    init(_ text: String) { self.text = text }
-
-    init(decoding bytes: [UInt8]) throws {
-        self.text = try RowFormat.read(bytes) { try $0.readText() }
-    }
-
-    func encoded() -> [UInt8] { RowFormat.write { $0.write(text: text) } }
+/// A former title.
+extension String: StoredRow {
+    static func read(_ reader: inout ByteReader) throws -> Self { try reader.readText() }
+    func write(to writer: inout ByteWriter) { writer.write(text: self) }
 }

@@ -44,6 +44,13 @@ extension RowView {
         return try decode(keyspace, key) { try Row(decoding: bytes) }
     }
 
+    /// The decoded row that a scan has found.
+    func row<Row: StoredRow>(
+        _ keyspace: Keyspace, _ key: some Sequence<UInt8>, value: UnsafeRawBufferPointer
+    ) throws -> Row {
+        try decode(keyspace, [UInt8](key)) { try Row(decoding: [UInt8](value)) }
+    }
+
     /// Runs `body`, and names the row when it finds it corrupt.
     func decode<Value>(
         _ keyspace: Keyspace, _ key: [UInt8], _ body: () throws -> Value
@@ -162,9 +169,7 @@ extension RowView {
                 throw EngineError.corruptRow(
                     keyspace: Keyspace.conversations.rawValue, key: whole, found: "a key's length")
             }
-            let row = try decode(.conversations, whole) {
-                try MemberRow(decoding: [UInt8](value))
-            }
+            let row: MemberRow = try self.row(.conversations, whole, value: value)
             return try body(user, row)
         }
     }

@@ -58,27 +58,23 @@ struct StampRow: StoredRow {
         falls.areOther(than: last.falls) && (ms > last.ms || last.ms - ms > Self.longestStepMs)
     }
 
-    init(decoding bytes: [UInt8]) throws {
-        self = try RowFormat.read(bytes) { reader in
-            var row = StampRow()
-            row.ms = try reader.readVarint()
-            row.innerMs = row.ms
-            if reader.remaining == 0 { return row }
-            row.level = ShardLevel(rawValue: try reader.readByte())
-            guard row.level > .first else { throw DecodeError.invalid(offset: 2, what: "level") }
-            row.innerMs = try reader.readVarint()
-            row.falls = try ClockFalls(&reader)
-            return row
-        }
+    static func read(_ reader: inout ByteReader) throws -> Self {
+        var row = StampRow()
+        row.ms = try reader.readVarint()
+        row.innerMs = row.ms
+        if reader.remaining == 0 { return row }
+        row.level = ShardLevel(rawValue: try reader.readByte())
+        guard row.level > .first else { throw DecodeError.invalid(offset: 2, what: "level") }
+        row.innerMs = try reader.readVarint()
+        row.falls = try ClockFalls(&reader)
+        return row
     }
 
-    func encoded() -> [UInt8] {
-        RowFormat.write { writer in
-            writer.write(varint: ms)
-            guard level > .first else { return }
-            writer.write(level.rawValue)
-            writer.write(varint: innerMs)
-            falls.write(&writer)
-        }
+    func write(to writer: inout ByteWriter) {
+        writer.write(varint: ms)
+        guard level > .first else { return }
+        writer.write(level.rawValue)
+        writer.write(varint: innerMs)
+        falls.write(&writer)
     }
 }
