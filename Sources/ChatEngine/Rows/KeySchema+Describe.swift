@@ -35,59 +35,37 @@ extension KeySchema {
             }
         }
         switch keyspace {
-        case .entries:
-            guard tail.count == 8 else { return nil }
-            return number(tail, at: 0).map { "entry \(owner) seq \($0)" }
-        case .dedup:
-            guard tail.count == 32, let user = id(tail, at: 0), let cid = id(tail, at: 16) else {
-                return nil
-            }
-            return "dedup \(owner) user \(user) cid \(cid)"
+        case .entries: return words("entry \(owner)", [.number("seq")], tail, from: 0)
+        case .dedup: return words("dedup \(owner)", [.id("user"), .id("cid")], tail, from: 0)
+        case .work:
+            guard let kind = tail.first else { return nil }
+            let parts: [Part] = tail.count > 1 ? [.id("user")] : []
+            return words("work kind \(kind) \(owner)", parts, tail, from: 1)
         default:
-            guard let field = tail.first else { return nil }
-            let rest = UnsafeRawBufferPointer(rebasing: tail[1...])
-            return fieldWords(keyspace, field, rest).map { name, more in
-                more.isEmpty ? "\(name) \(owner)" : "\(name) \(owner) \(more)"
+            guard let number = tail.first, let field = fields[keyspace]?[number] else { return nil }
+            return words("\(field.name) \(owner)", field.parts, tail, from: 1)
+        }
+    }
+
+    /// `name` and the parts; nil unless they fill `tail` exactly.
+    private static func words(
+        _ name: String, _ parts: [Part], _ tail: UnsafeRawBufferPointer, from start: Int
+    ) -> String? {
+        var words = name
+        var offset = start
+        for part in parts {
+            switch part {
+            case .id(let label):
+                guard let id = id(tail, at: offset) else { return nil }
+                words += " \(label) \(id)"
+                offset += 16
+            case .number(let label):
+                guard let number = number(tail, at: offset) else { return nil }
+                words += " \(label) \(number)"
+                offset += 8
             }
         }
-    }
-
-    private static func fieldWords(
-        _ keyspace: Keyspace, _ field: UInt8, _ rest: UnsafeRawBufferPointer
-    ) -> (String, String)? {
-        switch (keyspace, field, rest.count) {
-        case (.conversations, 0, 0): ("head", "")
-        case (.conversations, 1, 16): id(rest, at: 0).map { ("member", "user \($0)") }
-        case (.conversations, 2, 16): id(rest, at: 0).map { ("marks", "user \($0)") }
-        case (.conversations, 3, 8): number(rest, at: 0).map { ("former title", "until seq \($0)") }
-        case (.conversations, 4, 8): number(rest, at: 0).map { ("erased", "seq \($0)") }
-        case (.accounts, 0, 0): ("profile", "")
-        case (.accounts, 1, 0): ("credential", "")
-        case (.accounts, 2, 16): id(rest, at: 0).map { ("device", "device \($0)") }
-        case (.feeds, 0, 0): ("feed head", "")
-        case (.feeds, 1, 16): id(rest, at: 0).map { ("feed", "conversation \($0)") }
-        case (.feeds, 2, 24): indexWords(rest)
-        case (.feeds, 3, 16): id(rest, at: 0).map { ("large index", "conversation \($0)") }
-        case (.media, 0, 0): ("blob", "")
-        case (.media, 2, 0): ("retired blob", "")
-        case (.media, 1, 24): shownWords(rest)
-        case (.presence, 0, 0): ("last seen", "")
-        case (.work, _, 0): ("work kind \(field)", "")
-        case (.work, _, 16): id(rest, at: 0).map { ("work kind \(field)", "user \($0)") }
-        default: nil
-        }
-    }
-
-    private static func indexWords(_ rest: UnsafeRawBufferPointer) -> (String, String)? {
-        guard let position = number(rest, at: 0), let conversation = id(rest, at: 8) else {
-            return nil
-        }
-        return ("feed index", "position \(position) conversation \(conversation)")
-    }
-
-    private static func shownWords(_ rest: UnsafeRawBufferPointer) -> (String, String)? {
-        guard let blob = id(rest, at: 0), let seq = number(rest, at: 16) else { return nil }
-        return ("shown", "blob \(blob) seq \(seq)")
+        return offset == tail.count ? words : nil
     }
 
     private static func number(_ bytes: UnsafeRawBufferPointer, at offset: Int) -> UInt64? {

@@ -29,6 +29,36 @@ package enum KeySchema {
         KeyspaceOptions(.meta, name: "meta"),
     ]
 
+    /// What follows the number of a field in a key.
+    enum Part {
+        case id(String)
+        case number(String)
+    }
+
+    /// The fields of each keyspace by number, with their names for dumps. Numbers are never reused.
+    static let fields: [Keyspace: [UInt8: (name: String, parts: [Part])]] = [
+        .conversations: [
+            0: ("head", []),
+            1: ("member", [.id("user")]),
+            2: ("marks", [.id("user")]),
+            3: ("former title", [.number("until seq")]),
+            4: ("erased", [.number("seq")]),
+        ],
+        .accounts: [0: ("profile", []), 1: ("credential", []), 2: ("device", [.id("device")])],
+        .feeds: [
+            0: ("feed head", []),
+            1: ("feed", [.id("conversation")]),
+            2: ("feed index", [.number("position"), .id("conversation")]),
+            3: ("large index", [.id("conversation")]),
+        ],
+        .media: [
+            0: ("blob", []),
+            1: ("shown", [.id("blob"), .number("seq")]),
+            2: ("retired blob", []),
+        ],
+        .presence: [0: ("last seen", [])],
+    ]
+
     /// Bytes of a key that name its partition.
     package static let partitionBytes = 18
 
@@ -56,6 +86,13 @@ package enum KeySchema {
         return key.bytes
     }
 
+    private static func key(_ prefix: [UInt8], then number: UInt64) -> [UInt8] {
+        var key = OrderedKey(capacity: prefix.count + 8)
+        key.append(raw: prefix)
+        key.append(number)
+        return key.bytes
+    }
+
     /// `entries`: one entry.
     package static func entry(_ conversation: ConversationID, _ seq: EntrySequence) -> [UInt8] {
         var key = partition(conversation, capacity: 26)
@@ -76,18 +113,12 @@ package enum KeySchema {
     static func formerTitle(
         _ conversation: ConversationID, until seq: EntrySequence
     ) -> [UInt8] {
-        var key = partition(conversation)
-        key.append(UInt8(3))
-        key.append(seq)
-        return key.bytes
+        key(key(conversation, 3), then: seq)
     }
 
     /// That a message was erased.
     static func erased(_ conversation: ConversationID, _ seq: EntrySequence) -> [UInt8] {
-        var key = partition(conversation)
-        key.append(UInt8(4))
-        key.append(seq)
-        return key.bytes
+        key(key(conversation, 4), then: seq)
     }
 
     static func profile(_ user: UserID) -> [UInt8] { key(user, 0) }
@@ -101,10 +132,7 @@ package enum KeySchema {
     }
     static func feedIndex(_ user: UserID) -> [UInt8] { key(user, 2) }
     static func feedIndex(_ user: UserID, from position: FeedPosition) -> [UInt8] {
-        var key = partition(user)
-        key.append(UInt8(2))
-        key.append(position)
-        return key.bytes
+        key(key(user, 2), then: position)
     }
     static func feedIndex(
         _ user: UserID, _ position: FeedPosition, _ conversation: ConversationID
@@ -134,10 +162,7 @@ package enum KeySchema {
     static func shown(
         _ conversation: ConversationID, _ blob: BlobID, at seq: EntrySequence
     ) -> [UInt8] {
-        var key = OrderedKey(capacity: 43)
-        key.append(raw: shown(conversation, blob))
-        key.append(seq)
-        return key.bytes
+        key(shown(conversation, blob), then: seq)
     }
 
     static func lastSeen(_ user: UserID) -> [UInt8] { key(user, 0) }
@@ -162,10 +187,7 @@ package enum KeySchema {
     static func changedProfile(
         _ shard: UInt16, at ms: Milliseconds, _ user: UserID? = nil
     ) -> [UInt8] {
-        var key = OrderedKey(capacity: 43)
-        key.append(raw: own(shard, field: 3))
-        key.append(ms)
-        return key.bytes + (user?.bytes ?? [])
+        key(own(shard, field: 3), then: ms) + (user?.bytes ?? [])
     }
 
     private static func own(_ shard: UInt16, field: UInt8) -> [UInt8] {
