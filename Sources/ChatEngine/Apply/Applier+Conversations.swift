@@ -76,7 +76,7 @@ extension Applier {
         }
         head.memberCount = UInt64(everyone.count)
         head.ownerCount = 1
-        noteChange(conversation, &head, cameOrWent: isSmall(head) ? [] : everyone)
+        noteChange(conversation, &head, cameOrWent: head.isSmall(limits) ? [] : everyone)
         return .conversation(conversation, isNew: true)
     }
 
@@ -141,7 +141,7 @@ extension Applier {
                 isAtHead ? head.m : try rows.messageNumber(conversation, at: after.read)
             after.own = try ownMessages(of: user, in: conversation, head, before, upTo: after.read)
         }
-        let isShared = isSmall(head)
+        let isShared = head.isSmall(limits)
         let audience = isShared ? try audience(conversation) : nil
         rows.put(.conversations, KeySchema.marks(conversation, user), after)
         events.append(

@@ -75,7 +75,7 @@ extension Applier {
             setRole(user, row, role, in: conversation, by: actor, &head, hears: audience)
         }
         head.memberCount += UInt64(joining.count)
-        let wasSmall = isSmall(before)
+        let wasSmall = before.isSmall(limits)
         noteChange(conversation, &head, wasSmall: wasSmall, cameOrWent: wasSmall ? [] : joining)
         return .done
     }
@@ -141,7 +141,7 @@ extension Applier {
         rows.put(.conversations, KeySchema.member(conversation, user), row)
         head.memberCount &-= 1
         audiences.set(conversation, audience.removing(user))
-        noteChange(conversation, &head, wasSmall: isSmall(before), cameOrWent: [user])
+        noteChange(conversation, &head, wasSmall: before.isSmall(limits), cameOrWent: [user])
         return .done
     }
 

@@ -133,7 +133,7 @@ struct Applier {
     ) {
         head.change += 1
         rows.put(.conversations, KeySchema.head(conversation), head)
-        let isForAll = !isQuiet && (wasSmall || isSmall(head))
+        let isForAll = !isQuiet && (wasSmall || head.isSmall(limits))
         let change = head.change
         if isForAll { rows.put(.work, KeySchema.work(conversation, .feeds), change) }
         for user in users {
@@ -141,10 +141,5 @@ struct Applier {
         }
         guard isForAll || !users.isEmpty else { return }
         events.append(.work(conversation: conversation, kind: .feeds, change: head.change))
-    }
-
-    /// Whether members of the conversation see each other's marks and hear through their feeds.
-    func isSmall(_ head: HeadRow) -> Bool {
-        head.memberCount <= UInt64(clamping: limits.smallGroupMembers)
     }
 }

@@ -20,7 +20,7 @@ extension ChatQueries {
                     + "conversation at \(member.left?.seq ?? 0)"
             }
             let row: FeedRow? = try view.row(.feeds, KeySchema.feed(user, conversation))
-            if leftSeq == nil, isSmall(head), row?.head != head.seq {
+            if leftSeq == nil, head.isSmall(limits), row?.head != head.seq {
                 problem =
                     "the feed of \(user) has \(conversation) up to \(row?.head ?? 0), it ends at "
                     + "\(head.seq)"

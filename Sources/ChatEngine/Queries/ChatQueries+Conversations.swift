@@ -47,7 +47,7 @@ extension ChatQueries {
         let (seq, m) = (sight.last, sight.m)
         let own = try view.marks(conversation, asker, member)
         var marks: [MarkView] = []
-        if member.left == nil, isSmall(head) {
+        if member.left == nil, head.isSmall(limits) {
             try view.scanMembers(conversation) { user, row in
                 if user != asker, row.left == nil {
                     let mark = try view.marks(conversation, user, row)
@@ -120,7 +120,7 @@ extension ChatQueries {
             let mark = try view.marks(conversation, user, row)
             return MarkView(user: user, delivered: mark.delivered, read: mark.read)
         }
-        guard isSmall(head) else {
+        guard head.isSmall(limits) else {
             return ListView(items: [try mark(of: asker, member)], cursor: nil)
         }
         return try list(conversation, cursor, limit, mark)

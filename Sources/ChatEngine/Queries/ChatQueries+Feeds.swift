@@ -135,7 +135,7 @@ extension ChatQueries {
             let touch = FeedTouch(
                 conversation: conversation, change: head.change,
                 head: member.left?.seq ?? head.seq, m: member.left?.m ?? head.m,
-                leftSeq: Self.leftSeq(member), isLarge: !isSmall(head))
+                leftSeq: Self.leftSeq(member), isLarge: !head.isSmall(limits))
             touches.append(FeedWork.Touch(user: user, touch: touch))
         }
         return FeedWork(conversation: conversation, change: head.change, touches: touches)

@@ -16,7 +16,7 @@ extension ChatQueries {
         of conversation: ConversationID, asker: UserID
     ) throws -> Audience? {
         guard try isMember(asker, of: conversation), let head = try view.head(conversation),
-            isSmall(head)
+            head.isSmall(limits)
         else { return nil }
         return try audience(of: conversation)
     }

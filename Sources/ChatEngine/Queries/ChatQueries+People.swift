@@ -7,7 +7,7 @@ extension ChatQueries {
     /// Those of `others` who share a direct conversation or a small group with a user and have
     /// taken part in it: who was only put into one shows nobody whether they are there.
     package func contacts(of user: UserID, among others: Set<UserID>) throws -> Set<UserID> {
-        try company(of: user, among: others, isShared: isSmall) { $0.isContact }
+        try company(of: user, among: others, isShared: { $0.isSmall(limits) }) { $0.isContact }
     }
 
     /// Those of `others` who share any conversation with a user: they see each other's names.

@@ -130,8 +130,4 @@ package struct ChatQueries<View: RowView> {
         }
         return (position, ConversationID(high: high, low: low))
     }
-
-    func isSmall(_ head: HeadRow) -> Bool {
-        head.memberCount <= UInt64(clamping: limits.smallGroupMembers)
-    }
 }

@@ -71,6 +71,11 @@ struct HeadRow: StoredRow {
     /// What was written while the clock was wrong.
     var eras = EntryEras()
 
+    /// Whether members see each other's marks and hear through their feeds.
+    func isSmall(_ limits: Limits) -> Bool {
+        memberCount <= UInt64(clamping: limits.smallGroupMembers)
+    }
+
     static func read(_ reader: inout ByteReader) throws -> Self {
         guard let kind = ConversationKind(rawValue: try reader.readByte()) else {
             throw DecodeError.invalid(offset: 1, what: "conversation kind")
