@@ -67,9 +67,7 @@ package enum CommandCodec {
         case .updateProfile: 4
         case .createDirect: 5
         case .createGroup: 6
-        case .message(_, _, _, .send): 7
-        case .message(_, _, _, .edit): 8
-        case .message(_, _, _, .erase): 9
+        case .message(_, _, _, let change): change.kind
         case .changeMembers: 10
         case .setTitle: 11
         case .mark: 12
@@ -93,12 +91,9 @@ package enum CommandCodec {
                 writer.write(flag: peer != nil)
                 if let peer { writer.write(id: peer) }
             }
-            write(by, to: &writer)
-            switch change {
-            case .send: break
-            case .edit(let target, _), .erase(let target): writer.write(varint: target)
-            }
-            if let content = change.content { EntryCodec.write(content, to: &writer) }
+            writer.write(id: by.user)
+            writer.write(id: by.cid)
+            change.write(to: &writer)
         case .changeMembers(let conversation, let by, let users, let role):
             writer.write(id: conversation)
             writer.write(id: by)
@@ -163,24 +158,8 @@ package enum CommandCodec {
     private static func readInConversation(
         _ kind: UInt8, _ reader: inout ByteReader
     ) throws(DecodeError) -> Command {
-        guard (7...14).contains(kind) || kind == 20 else {
-            throw .invalid(offset: 0, what: "command kind")
-        }
         let conversation = try reader.readID(ConversationID.self)
         switch kind {
-        case 7:
-            let peer: UserID? = try reader.readFlag() ? try reader.readID() : nil
-            return .message(
-                in: conversation, peer: peer, by: try readAuthor(&reader),
-                .send(try EntryCodec.readContent(&reader)))
-        case 8:
-            return .message(
-                in: conversation, peer: nil, by: try readAuthor(&reader),
-                .edit(try reader.readVarint(), try EntryCodec.readContent(&reader)))
-        case 9:
-            return .message(
-                in: conversation, peer: nil, by: try readAuthor(&reader),
-                .erase(try reader.readVarint()))
         case 10:
             let by = try reader.readID(UserID.self)
             let users = try reader.readIDs(UserID.self)
@@ -199,27 +178,24 @@ package enum CommandCodec {
         case 20:
             return .setHistory(
                 conversation: conversation, by: try reader.readID(), isOpen: try reader.readFlag())
-        default:
+        case 14:
             let start = reader.offset
             guard let work = WorkKind(rawValue: try reader.readByte()) else {
                 throw .invalid(offset: start, what: "work kind")
             }
             return .clearWork(
                 conversation: conversation, work: work, change: try reader.readVarint())
+        default:
+            let hasPeer = kind == MessageChange.sendKind ? try reader.readFlag() : false
+            return .message(
+                in: conversation, peer: hasPeer ? try reader.readID() : nil,
+                by: Author(user: try reader.readID(), cid: try reader.readID()),
+                try MessageChange(kind: kind, from: &reader))
         }
     }
 }
 
 extension CommandCodec {
-    private static func write(_ author: Author, to writer: inout ByteWriter) {
-        writer.write(id: author.user)
-        writer.write(id: author.cid)
-    }
-
-    private static func readAuthor(_ reader: inout ByteReader) throws(DecodeError) -> Author {
-        Author(user: try reader.readID(), cid: try reader.readID())
-    }
-
     private static func write(_ account: NewAccount, to writer: inout ByteWriter) {
         writer.write(id: account.user)
         writer.write(text: account.name)

@@ -1,3 +1,5 @@
+package import Bytes
+
 /// What somebody does to the messages of a conversation. It comes with an id of theirs, under which
 /// it happens once, however often it is asked for.
 package enum MessageChange: Equatable, Sendable {
@@ -8,21 +10,19 @@ package enum MessageChange: Equatable, Sendable {
     /// Takes a message away for all: one's own, or as admin of a group.
     case erase(EntrySequence)
 
-    /// Its number, and the earlier message that it is about or 0: two changes under one id are the
-    /// same only if these are.
-    package var operation: (number: UInt8, target: EntrySequence) {
-        switch self {
-        case .send: (1, 0)
-        case .edit(let target, _): (2, target)
-        case .erase(let target): (3, target)
-        }
-    }
-
     /// What is said, if anything.
     package var content: MessageContent? {
         switch self {
         case .send(let content), .edit(_, let content): content
         case .erase: nil
+        }
+    }
+
+    /// Whether it adds to what is stored, so that a nearly full disk refuses it.
+    package var isAddition: Bool {
+        switch self {
+        case .send, .edit: true
+        case .erase: false
         }
     }
 
@@ -32,6 +32,58 @@ package enum MessageChange: Equatable, Sendable {
         case .send: .send(content)
         case .edit(let target, _): .edit(target, content)
         case .erase: self
+        }
+    }
+}
+
+/// The bytes of a change in a command. Layout: docs/formats/commands.md.
+extension MessageChange {
+    static let sendKind: UInt8 = 7
+
+    /// The kind of its command; ``CommandCodec`` has the other kinds.
+    var kind: UInt8 {
+        switch self {
+        case .send: Self.sendKind
+        case .edit: 8
+        case .erase: 9
+        }
+    }
+
+    init(kind: UInt8, from reader: inout ByteReader) throws(DecodeError) {
+        switch kind {
+        case Self.sendKind: self = .send(try EntryCodec.readContent(&reader))
+        case 8: self = .edit(try reader.readVarint(), try EntryCodec.readContent(&reader))
+        case 9: self = .erase(try reader.readVarint())
+        default: throw .invalid(offset: 0, what: "command kind")
+        }
+    }
+
+    func write(to writer: inout ByteWriter) {
+        writeTarget(to: &writer)
+        if let content { EntryCodec.write(content, to: &writer) }
+    }
+
+    /// Appends what the sender chose: two changes under one id are the same if these bytes are.
+    /// Files count by id and name, since the server fills in the rest.
+    package func writeChoice(to writer: inout ByteWriter) {
+        writer.write(kind - Self.sendKind + 1)
+        if case .send = self { writer.write(varint: 0) }
+        writeTarget(to: &writer)
+        let content = content ?? MessageContent(text: "")
+        writer.write(text: content.text)
+        writer.write(optionalVarint: content.replyTo)
+        writer.write(ids: content.mentions)
+        for item in content.media {
+            writer.write(id: item.blob)
+            writer.write(text: item.name)
+        }
+    }
+
+    /// Appends all but the content.
+    private func writeTarget(to writer: inout ByteWriter) {
+        switch self {
+        case .send: break
+        case .edit(let target, _), .erase(let target): writer.write(varint: target)
         }
     }
 }

@@ -85,9 +85,6 @@ package enum ClientFrameDecoder {
     ) throws(ServiceError) -> ClientFrameBody {
         switch wire {
         case .auth(let auth): return try authBody(auth, limits)
-        case .send(let send): return .message(try self.send(send, limits))
-        case .edit(let edit): return .message(try self.edit(edit, limits))
-        case .erase(let erase): return .message(try self.erase(erase))
         case .mark(let marks): return .mark(try markRequests(marks, limits))
         case .typing(let typing):
             return .typing(try FieldReader.identifier(typing.conversation, "typing.conversation"))
@@ -101,6 +98,7 @@ package enum ClientFrameDecoder {
             return .unwatch(conversations: conversations, users: users)
         case .activity(let activity): return .activity(isActive: activity.active)
         case .ping(let ping): return .ping(feed: ping.hasFeed ? ping.feed : nil)
+        default: return .message(try message(wire, limits))
         }
     }
 

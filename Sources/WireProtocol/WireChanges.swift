@@ -1,8 +1,53 @@
 internal import ChatModel
 
+/// The frames that change an earlier message.
+private protocol WireChange {
+    var conversation: String { get set }
+    var target: UInt64 { get set }
+    var cid: String { get set }
+    init()
+}
+
+extension WireEdit: WireChange {}
+extension WireErase: WireChange {}
+
+extension WireChange {
+    init(_ request: MessageRequest, _ target: EntrySequence) {
+        self.init()
+        conversation = request.conversation?.description ?? ""
+        self.target = target
+        cid = request.cid.description
+    }
+
+    func request(
+        _ name: String, _ change: (EntrySequence) throws(ServiceError) -> MessageChange
+    ) throws(ServiceError) -> MessageRequest {
+        let id: ConversationID = try FieldReader.identifier(conversation, "\(name).conversation")
+        let seq = try FieldReader.sequence(target, "\(name).target")
+        return MessageRequest(
+            .conversation(id), cid: try FieldReader.identifier(cid, "\(name).cid"), try change(seq))
+    }
+}
+
 /// Changes to messages, as clients ask for them: the server's side.
 extension ClientFrameDecoder {
-    static func send(
+    static func message(
+        _ wire: WireClientFrame.OneOf_Body, _ limits: Limits
+    ) throws(ServiceError) -> MessageRequest {
+        switch wire {
+        case .send(let send): return try self.send(send, limits)
+        case .edit(let edit):
+            return try edit.request("edit") { target throws(ServiceError) in
+                .edit(target, try FieldReader.content(edit, "edit.", limits, isEdit: true))
+            }
+        case .erase(let erase):
+            guard erase.forAll else { throw FieldReader.refusal("erase.forAll", "must be true") }
+            return try erase.request("erase") { .erase($0) }
+        default: throw FieldReader.refusal("frame", "is not known")
+        }
+    }
+
+    private static func send(
         _ send: WireSend, _ limits: Limits
     ) throws(ServiceError) -> MessageRequest {
         let target: SendTarget
@@ -17,29 +62,11 @@ extension ClientFrameDecoder {
             content: try FieldReader.content(send, "send.", limits))
     }
 
-    static func edit(
-        _ edit: WireEdit, _ limits: Limits
-    ) throws(ServiceError) -> MessageRequest {
-        .edit(
-            try FieldReader.identifier(edit.conversation, "edit.conversation"),
-            target: try FieldReader.sequence(edit.target, "edit.target"),
-            cid: try FieldReader.identifier(edit.cid, "edit.cid"),
-            content: try FieldReader.content(edit, "edit.", limits, isEdit: true))
-    }
-
-    static func erase(_ erase: WireErase) throws(ServiceError) -> MessageRequest {
-        guard erase.forAll else { throw FieldReader.refusal("erase.forAll", "must be true") }
-        return .erase(
-            try FieldReader.identifier(erase.conversation, "erase.conversation"),
-            target: try FieldReader.sequence(erase.target, "erase.target"),
-            cid: try FieldReader.identifier(erase.cid, "erase.cid"))
-    }
 }
 
 /// The same changes: the client's side.
 extension ClientFrameEncoder {
     static func message(_ request: MessageRequest) -> WireClientFrame.OneOf_Body {
-        let conversation = request.conversation?.description ?? ""
         switch request.change {
         case .send(let content):
             var wire = send(content, cid: request.cid)
@@ -49,17 +76,11 @@ extension ClientFrameEncoder {
             }
             return .send(wire)
         case .edit(let target, let content):
-            var wire = WireEdit()
-            wire.conversation = conversation
-            wire.target = target
-            wire.cid = request.cid.description
+            var wire = WireEdit(request, target)
             wire.set(content)
             return .edit(wire)
         case .erase(let target):
-            var wire = WireErase()
-            wire.conversation = conversation
-            wire.target = target
-            wire.cid = request.cid.description
+            var wire = WireErase(request, target)
             wire.forAll = true
             return .erase(wire)
         }

@@ -6,24 +6,14 @@ struct SendDigest {
     let conversation: ConversationID
     let author: Author
     /// XXH3 over what the sender chose, seeded by the row's key: equal content under two ids has
-    /// two hashes. Media count by id and name; the rest is filled in by the server.
+    /// two hashes.
     let contentHash: UInt64
 
     init(_ conversation: ConversationID, _ author: Author, _ change: MessageChange) {
         self.conversation = conversation
         self.author = author
-        let (number, target) = change.operation
-        let content = change.content ?? MessageContent(text: "")
-        var writer = ByteWriter(capacity: content.text.utf8.count + 64)
-        writer.write(number)
-        writer.write(varint: target)
-        writer.write(text: content.text)
-        writer.write(optionalVarint: content.replyTo)
-        writer.write(ids: content.mentions)
-        for item in content.media {
-            writer.write(id: item.blob)
-            writer.write(text: item.name)
-        }
+        var writer = ByteWriter(capacity: (change.content?.text.utf8.count ?? 0) + 64)
+        change.writeChoice(to: &writer)
         let seed = Checksum.xxh3(KeySchema.dedup(conversation, author))
         contentHash = Checksum.xxh3(writer.bytes, seed: seed)
     }

@@ -184,10 +184,10 @@ extension ChatNode {
         switch request {
         case .createDirect, .createGroup: true
         case .message(let message):
-            switch message.change {
-            case .send(let content), .edit(_, let content):
-                message.conversation == nil || !content.media.isEmpty
-            case .erase: true
+            if case .erase = message.change {
+                true
+            } else {
+                message.conversation == nil || message.change.content?.media.isEmpty == false
             }
         case .changeMember(_, _, let role): role != nil
         case .mark, .setTitle, .setHistory: false

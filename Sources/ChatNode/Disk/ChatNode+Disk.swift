@@ -76,7 +76,7 @@ extension Command {
     fileprivate var isAddition: Bool {
         switch self {
         case .createAccount, .createGroup, .createDirect, .registerBlob: true
-        case .message(_, _, _, let change): change.content != nil
+        case .message(_, _, _, let change): change.isAddition
         case .openDevice, .useDevice, .revokeDevice, .updateProfile, .touchFeed, .setLastSeen,
             .retireBlob, .changeMembers, .setTitle, .setHistory, .mark, .clearWork, .setMap,
             .setKey:
