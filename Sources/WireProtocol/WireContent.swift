@@ -11,10 +11,14 @@ protocol WireContent {
 
 extension WireSend: WireContent {}
 extension WireEdit: WireContent {}
+extension WireMessage: WireContent {}
+extension WireEditEntry: WireContent {}
 
 extension WireContent {
-    /// Takes what a client writes.
-    mutating func set(_ content: MessageContent) {
+    /// Takes content. A client names its files; the server `describe`s them further.
+    mutating func set(
+        _ content: MessageContent, describe: (MediaReference, inout WireMedia) -> Void = { _, _ in }
+    ) {
         text = content.text
         if let replyTo = content.replyTo { self.replyTo = replyTo }
         mentions = content.mentions.map(\.description)
@@ -22,6 +26,7 @@ extension WireContent {
             var wire = WireMedia()
             wire.blob = item.blob.description
             wire.name = item.name
+            describe(item, &wire)
             return wire
         }
     }

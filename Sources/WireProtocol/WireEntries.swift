@@ -16,14 +16,8 @@ extension WireWriter {
             let place = MediaPlace.message(entry.conversation, entry.seq)
             wire.message = self.message(message, at: place)
         case .edit(let target, let content):
-            var edit = WireEditEntry()
-            edit.target = target
-            edit.text = content.text
-            if let replyTo = content.replyTo { edit.replyTo = replyTo }
-            edit.mentions = content.mentions.map(\.description)
-            let place = MediaPlace.message(entry.conversation, target)
-            edit.media = content.media.map { media($0, at: place) }
-            wire.edit = edit
+            wire.edit.target = target
+            wire.edit.set(content) { describe($0, at: .message(entry.conversation, target), &$1) }
         case .erase(let target): wire.erase.target = target
         case .membership(let user, let change, let role):
             wire.membership.user = user.description
@@ -40,26 +34,19 @@ extension WireWriter {
 
     private func message(_ message: Message, at place: MediaPlace) -> WireMessage {
         var wire = WireMessage()
-        wire.text = message.content.text
-        if let replyTo = message.content.replyTo { wire.replyTo = replyTo }
-        wire.mentions = message.content.mentions.map(\.description)
-        wire.media = message.content.media.map { media($0, at: place) }
+        wire.set(message.content) { describe($0, at: place, &$1) }
         if let editedAtMs = message.editedAtMs { wire.editedAtMs = editedAtMs }
         wire.erased = message.isErased
         wire.revision = message.revision
         return wire
     }
 
-    private func media(_ media: MediaReference, at place: MediaPlace) -> WireMedia {
-        var wire = WireMedia()
-        wire.blob = media.blob.description
-        wire.name = media.name
+    private func describe(_ media: MediaReference, at place: MediaPlace, _ wire: inout WireMedia) {
         wire.url = links.url(for: media.blob, in: place)
         wire.type = media.type
         wire.size = media.size
         if let width = media.width { wire.width = width }
         if let height = media.height { wire.height = height }
-        return wire
     }
 }
 
@@ -84,16 +71,11 @@ extension WireViews {
         case .message(let message):
             return .message(
                 Message(
-                    content: try content(
-                        message.text, message.hasReplyTo ? message.replyTo : nil,
-                        message.mentions, message.media),
+                    content: try content(message),
                     editedAtMs: message.hasEditedAtMs ? message.editedAtMs : nil,
                     isErased: message.erased, revision: message.revision))
         case .edit(let edit):
-            return .edit(
-                target: edit.target,
-                content: try content(
-                    edit.text, edit.hasReplyTo ? edit.replyTo : nil, edit.mentions, edit.media))
+            return .edit(target: edit.target, content: try content(edit))
         case .erase(let erase): return .erase(target: erase.target)
         case .membership(let membership):
             guard let change = MembershipChange(membership.change) else {
@@ -109,11 +91,9 @@ extension WireViews {
         }
     }
 
-    private mutating func content(
-        _ text: String, _ replyTo: EntrySequence?, _ mentions: [String], _ media: [WireMedia]
-    ) throws(ServiceError) -> MessageContent {
+    private mutating func content(_ wire: some WireContent) throws(ServiceError) -> MessageContent {
         var references: [MediaReference] = []
-        for item in media {
+        for item in wire.media {
             let blob: BlobID = try FieldReader.identifier(item.blob, "media.blob")
             references.append(
                 MediaReference(
@@ -123,8 +103,8 @@ extension WireViews {
             noteURL(item.url, of: blob)
         }
         return MessageContent(
-            text: text, replyTo: replyTo,
-            mentions: try FieldReader.identifiers(mentions, "mentions", max: .max),
+            text: wire.text, replyTo: wire.hasReplyTo ? wire.replyTo : nil,
+            mentions: try FieldReader.identifiers(wire.mentions, "mentions", max: .max),
             media: references)
     }
 }
