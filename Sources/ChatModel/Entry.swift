@@ -10,7 +10,7 @@ package struct Entry: Equatable, Sendable {
     package var cid: ClientMessageID?
     /// Who caused it.
     package var from: UserID
-    /// The leader's stamp; never decreases in a shard.
+    /// The leader's clock.
     package var atMs: Milliseconds
     /// What happened.
     package var body: EntryBody
@@ -27,6 +27,16 @@ package struct Entry: Equatable, Sendable {
         self.from = from
         self.atMs = atMs
         self.body = body
+    }
+
+    /// About what it takes in memory or as JSON without escapes.
+    package var estimatedBytes: Int {
+        switch body {
+        case .message(let message): 320 + message.content.estimatedBytes
+        case .edit(_, let content): 320 + content.estimatedBytes
+        case .settings(let title, _): 320 + (title?.utf8.count ?? 0)
+        default: 320
+        }
     }
 
     /// The entry without what it tells of an earlier message, and of which, so that no client
@@ -90,6 +100,12 @@ package struct MessageContent: Equatable, Sendable {
         self.replyTo = replyTo
         self.mentions = mentions
         self.media = media
+    }
+
+    fileprivate var estimatedBytes: Int {
+        var bytes = text.utf8.count + mentions.count * 40
+        for item in media { bytes += 320 + item.name.utf8.count + item.type.utf8.count }
+        return bytes
     }
 }
 

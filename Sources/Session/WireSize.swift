@@ -6,20 +6,7 @@ import FanOut
 enum WireSize {
     static let small = 128
 
-    static func of(_ entry: Entry) -> Int {
-        switch entry.body {
-        case .message(let message): 320 + of(message.content)
-        case .edit(_, let content): 320 + of(content)
-        case .settings(let title, _): 320 + (title?.utf8.count ?? 0)
-        default: 320
-        }
-    }
-
-    static func of(_ content: MessageContent) -> Int {
-        var bytes = content.text.utf8.count + content.mentions.count * 40
-        for media in content.media { bytes += 320 + media.name.utf8.count + media.type.utf8.count }
-        return bytes
-    }
+    static func of(_ entry: Entry) -> Int { entry.estimatedBytes }
 
     static func of(_ view: ChangedView) -> Int {
         240 + view.marks.count * 96 + (view.last.map { of($0) } ?? 0)
@@ -54,7 +41,7 @@ extension PageView {
     /// The page, cut so that its estimate stays within `bytes`; at least one entry stays. What is
     /// cut lies at the far end of the direction asked for, so the client goes on from there.
     package func cut(toBytes bytes: Int, anchor: PageAnchor) -> PageView {
-        var sizes = entries.map { WireSize.of($0) }
+        let sizes = entries.map { WireSize.of($0) }
         var total = sizes.reduce(0, +)
         guard total > bytes, entries.count > 1 else { return self }
         var page = self
@@ -79,7 +66,6 @@ extension PageView {
                 total -= sizes[high]
             }
         }
-        sizes.removeAll()
         page.entries = Array(entries[low..<high])
         if low > 0 { page.hasMoreBefore = true }
         if high < entries.count { page.hasMoreAfter = true }

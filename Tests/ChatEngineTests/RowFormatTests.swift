@@ -257,10 +257,10 @@ import Testing
     }
 }
 
-@Suite struct AudienceCacheTests {
+@Suite struct ConversationCacheTests {
     @Test("The cache stays within its budget and keeps what is used")
     func budget() {
-        var cache = AudienceCache(membersMax: 400)
+        var cache = ConversationCache<Audience>(budget: 400) { $0.members.count + 8 }
         let hot = Make.conversation(0)
         cache.set(hot, Audience(ascending: [Make.user(1)]))
         var kept = 0

@@ -74,7 +74,7 @@ import Testing
 
     @Test("No more than a page is kept of a conversation, and few conversations")
     func bounded() throws {
-        let cache = TailCache(entriesMax: 200)
+        let cache = TailCache(bytesMax: 200 * Self.entries(10...10)[0].estimatedBytes)
         #expect(try ask(cache, 1, 1...10).isLoaded)
         for change in 1...100 as ClosedRange<UInt64> {
             cache.advance(
@@ -91,6 +91,19 @@ import Testing
         }
         let held = (1...60 as ClosedRange<UInt64>).count { cache.holds(Make.conversation($0)) }
         #expect(held >= 10 && held <= 21, "\(held) of 10 entries each")
+    }
+
+    @Test("Long messages count by their bytes")
+    func longMessages() throws {
+        let cache = TailCache(bytesMax: 1 << 20)
+        var page = Self.entries(1...1)
+        let content = MessageContent(text: String(repeating: "x", count: 16_384))
+        page[0].body = .message(Message(content: content, revision: 1))
+        let conversations = (1...500).map(Make.conversation)
+        for conversation in conversations {
+            _ = try cache.newest(of: conversation, change: 1, span: 1...1) { page }
+        }
+        #expect((32...64).contains(conversations.count(where: cache.holds)))
     }
 
     @Test("A look-up that fails keeps nothing, and the next tries itself")

@@ -15,12 +15,12 @@ struct Applier {
     let level: ShardLevel
     /// How often the clock fell so far.
     let clockFalls: UInt64
-    var audiences: AudienceCache
+    var audiences: ConversationCache<Audience>
     var events: [Event] = []
 
     init(
         rows: RowTransaction, shard: UInt16, limits: Limits, stamp: StampRow,
-        audiences: AudienceCache
+        audiences: ConversationCache<Audience>
     ) {
         self.rows = rows
         self.shard = shard

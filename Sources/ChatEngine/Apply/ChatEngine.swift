@@ -12,7 +12,7 @@ package struct ChatEngine {
     /// What commands may take; the same on every replica.
     package let limits: Limits
     private let newest: ShardLevel
-    private var audiences: AudienceCache
+    private var audiences: ConversationCache<Audience>
 
     /// An engine that knows rules up to level `newest`, and whose group cache holds about
     /// `audienceMembersMax` members.
@@ -23,7 +23,8 @@ package struct ChatEngine {
         self.shard = shard
         self.limits = limits
         self.newest = newest
-        audiences = AudienceCache(membersMax: audienceMembersMax)
+        // An empty audience takes as much as eight members.
+        audiences = ConversationCache(budget: audienceMembersMax) { $0.members.count + 8 }
     }
 
     /// Applies a committed batch over the rows before it.
@@ -58,11 +59,6 @@ package struct ChatEngine {
     /// when an applied batch did not reach the tree.
     package mutating func forgetCaches() {
         audiences.removeAll()
-    }
-
-    /// Hits and misses of the group cache so far.
-    package var audienceLookups: (hits: UInt64, misses: UInt64) {
-        (audiences.hits, audiences.misses)
     }
 
     private static func decode(_ bytes: [UInt8], at index: Int) throws -> Command {

@@ -12,12 +12,30 @@ import Synchronization
 /// Readers that miss the same page at the same time share one look-up (request coalescing): the
 /// first reads, the others wait for it.
 ///
-/// Bounded by entries: two generations, as in ``AudienceCache``.
+/// Bounded by bytes, since a message may have 16 KiB.
 package final class TailCache: Sendable {
     private struct Tail {
         var change: UInt64
         /// Consecutive, up to the head.
-        var entries: [Entry]
+        private(set) var entries: [Entry] = []
+        private(set) var bytes = 0
+
+        /// Appends entries and keeps the newest.
+        mutating func append(_ newer: [Entry]) {
+            entries += newer
+            for entry in newer { bytes += entry.estimatedBytes }
+            let surplus = max(0, entries.count - tailMax)
+            for entry in entries.prefix(surplus) { bytes -= entry.estimatedBytes }
+            entries.removeFirst(surplus)
+        }
+
+        /// The entries of a span that ends at the head, if all are here.
+        func entries(_ span: ClosedRange<EntrySequence>) -> [Entry]? {
+            guard entries.last?.seq == span.upperBound, span.count <= entries.count else {
+                return nil
+            }
+            return entries.suffix(span.count)
+        }
     }
 
     private struct LoadKey: Hashable {
@@ -33,23 +51,20 @@ package final class TailCache: Sendable {
     }
 
     private struct State {
-        var young: [ConversationID: Tail] = [:]
-        var old: [ConversationID: Tail] = [:]
-        var youngEntries = 0
+        var tails: ConversationCache<Tail>
         var loads: [LoadKey: Load] = [:]
     }
 
     /// Entries of one conversation that are kept: more than a page has by default.
     package static let tailMax = 64
-    private let entriesMax: Int
-    private let state = Mutex(State())
+    private let state: Mutex<State>
     private let hitCount = Atomic<UInt64>(0)
     private let missCount = Atomic<UInt64>(0)
     private let sharedCount = Atomic<UInt64>(0)
 
-    /// A cache of about `entriesMax` entries.
-    package init(entriesMax: Int = 1 << 17) {
-        self.entriesMax = entriesMax
+    /// A cache of about `bytesMax` bytes.
+    package init(bytesMax: Int = 32 << 20) {
+        state = Mutex(State(tails: ConversationCache(budget: bytesMax) { $0.bytes }))
     }
 
     /// Pages from memory, look-ups in the rows, and readers that shared one of those.
@@ -76,7 +91,9 @@ package final class TailCache: Sendable {
             conversation: conversation, change: change, first: span.lowerBound,
             last: span.upperBound)
         let found = state.withLock { state -> Found in
-            if let entries = Self.cached(conversation, change, span, &state, entriesMax) {
+            if let tail = state.tails.get(conversation), tail.change == change,
+                let entries = tail.entries(span)
+            {
                 return .entries(entries)
             }
             let load = state.loads[key] ?? Load()
@@ -98,10 +115,10 @@ package final class TailCache: Sendable {
                 do {
                     let entries = try load()
                     result = entries
-                    end(key, under, Tail(change: change, entries: entries))
+                    end(key, under, entries)
                     return entries
                 } catch {
-                    end(key, under, nil)
+                    end(key, under, [])
                     throw error
                 }
             }
@@ -109,22 +126,21 @@ package final class TailCache: Sendable {
     }
 
     /// A look-up is over; what it found is kept in the same moment, so that nobody looks again.
-    private func end(_ key: LoadKey, _ load: Load, _ tail: Tail?) {
+    private func end(_ key: LoadKey, _ load: Load, _ entries: [Entry]) {
         state.withLock { state in
             if state.loads[key] === load { state.loads[key] = nil }
-            guard let tail, !tail.entries.isEmpty, tail.entries.count <= Self.tailMax else {
-                return
-            }
+            guard (1...Self.tailMax).contains(entries.count) else { return }
             // A tail of later rows stays.
-            let known = state.young[key.conversation] ?? state.old[key.conversation]
-            if let known, known.change > tail.change { return }
-            Self.set(key.conversation, tail, &state, entriesMax)
+            if let known = state.tails.peek(key.conversation), known.change > key.change { return }
+            var tail = Tail(change: key.change)
+            tail.append(entries)
+            state.tails.set(key.conversation, tail)
         }
     }
 
     /// True when a tail of the conversation is kept: then it is of use to advance it.
     package func holds(_ conversation: ConversationID) -> Bool {
-        state.withLock { $0.young[conversation] != nil || $0.old[conversation] != nil }
+        state.withLock { $0.tails.peek(conversation) != nil }
     }
 
     /// Takes what a batch did to a conversation whose change counter it moved from `before` to
@@ -135,45 +151,11 @@ package final class TailCache: Sendable {
     ) {
         state.withLock { state in
             // A tail of any other state lacks what happened in between.
-            guard var tail = state.young[conversation] ?? state.old[conversation],
-                tail.change == before, let entries
-            else { return Self.drop(conversation, &state) }
+            guard var tail = state.tails.remove(conversation), tail.change == before, let entries
+            else { return }
             tail.change = after
-            tail.entries.append(contentsOf: entries)
-            tail.entries.removeFirst(max(0, tail.entries.count - Self.tailMax))
-            Self.set(conversation, tail, &state, entriesMax)
-        }
-    }
-
-    private static func cached(
-        _ conversation: ConversationID, _ change: UInt64, _ span: ClosedRange<EntrySequence>,
-        _ state: inout State, _ entriesMax: Int
-    ) -> [Entry]? {
-        guard let tail = state.young[conversation] ?? state.old[conversation],
-            tail.change == change, let first = tail.entries.first?.seq,
-            let last = tail.entries.last?.seq, first <= span.lowerBound,
-            last == span.upperBound
-        else { return nil }
-        if state.young[conversation] == nil { set(conversation, tail, &state, entriesMax) }
-        return Array(tail.entries[Int(span.lowerBound - first)...])
-    }
-
-    private static func set(
-        _ conversation: ConversationID, _ tail: Tail, _ state: inout State, _ entriesMax: Int
-    ) {
-        state.old[conversation] = nil
-        let replaced = state.young.updateValue(tail, forKey: conversation)
-        state.youngEntries += tail.entries.count - (replaced?.entries.count ?? 0)
-        guard state.youngEntries > entriesMax / 2 else { return }
-        state.old = state.young
-        state.young = [:]
-        state.youngEntries = 0
-    }
-
-    private static func drop(_ conversation: ConversationID, _ state: inout State) {
-        state.old[conversation] = nil
-        if let tail = state.young.removeValue(forKey: conversation) {
-            state.youngEntries -= tail.entries.count
+            tail.append(entries)
+            state.tails.set(conversation, tail)
         }
     }
 }
