@@ -4,6 +4,7 @@ import http.server
 import json
 import os
 import pty
+import resource
 import subprocess
 import threading
 from pathlib import Path
@@ -85,3 +86,10 @@ def test_a_closed_terminal_stops_the_server(own_folder: Path) -> None:
 
     wait_until(has_ended, "the server ends")
     assert os.waitstatus_to_exitcode(ended[1]) == 0
+
+
+def test_a_server_writes_no_core_dump(serve: Serve) -> None:
+    """Its memory holds keys and passwords. A limit of one byte also stops dumps to a program."""
+    if resource.getrlimit(resource.RLIMIT_CORE)[1] == 0:
+        pytest.skip("core dumps are already forbidden here")
+    assert resource.prlimit(serve().process.pid, resource.RLIMIT_CORE) == (1, 1)

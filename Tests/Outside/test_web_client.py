@@ -6,6 +6,7 @@ from typing import Any
 import pytest
 from people import PASSWORD, Person, Site
 from playwright.sync_api import Browser, Locator, Page, Route, expect
+from rooms import Member
 
 SignIn = Callable[[Person], Page]
 
@@ -234,3 +235,17 @@ def test_search_says_what_it_did_not_understand(site: Site, sign_in: SignIn) -> 
         "“on:tomorow” was not understood and was searched for as words."
     )
     expect(notes_shown).to_contain_text("on:today")
+
+
+def test_a_huge_picture_waits_for_a_click(site: Site, sign_in: SignIn) -> None:
+    """A small file of 30,000 by 30,000 pixels would take gigabytes in every member's browser."""
+    ada = Member(site)
+    upload = ada.upload(b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR" + (30_000).to_bytes(4, "big") * 2)
+    ada.say(ada.group(title="Maps"), "Look", (upload["blob"], "map.png"))
+    page = sign_in(ada)
+    row(page, "Maps").click()
+    button = page.get_by_role("button", name="Show large picture")
+    expect(button).to_be_visible()
+    expect(page.get_by_alt_text("map.png")).to_have_count(0)
+    with page.expect_request(lambda request: upload["blob"] in request.url):
+        button.click()
