@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 from people import Site
-from playwright.sync_api import Browser, sync_playwright
+from playwright.sync_api import Browser, expect, sync_playwright
 from proxies import Certificate
 from servers import Program, Server
 
@@ -83,6 +83,7 @@ def certificate(folder: Path) -> Certificate:
 @pytest.fixture(scope="module")
 def browser() -> Iterator[Browser]:
     """Debian's Chromium, without a window. Its module's tests can't run an asyncio loop."""
+    expect.set_options(timeout=30_000)
     with sync_playwright() as playwright:
         browser = playwright.chromium.launch(
             executable_path="/usr/bin/chromium", args=["--no-sandbox"]

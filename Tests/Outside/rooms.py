@@ -2,6 +2,7 @@
 
 import copy
 import tempfile
+import time
 import uuid
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -40,8 +41,13 @@ class Member(Person):
     def call(
         self, method: str, path: str, body: object = None, headers: dict[str, str] | None = None
     ) -> Answer:
-        """A request in their name."""
-        return self.site.call(method, path, body, token=self.token, headers=headers)
+        """A request in their name, repeated as the server asks while it elects a leader."""
+        end = time.monotonic() + 30
+        while True:
+            answer = self.site.call(method, path, body, token=self.token, headers=headers)
+            if answer.status != 503 or time.monotonic() > end:
+                return answer
+            time.sleep(int(answer.json()["retryAfterMs"]) / 1000)
 
     def get(self, path: str) -> Any:
         """What an address shows them."""

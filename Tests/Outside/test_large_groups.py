@@ -22,6 +22,7 @@ def test_a_large_group_is_as_new_as_its_newest_message(crowd: list[Member]) -> N
     large = ada.group(ben, cora, *others, title="All of us")
     small = ada.group(ben)
     for room in (large, small):
+        ada.await_listed(room)
         ben.await_listed(room)
     cora.say(large, "Hello")
     assert [room for room in ada.listed() if room in (large, small)] == [large, small]

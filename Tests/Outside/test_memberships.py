@@ -143,6 +143,8 @@ def test_newcomers_read_an_open_history(sites: list[Site], opener: str) -> None:
     live = other.connect()
     owner.change("PATCH", place, {"openHistory": True})
     told = live.hears("entry")
+    while "settings" not in told:  # A node that lags tells of earlier entries first.
+        told = live.hears("entry")
     live.close()
     assert (told["from"], told["settings"]) == (owner.id, {"openHistory": True})
     assert other.entry(room, int(told["seq"]))["settings"] == {"openHistory": True}
@@ -267,8 +269,9 @@ def test_the_newest_comes_first(sites: list[Site]) -> None:
         speaker.say(rooms[index], "Once more")
         rooms.append(rooms[index])
     order = list(dict.fromkeys(reversed(rooms)))
-    ben.await_listed(rooms[7])
     for person in (ada, ben):
+        for room in order:
+            person.await_listed(room)
         for limit in (1, 3, 8):
             assert listed_by_pages(person, limit) == order
 

@@ -40,7 +40,7 @@ def test_a_new_name_is_told(sites: list[Site], name: str) -> None:
     group = ada.group(colleague)
     for person in (ada, colleague):
         person.await_listed(group)
-    friend.await_listed(room)
+    ada.await_listed(room)
     sockets = [person.connect() for person in (friend, colleague, ada)]
     strange = stranger.connect()
     rename(ada, name)

@@ -6,6 +6,7 @@ from typing import Any
 import pytest
 from people import PASSWORD, Person, Site
 from playwright.sync_api import Browser, Locator, Page, Route, expect
+from servers import wait_until
 from rooms import Member
 
 SignIn = Callable[[Person], Page]
@@ -156,11 +157,14 @@ def test_who_came_back_reads_across_the_hole(site: Site, sign_in: SignIn) -> Non
     expect(page.locator("#composer")).to_be_visible()
     say(ada, room, *(f"late {number}" for number in range(70)))
     expect(page.locator(".msg").last).to_contain_text("late 69")
+
+    def scrolls_to_the_start() -> bool:
+        page.locator("#entries").evaluate("box => { box.scrollTop = 0; }")
+        return page.locator(".msg", has_text="early 0").count() > 0
+
     for _ in ("as it grew", "as it is loaded"):
         expect(page.locator(".msg").last).to_contain_text("late 69")
-        while page.locator(".msg", has_text="early 0").count() == 0:
-            page.locator("#entries").evaluate("box => { box.scrollTop = 0; }")
-            page.wait_for_timeout(50)
+        wait_until(scrolls_to_the_start, "the first message")
         expect(page.locator(".msg")).to_have_count(140)
         page.reload()
 
