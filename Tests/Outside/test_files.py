@@ -1,6 +1,7 @@
 """Files: who may load them, for how long, and under which name they arrive."""
 
 import re
+import uuid
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from urllib.parse import quote, unquote
@@ -106,9 +107,9 @@ def test_who_went_loads_what_they_may_read(
         assert ben.entry(room, between) is None
         for site in sites:
             assert ben.at(site).call("GET", f"/media/{between_blob}").status == 404
-        body = {"text": "Mine?", "media": [{"blob": between_blob, "name": "x"}]}
+        body = {"cid": str(uuid.uuid4()), "media": [{"blob": between_blob, "name": "x"}]}
         notes = ben.direct(owner)
-        assert ben.call("POST", f"/v1/conversations/{notes}/entries", body).status in (400, 404)
+        assert ben.call("POST", f"/v1/conversations/{notes}/entries", body).status == 404
 
     sees_only_their_time()
     owner.add(room, ben)
