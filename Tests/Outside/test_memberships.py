@@ -237,7 +237,10 @@ def test_unread_after_coming_back(sites: list[Site]) -> None:
 
 
 @pytest.mark.parametrize("first", ["who opened it", "the other"])
-def test_nobody_is_bothered_by_an_empty_conversation(sites: list[Site], first: str) -> None:
+@pytest.mark.parametrize("text", ["Hello", "こんにちは", ""], ids=["English", "Japanese", "a file"])
+def test_nobody_is_bothered_by_an_empty_conversation(
+    sites: list[Site], first: str, text: str
+) -> None:
     """Opening one is no message; the first word of either brings it into both lists."""
     ada, ben = Member(sites[0]), Member(sites[1])
     live = ben.connect()
@@ -253,7 +256,8 @@ def test_nobody_is_bothered_by_an_empty_conversation(sites: list[Site], first: s
     if first == "the other":
         assert ben.direct(ada) == room
         speaker = ben
-    speaker.say(room, "Hello")
+    files = [] if text else [(speaker.upload(b"\x89PNG")["blob"], "bird.png")]
+    speaker.say(room, text, *files)
     ben.await_listed(room)
     assert ada.listed() == [room]
 

@@ -3,6 +3,7 @@
 import uuid
 from collections.abc import Iterator
 from pathlib import Path
+from urllib.parse import quote
 
 import pytest
 from people import Site
@@ -93,26 +94,27 @@ def test_a_new_name_after_leaving(sites: list[Site]) -> None:
 
 
 @pytest.mark.parametrize("way", ["conversation", "user"])
-def test_notes_to_oneself(sites: list[Site], way: str) -> None:
+@pytest.mark.parametrize("text", ["Buy seeds", "Купить семена"], ids=["English", "Russian"])
+def test_notes_to_oneself(sites: list[Site], way: str, text: str) -> None:
     """They are there on every device, are found, and never wait to be read."""
     ada = Member(sites[0])
     phone = ada.at(sites[1]).connect()
     if way == "conversation":
         room = ada.direct(ada)
-        ada.say(room, "Buy seeds")
+        ada.say(room, text)
     else:
         live = ada.connect()
-        note = {"user": ada.id, "cid": str(uuid.uuid4()), "text": "Buy seeds"}
+        note = {"user": ada.id, "cid": str(uuid.uuid4()), "text": text}
         room = live.ask({"send": note})["sent"]["conversation"]
         live.close()
         assert ada.direct(ada) == room
-    assert phone.hears("entry")["message"]["text"] == "Buy seeds"
+    assert phone.hears("entry")["message"]["text"] == text
     phone.close()
     ada.await_listed(room)
     notes = ada.at(sites[2]).get(f"/v1/conversations/{room}")
     assert (notes["kind"], notes["memberCount"], notes["unread"]) == ("DIRECT", "1", "0")
     assert [member["user"] for member in notes["members"]] == [ada.id]
-    assert ada.get("/v1/search?q=seed")["hits"][0]["entry"]["conversation"] == room
+    assert ada.get(f"/v1/search?q={quote(text[:-1])}")["hits"][0]["entry"]["conversation"] == room
     picture = ada.say(room, "", (ada.upload(b"\x89PNG")["blob"], "seeds.png"))
     assert ada.site.call("GET", ada.link(room, picture)).status == 200
     ada.erase(room, picture)

@@ -1,0 +1,36 @@
+import ChatEngine
+import ChatModel
+import Testing
+
+/// The order of a user's conversations, and their counts.
+@Suite struct ListTests {
+    @Test("The newest message comes first, whatever the size", arguments: [3, 256, 257, 300])
+    func order(size: UInt64) throws {
+        var world = World()
+        let users = Make.users(size)
+        let group = try world.group(users)
+        let pair = try world.direct(users[0], users[1])
+        for (newer, older) in [(pair, group), (group, pair), (pair, group)] {
+            try world.send("hello", by: users[0], to: newer)
+            try world.workOff()
+            for user in users[..<2] {
+                let listed = try world.ask.conversations(of: user).items.map(\.state.conversation)
+                #expect(listed == [newer, older])
+            }
+        }
+    }
+
+    @Test("Neither an own answer nor an erased message is unread", arguments: [2, 3, 256, 300])
+    func unread(size: UInt64) throws {
+        var world = World()
+        let users = Make.users(size)
+        let group = try world.group(users)
+        let first = try world.send("one", by: users[0], to: group)
+        try world.send("two", by: users[0], to: group)
+        try world.send("an answer", by: users[1], to: group)
+        #expect(try world.ask.changed(group, asker: users[1])?.unread == 2)
+        let author = Author(user: users[0], cid: Make.cid(1))
+        try world.run(.message(in: group, peer: nil, by: author, .erase(first.seq)))
+        #expect(try world.ask.changed(group, asker: users[1])?.unread == 1)
+    }
+}
