@@ -32,7 +32,9 @@ package struct Entry: Equatable, Sendable {
     /// About what it takes in memory or as JSON without escapes.
     package var estimatedBytes: Int {
         switch body {
-        case .message(let message): 320 + message.content.estimatedBytes
+        case .message(let message):
+            320 + message.content.estimatedBytes + message.reactions.count
+                * (48 + Reaction.bytesMax)
         case .edit(_, let content): 320 + content.estimatedBytes
         case .settings(let title, _): 320 + (title?.utf8.count ?? 0)
         default: 320
@@ -61,11 +63,13 @@ package enum EntryBody: Equatable, Sendable {
     /// New settings; nil keeps, empty clears. Whoever joins an open history may read back to where
     /// it was opened.
     case settings(title: String?, isHistoryOpen: Bool? = nil)
+    /// Somebody put something on an earlier message, or took it away.
+    case annotation(target: EntrySequence, Annotation)
 
     /// The earlier message that it changes, if any.
     package var target: EntrySequence? {
         switch self {
-        case .edit(let target, _), .erase(let target): target
+        case .edit(let target, _), .erase(let target), .annotation(let target, _): target
         case .message, .membership, .settings: nil
         }
     }
@@ -74,7 +78,7 @@ package enum EntryBody: Equatable, Sendable {
     /// when it tells nothing.
     package var withoutContent: EntryBody? {
         switch self {
-        case .edit: .edit(target: 0, content: MessageContent(text: ""))
+        case .edit, .annotation: .edit(target: 0, content: MessageContent(text: ""))
         case .message, .erase, .membership, .settings: nil
         }
     }
@@ -119,17 +123,43 @@ package struct Message: Equatable, Sendable {
     package var isErased: Bool
     /// The seq of the last entry that changed what it says; its own seq when none did.
     package var revision: EntrySequence
+    /// Only in pages: they have rows of their own, so that a reaction does not write the message
+    /// again.
+    package var reactions: [Reaction]
+    /// The seq of the last change of them, or 0.
+    package var reactedSeq: EntrySequence = 0
 
     /// A message with all its parts.
     package init(
         content: MessageContent, editedAtMs: Milliseconds? = nil, isErased: Bool = false,
-        revision: EntrySequence
+        revision: EntrySequence, reactions: [Reaction] = []
     ) {
         self.content = content
         self.editedAtMs = editedAtMs
         self.isErased = isErased
         self.revision = revision
+        self.reactions = reactions
     }
+}
+
+/// An emoji on a message, and how many people put it there.
+package struct Reaction: Equatable, Sendable {
+    /// One emoji.
+    package var emoji: String
+    /// At least 1.
+    package var count: UInt64
+    /// The reader is one of them; known in pages only.
+    package var isMine: Bool
+
+    /// A reaction.
+    package init(emoji: String, count: UInt64, isMine: Bool = false) {
+        self.emoji = emoji
+        self.count = count
+        self.isMine = isMine
+    }
+
+    /// Most bytes of an emoji: families of four with skin tones have 41.
+    package static let bytesMax = 64
 }
 
 /// A blob in a message. In a send only `blob` and `name` count; the rest is filled in from the

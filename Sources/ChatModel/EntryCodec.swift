@@ -43,6 +43,9 @@ package enum EntryCodec {
         case .settings(let title, let isHistoryOpen):
             writer.write(optionalText: title)
             if let isHistoryOpen { writer.write(UInt8(isHistoryOpen ? 2 : 1)) }
+        case .annotation(let target, let annotation):
+            writer.write(varint: target)
+            annotation.write(to: &writer)
         }
         return writer.bytes
     }
@@ -106,6 +109,7 @@ package enum EntryCodec {
         case .erase: 3
         case .membership: 4
         case .settings: 5
+        case .annotation: 6
         }
     }
 
@@ -146,6 +150,8 @@ package enum EntryCodec {
             let history = try reader.readByte()
             guard (1...2).contains(history) else { throw .invalid(offset: start, what: "history") }
             return .settings(title: title, isHistoryOpen: history == 2)
+        case 6:
+            return .annotation(target: try reader.readVarint(), try Annotation(from: &reader))
         default:
             throw .invalid(offset: 1, what: "entry kind")
         }

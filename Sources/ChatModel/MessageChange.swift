@@ -9,12 +9,14 @@ package enum MessageChange: Equatable, Sendable {
     case edit(EntrySequence, MessageContent)
     /// Takes a message away for all: one's own, or as admin of a group.
     case erase(EntrySequence)
+    /// Puts something on a message, or takes it away.
+    case annotate(EntrySequence, Annotation)
 
     /// What is said, if anything.
     package var content: MessageContent? {
         switch self {
         case .send(let content), .edit(_, let content): content
-        case .erase: nil
+        case .erase, .annotate: nil
         }
     }
 
@@ -23,6 +25,7 @@ package enum MessageChange: Equatable, Sendable {
         switch self {
         case .send, .edit: true
         case .erase: false
+        case .annotate(_, let annotation): !annotation.isRemoved
         }
     }
 
@@ -31,7 +34,7 @@ package enum MessageChange: Equatable, Sendable {
         switch self {
         case .send: .send(content)
         case .edit(let target, _): .edit(target, content)
-        case .erase: self
+        case .erase, .annotate: self
         }
     }
 }
@@ -46,6 +49,7 @@ extension MessageChange {
         case .send: Self.sendKind
         case .edit: 8
         case .erase: 9
+        case .annotate: 22
         }
     }
 
@@ -54,6 +58,7 @@ extension MessageChange {
         case Self.sendKind: self = .send(try EntryCodec.readContent(&reader))
         case 8: self = .edit(try reader.readVarint(), try EntryCodec.readContent(&reader))
         case 9: self = .erase(try reader.readVarint())
+        case 22: self = .annotate(try reader.readVarint(), try Annotation(from: &reader))
         default: throw .invalid(offset: 0, what: "command kind")
         }
     }
@@ -84,7 +89,39 @@ extension MessageChange {
         switch self {
         case .send: break
         case .edit(let target, _), .erase(let target): writer.write(varint: target)
+        case .annotate(let target, let annotation):
+            writer.write(varint: target)
+            annotation.write(to: &writer)
         }
+    }
+}
+
+/// What members put on a message without changing what it says. Commands and entries carry it in
+/// the same bytes.
+package enum Annotation: Equatable, Sendable {
+    case reaction(String, isRemoved: Bool)
+
+    var isRemoved: Bool {
+        switch self {
+        case .reaction(_, let isRemoved): isRemoved
+        }
+    }
+
+    init(from reader: inout ByteReader) throws(DecodeError) {
+        let start = reader.offset
+        switch try reader.readByte() {
+        case 1: self = .reaction(try reader.readText(), isRemoved: try reader.readFlag())
+        default: throw .invalid(offset: start, what: "annotation kind")
+        }
+    }
+
+    func write(to writer: inout ByteWriter) {
+        switch self {
+        case .reaction(let emoji, _):
+            writer.write(UInt8(1))
+            writer.write(text: emoji)
+        }
+        writer.write(flag: isRemoved)
     }
 }
 

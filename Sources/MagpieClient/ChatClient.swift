@@ -24,6 +24,9 @@ public final class ChatClient: Sendable {
     /// What happens, from the moment the client was made. For one reader; events that nobody reads
     /// are kept, at most 65,536, the oldest first.
     public let events: AsyncStream<ChatEvent>
+    /// Reactions as they happen; the newest 4,096 are kept for one reader. They are not among the
+    /// ``events``, since a new case would break programs that switch over those.
+    public let reactions: AsyncStream<ChatReactionChange>
 
     private let api: APIClient
     private let http: HTTPClient
@@ -43,7 +46,13 @@ public final class ChatClient: Sendable {
         let (stream, continuation) = AsyncStream.makeStream(
             of: ChatEvent.self, bufferingPolicy: .bufferingOldest(65_536))
         events = stream
-        finish = { continuation.finish() }
+        let reacted = AsyncStream.makeStream(
+            of: ChatReactionChange.self, bufferingPolicy: .bufferingNewest(4_096))
+        reactions = reacted.stream
+        finish = {
+            continuation.finish()
+            reacted.continuation.finish()
+        }
         var options = ClientOptions()
         options.isBinary = true
         connection = ClientConnection(
@@ -51,6 +60,7 @@ public final class ChatClient: Sendable {
             random: random
         ) { event in
             if let event = ChatEvent(event) { continuation.yield(event) }
+            if let change = ChatReactionChange(event) { reacted.continuation.yield(change) }
         }
         connection.start()
     }
@@ -195,6 +205,15 @@ public final class ChatClient: Sendable {
     public func erase(_ seq: UInt64, in conversation: String) async throws(ChatError) {
         let room: ConversationID = try id(conversation, "conversation")
         _ = try await change(.erase(room, target: seq, cid: makeID()))
+    }
+
+    /// Reacts to a message with an emoji, or takes the own reaction away.
+    public func react(
+        _ emoji: String, to seq: UInt64, in conversation: String, isRemoved: Bool = false
+    ) async throws(ChatError) {
+        let room: ConversationID = try id(conversation, "conversation")
+        let reaction = MessageChange.annotate(seq, .reaction(emoji, isRemoved: isRemoved))
+        _ = try await change(MessageRequest(.conversation(room), cid: makeID(), reaction))
     }
 
     private func change(_ request: MessageRequest) async throws(ChatError) -> UInt64 {

@@ -37,6 +37,8 @@ public struct ChatMessage: Equatable, Sendable {
     public let atMs: UInt64
     /// True for a tombstone.
     public let isErased: Bool
+    /// Emoji that people put on it, in pages of history.
+    public let reactions: [ChatReaction]
 
     /// Nil for an entry that is no message.
     init?(_ entry: Entry) {
@@ -47,6 +49,44 @@ public struct ChatMessage: Equatable, Sendable {
         text = message.content.text
         atMs = entry.atMs
         isErased = message.isErased
+        reactions = message.reactions.map {
+            ChatReaction(emoji: $0.emoji, count: Int(clamping: $0.count), isMine: $0.isMine)
+        }
+    }
+}
+
+/// An emoji on a message.
+public struct ChatReaction: Equatable, Sendable {
+    /// One emoji.
+    public let emoji: String
+    /// How many people put it there.
+    public let count: Int
+    /// The user is one of them.
+    public let isMine: Bool
+}
+
+/// Somebody reacted to a message, or took a reaction back.
+public struct ChatReactionChange: Equatable, Sendable {
+    /// The conversation, as UUID text.
+    public let conversation: String
+    /// The position of the message.
+    public let seq: UInt64
+    /// Who reacted, as UUID text.
+    public let user: String
+    /// One emoji.
+    public let emoji: String
+    /// The reaction was taken back.
+    public let isRemoved: Bool
+
+    init?(_ event: ClientEvent) {
+        guard case .entry(let entry) = event,
+            case .annotation(let target, .reaction(let emoji, let isRemoved)) = entry.body
+        else { return nil }
+        conversation = entry.conversation.description
+        seq = target
+        user = entry.from.description
+        self.emoji = emoji
+        self.isRemoved = isRemoved
     }
 }
 
@@ -136,7 +176,7 @@ public enum ChatEvent: Equatable, Sendable {
         case .message:
             guard let message = ChatMessage(entry) else { return nil }
             self = .message(message)
-        case .edit(0, _): return nil
+        case .edit(0, _), .annotation: return nil
         case .edit(let target, let content):
             self = .edited(conversation: conversation, seq: target, text: content.text)
         case .erase(let target): self = .erased(conversation: conversation, seq: target)

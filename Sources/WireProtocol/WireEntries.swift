@@ -28,6 +28,11 @@ extension WireWriter {
             if let title { settings.title = title }
             if let isHistoryOpen { settings.openHistory = isHistoryOpen }
             wire.settings = settings
+        case .annotation(let target, .reaction(let emoji, let isRemoved)):
+            wire.reaction.target = target
+            wire.reaction.emoji = emoji
+            wire.reaction.remove = isRemoved
+            wire.edit = WireEditEntry()
         }
         return wire
     }
@@ -37,7 +42,14 @@ extension WireWriter {
         wire.set(message.content) { describe($0, at: place, &$1) }
         if let editedAtMs = message.editedAtMs { wire.editedAtMs = editedAtMs }
         wire.erased = message.isErased
-        wire.revision = message.revision
+        wire.reactions = message.reactions.map { reaction in
+            var wire = WireReaction()
+            wire.emoji = reaction.emoji
+            wire.count = UInt32(clamping: reaction.count)
+            wire.mine = reaction.isMine
+            return wire
+        }
+        wire.revision = max(message.revision, message.reactedSeq)
         return wire
     }
 
@@ -59,13 +71,15 @@ extension WireViews {
             seq: wire.seq, m: wire.m,
             cid: wire.hasCid ? try FieldReader.identifier(wire.cid, "cid") : nil,
             from: try FieldReader.identifier(wire.from, "from"), atMs: wire.atMs,
-            body: try body(wire.body))
+            body: try body(wire))
     }
 
-    private mutating func body(
-        _ wire: WireEntry.OneOf_Body?
-    ) throws(ServiceError) -> EntryBody {
-        switch wire {
+    private mutating func body(_ wire: WireEntry) throws(ServiceError) -> EntryBody {
+        if wire.hasReaction {
+            let reaction = Annotation.reaction(wire.reaction.emoji, isRemoved: wire.reaction.remove)
+            return .annotation(target: wire.reaction.target, reaction)
+        }
+        switch wire.body {
         // A kind of later versions changes no message that this one knows.
         case nil: return .edit(target: 0, content: MessageContent(text: ""))
         case .message(let message):
@@ -73,7 +87,10 @@ extension WireViews {
                 Message(
                     content: try content(message),
                     editedAtMs: message.hasEditedAtMs ? message.editedAtMs : nil,
-                    isErased: message.erased, revision: message.revision))
+                    isErased: message.erased, revision: message.revision,
+                    reactions: message.reactions.map {
+                        Reaction(emoji: $0.emoji, count: UInt64($0.count), isMine: $0.mine)
+                    }))
         case .edit(let edit):
             return .edit(target: edit.target, content: try content(edit))
         case .erase(let erase): return .erase(target: erase.target)

@@ -290,79 +290,104 @@ nonisolated struct WireLastSeenVisibility: Sendable {
 }
 
 /// One entry of a conversation.
-nonisolated struct WireEntry: Sendable {
+nonisolated struct WireEntry: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var conversation: String = String()
+  var conversation: String {
+    get {_storage._conversation}
+    set {_uniqueStorage()._conversation = newValue}
+  }
 
-  var seq: UInt64 = 0
+  var seq: UInt64 {
+    get {_storage._seq}
+    set {_uniqueStorage()._seq = newValue}
+  }
 
   var m: UInt64 {
-    get {_m ?? 0}
-    set {_m = newValue}
+    get {_storage._m ?? 0}
+    set {_uniqueStorage()._m = newValue}
   }
   /// Returns true if `m` has been explicitly set.
-  var hasM: Bool {self._m != nil}
+  var hasM: Bool {_storage._m != nil}
   /// Clears the value of `m`. Subsequent reads from it will return its default value.
-  mutating func clearM() {self._m = nil}
+  mutating func clearM() {_uniqueStorage()._m = nil}
 
   /// Absent for entries that the server made.
   var cid: String {
-    get {_cid ?? String()}
-    set {_cid = newValue}
+    get {_storage._cid ?? String()}
+    set {_uniqueStorage()._cid = newValue}
   }
   /// Returns true if `cid` has been explicitly set.
-  var hasCid: Bool {self._cid != nil}
+  var hasCid: Bool {_storage._cid != nil}
   /// Clears the value of `cid`. Subsequent reads from it will return its default value.
-  mutating func clearCid() {self._cid = nil}
+  mutating func clearCid() {_uniqueStorage()._cid = nil}
 
-  var from: String = String()
+  var from: String {
+    get {_storage._from}
+    set {_uniqueStorage()._from = newValue}
+  }
 
-  var atMs: UInt64 = 0
+  var atMs: UInt64 {
+    get {_storage._atMs}
+    set {_uniqueStorage()._atMs = newValue}
+  }
 
-  var body: WireEntry.OneOf_Body? = nil
+  var body: OneOf_Body? {
+    get {return _storage._body}
+    set {_uniqueStorage()._body = newValue}
+  }
 
   var message: WireMessage {
     get {
-      if case .message(let v)? = body {return v}
+      if case .message(let v)? = _storage._body {return v}
       return WireMessage()
     }
-    set {body = .message(newValue)}
+    set {_uniqueStorage()._body = .message(newValue)}
   }
 
   var edit: WireEditEntry {
     get {
-      if case .edit(let v)? = body {return v}
+      if case .edit(let v)? = _storage._body {return v}
       return WireEditEntry()
     }
-    set {body = .edit(newValue)}
+    set {_uniqueStorage()._body = .edit(newValue)}
   }
 
   var erase: WireEraseEntry {
     get {
-      if case .erase(let v)? = body {return v}
+      if case .erase(let v)? = _storage._body {return v}
       return WireEraseEntry()
     }
-    set {body = .erase(newValue)}
+    set {_uniqueStorage()._body = .erase(newValue)}
   }
 
   var membership: WireMembershipEntry {
     get {
-      if case .membership(let v)? = body {return v}
+      if case .membership(let v)? = _storage._body {return v}
       return WireMembershipEntry()
     }
-    set {body = .membership(newValue)}
+    set {_uniqueStorage()._body = .membership(newValue)}
   }
 
   var settings: WireSettingsEntry {
     get {
-      if case .settings(let v)? = body {return v}
+      if case .settings(let v)? = _storage._body {return v}
       return WireSettingsEntry()
     }
-    set {body = .settings(newValue)}
+    set {_uniqueStorage()._body = .settings(newValue)}
   }
+
+  /// Comes with an empty edit: clients that know no reactions must find a body that they can read.
+  var reaction: WireReactionEntry {
+    get {_storage._reaction ?? WireReactionEntry()}
+    set {_uniqueStorage()._reaction = newValue}
+  }
+  /// Returns true if `reaction` has been explicitly set.
+  var hasReaction: Bool {_storage._reaction != nil}
+  /// Clears the value of `reaction`. Subsequent reads from it will return its default value.
+  mutating func clearReaction() {_uniqueStorage()._reaction = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -377,8 +402,7 @@ nonisolated struct WireEntry: Sendable {
 
   init() {}
 
-  fileprivate var _m: UInt64? = nil
-  fileprivate var _cid: String? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// A message in its present state.
@@ -413,6 +437,8 @@ nonisolated struct WireMessage: Sendable {
 
   var erased: Bool = false
 
+  var reactions: [WireReaction] = []
+
   var revision: UInt64 = 0
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -421,6 +447,24 @@ nonisolated struct WireMessage: Sendable {
 
   fileprivate var _replyTo: UInt64? = nil
   fileprivate var _editedAtMs: UInt64? = nil
+}
+
+/// An emoji on a message.
+nonisolated struct WireReaction: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var emoji: String = String()
+
+  var count: UInt32 = 0
+
+  /// The reader put it there, too; known in pages.
+  var mine: Bool = false
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
 }
 
 /// The full new content of an earlier message.
@@ -459,6 +503,23 @@ nonisolated struct WireEraseEntry: Sendable {
   // methods supported on all messages.
 
   var target: UInt64 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+/// A reaction to an earlier message, or its end.
+nonisolated struct WireReactionEntry: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var target: UInt64 = 0
+
+  var emoji: String = String()
+
+  var remove: Bool = false
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -653,94 +714,91 @@ nonisolated struct WireMark: Sendable {
 }
 
 /// What changed in a conversation, as its member sees it now.
-nonisolated struct WireChanged: @unchecked Sendable {
+nonisolated struct WireChanged: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var conversation: String {
-    get {_storage._conversation}
-    set {_uniqueStorage()._conversation = newValue}
-  }
+  var conversation: String = String()
 
   var head: UInt64 {
-    get {_storage._head ?? 0}
-    set {_uniqueStorage()._head = newValue}
+    get {_head ?? 0}
+    set {_head = newValue}
   }
   /// Returns true if `head` has been explicitly set.
-  var hasHead: Bool {_storage._head != nil}
+  var hasHead: Bool {self._head != nil}
   /// Clears the value of `head`. Subsequent reads from it will return its default value.
-  mutating func clearHead() {_uniqueStorage()._head = nil}
+  mutating func clearHead() {self._head = nil}
 
   var m: UInt64 {
-    get {_storage._m ?? 0}
-    set {_uniqueStorage()._m = newValue}
+    get {_m ?? 0}
+    set {_m = newValue}
   }
   /// Returns true if `m` has been explicitly set.
-  var hasM: Bool {_storage._m != nil}
+  var hasM: Bool {self._m != nil}
   /// Clears the value of `m`. Subsequent reads from it will return its default value.
-  mutating func clearM() {_uniqueStorage()._m = nil}
+  mutating func clearM() {self._m = nil}
 
   var floor: UInt64 {
-    get {_storage._floor ?? 0}
-    set {_uniqueStorage()._floor = newValue}
+    get {_floor ?? 0}
+    set {_floor = newValue}
   }
   /// Returns true if `floor` has been explicitly set.
-  var hasFloor: Bool {_storage._floor != nil}
+  var hasFloor: Bool {self._floor != nil}
   /// Clears the value of `floor`. Subsequent reads from it will return its default value.
-  mutating func clearFloor() {_uniqueStorage()._floor = nil}
+  mutating func clearFloor() {self._floor = nil}
 
   var unread: UInt64 {
-    get {_storage._unread ?? 0}
-    set {_uniqueStorage()._unread = newValue}
+    get {_unread ?? 0}
+    set {_unread = newValue}
   }
   /// Returns true if `unread` has been explicitly set.
-  var hasUnread: Bool {_storage._unread != nil}
+  var hasUnread: Bool {self._unread != nil}
   /// Clears the value of `unread`. Subsequent reads from it will return its default value.
-  mutating func clearUnread() {_uniqueStorage()._unread = nil}
+  mutating func clearUnread() {self._unread = nil}
 
   var delivered: UInt64 {
-    get {_storage._delivered ?? 0}
-    set {_uniqueStorage()._delivered = newValue}
+    get {_delivered ?? 0}
+    set {_delivered = newValue}
   }
   /// Returns true if `delivered` has been explicitly set.
-  var hasDelivered: Bool {_storage._delivered != nil}
+  var hasDelivered: Bool {self._delivered != nil}
   /// Clears the value of `delivered`. Subsequent reads from it will return its default value.
-  mutating func clearDelivered() {_uniqueStorage()._delivered = nil}
+  mutating func clearDelivered() {self._delivered = nil}
 
   var read: UInt64 {
-    get {_storage._read ?? 0}
-    set {_uniqueStorage()._read = newValue}
+    get {_read ?? 0}
+    set {_read = newValue}
   }
   /// Returns true if `read` has been explicitly set.
-  var hasRead: Bool {_storage._read != nil}
+  var hasRead: Bool {self._read != nil}
   /// Clears the value of `read`. Subsequent reads from it will return its default value.
-  mutating func clearRead() {_uniqueStorage()._read = nil}
+  mutating func clearRead() {self._read = nil}
 
-  var marks: [WireMark] {
-    get {_storage._marks}
-    set {_uniqueStorage()._marks = newValue}
-  }
+  var marks: [WireMark] = []
 
   var last: WireEntry {
-    get {_storage._last ?? WireEntry()}
-    set {_uniqueStorage()._last = newValue}
+    get {_last ?? WireEntry()}
+    set {_last = newValue}
   }
   /// Returns true if `last` has been explicitly set.
-  var hasLast: Bool {_storage._last != nil}
+  var hasLast: Bool {self._last != nil}
   /// Clears the value of `last`. Subsequent reads from it will return its default value.
-  mutating func clearLast() {_uniqueStorage()._last = nil}
+  mutating func clearLast() {self._last = nil}
 
-  var left: Bool {
-    get {_storage._left}
-    set {_uniqueStorage()._left = newValue}
-  }
+  var left: Bool = false
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _head: UInt64? = nil
+  fileprivate var _m: UInt64? = nil
+  fileprivate var _floor: UInt64? = nil
+  fileprivate var _unread: UInt64? = nil
+  fileprivate var _delivered: UInt64? = nil
+  fileprivate var _read: UInt64? = nil
+  fileprivate var _last: WireEntry? = nil
 }
 
 nonisolated struct WireConversation: @unchecked Sendable {
@@ -1193,6 +1251,14 @@ nonisolated struct WireClientFrame: Sendable {
     set {body = .erase(newValue)}
   }
 
+  var react: WireReact {
+    get {
+      if case .react(let v)? = body {return v}
+      return WireReact()
+    }
+    set {body = .react(newValue)}
+  }
+
   var mark: WireMarkRequests {
     get {
       if case .mark(let v)? = body {return v}
@@ -1264,6 +1330,7 @@ nonisolated struct WireClientFrame: Sendable {
     case send(WireSend)
     case edit(WireEdit)
     case erase(WireErase)
+    case react(WireReact)
     case mark(WireMarkRequests)
     case typing(WireTypingRequest)
     case pull(WirePull)
@@ -1475,6 +1542,26 @@ nonisolated struct WireErase: Sendable {
   var cid: String = String()
 
   var forAll: Bool = false
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WireReact: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var conversation: String = String()
+
+  var target: UInt64 = 0
+
+  var cid: String = String()
+
+  var emoji: String = String()
+
+  var remove: Bool = false
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2768,147 +2855,205 @@ nonisolated extension WireLastSeenVisibility.Value: SwiftProtobuf._ProtoNameProv
 
 nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Entry"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}conversation\0\u{1}seq\0\u{1}m\0\u{1}cid\0\u{1}from\0\u{3}at_ms\0\u{1}message\0\u{1}edit\0\u{1}erase\0\u{2}\u{2}membership\0\u{1}settings\0\u{b}reaction\0\u{c}\u{a}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}conversation\0\u{1}seq\0\u{1}m\0\u{1}cid\0\u{1}from\0\u{3}at_ms\0\u{1}message\0\u{1}edit\0\u{1}erase\0\u{1}reaction\0\u{1}membership\0\u{1}settings\0")
+
+  fileprivate class _StorageClass {
+    var _conversation: String = String()
+    var _seq: UInt64 = 0
+    var _m: UInt64? = nil
+    var _cid: String? = nil
+    var _from: String = String()
+    var _atMs: UInt64 = 0
+    var _body: WireEntry.OneOf_Body?
+    var _reaction: WireReactionEntry? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _conversation = source._conversation
+      _seq = source._seq
+      _m = source._m
+      _cid = source._cid
+      _from = source._from
+      _atMs = source._atMs
+      _body = source._body
+      _reaction = source._reaction
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.conversation) }()
-      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.seq) }()
-      case 3: try { try decoder.decodeSingularUInt64Field(value: &self._m) }()
-      case 4: try { try decoder.decodeSingularStringField(value: &self._cid) }()
-      case 5: try { try decoder.decodeSingularStringField(value: &self.from) }()
-      case 6: try { try decoder.decodeSingularUInt64Field(value: &self.atMs) }()
-      case 7: try {
-        var v: WireMessage?
-        var hadOneofValue = false
-        if let current = self.body {
-          hadOneofValue = true
-          if case .message(let m) = current {v = m}
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._conversation) }()
+        case 2: try { try decoder.decodeSingularUInt64Field(value: &_storage._seq) }()
+        case 3: try { try decoder.decodeSingularUInt64Field(value: &_storage._m) }()
+        case 4: try { try decoder.decodeSingularStringField(value: &_storage._cid) }()
+        case 5: try { try decoder.decodeSingularStringField(value: &_storage._from) }()
+        case 6: try { try decoder.decodeSingularUInt64Field(value: &_storage._atMs) }()
+        case 7: try {
+          var v: WireMessage?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .message(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .message(v)
+          }
+        }()
+        case 8: try {
+          var v: WireEditEntry?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .edit(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .edit(v)
+          }
+        }()
+        case 9: try {
+          var v: WireEraseEntry?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .erase(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .erase(v)
+          }
+        }()
+        case 10: try { try decoder.decodeSingularMessageField(value: &_storage._reaction) }()
+        case 11: try {
+          var v: WireMembershipEntry?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .membership(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .membership(v)
+          }
+        }()
+        case 12: try {
+          var v: WireSettingsEntry?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .settings(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .settings(v)
+          }
+        }()
+        default: break
         }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.body = .message(v)
-        }
-      }()
-      case 8: try {
-        var v: WireEditEntry?
-        var hadOneofValue = false
-        if let current = self.body {
-          hadOneofValue = true
-          if case .edit(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.body = .edit(v)
-        }
-      }()
-      case 9: try {
-        var v: WireEraseEntry?
-        var hadOneofValue = false
-        if let current = self.body {
-          hadOneofValue = true
-          if case .erase(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.body = .erase(v)
-        }
-      }()
-      case 11: try {
-        var v: WireMembershipEntry?
-        var hadOneofValue = false
-        if let current = self.body {
-          hadOneofValue = true
-          if case .membership(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.body = .membership(v)
-        }
-      }()
-      case 12: try {
-        var v: WireSettingsEntry?
-        var hadOneofValue = false
-        if let current = self.body {
-          hadOneofValue = true
-          if case .settings(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.body = .settings(v)
-        }
-      }()
-      default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.conversation.isEmpty {
-      try visitor.visitSingularStringField(value: self.conversation, fieldNumber: 1)
-    }
-    if self.seq != 0 {
-      try visitor.visitSingularUInt64Field(value: self.seq, fieldNumber: 2)
-    }
-    try { if let v = self._m {
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 3)
-    } }()
-    try { if let v = self._cid {
-      try visitor.visitSingularStringField(value: v, fieldNumber: 4)
-    } }()
-    if !self.from.isEmpty {
-      try visitor.visitSingularStringField(value: self.from, fieldNumber: 5)
-    }
-    if self.atMs != 0 {
-      try visitor.visitSingularUInt64Field(value: self.atMs, fieldNumber: 6)
-    }
-    switch self.body {
-    case .message?: try {
-      guard case .message(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
-    }()
-    case .edit?: try {
-      guard case .edit(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
-    }()
-    case .erase?: try {
-      guard case .erase(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
-    }()
-    case .membership?: try {
-      guard case .membership(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
-    }()
-    case .settings?: try {
-      guard case .settings(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
-    }()
-    case nil: break
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._conversation.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._conversation, fieldNumber: 1)
+      }
+      if _storage._seq != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._seq, fieldNumber: 2)
+      }
+      try { if let v = _storage._m {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 3)
+      } }()
+      try { if let v = _storage._cid {
+        try visitor.visitSingularStringField(value: v, fieldNumber: 4)
+      } }()
+      if !_storage._from.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._from, fieldNumber: 5)
+      }
+      if _storage._atMs != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._atMs, fieldNumber: 6)
+      }
+      switch _storage._body {
+      case .message?: try {
+        guard case .message(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+      }()
+      case .edit?: try {
+        guard case .edit(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+      }()
+      case .erase?: try {
+        guard case .erase(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+      }()
+      default: break
+      }
+      try { if let v = _storage._reaction {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+      } }()
+      switch _storage._body {
+      case .membership?: try {
+        guard case .membership(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+      }()
+      case .settings?: try {
+        guard case .settings(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
+      }()
+      default: break
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireEntry, rhs: WireEntry) -> Bool {
-    if lhs.conversation != rhs.conversation {return false}
-    if lhs.seq != rhs.seq {return false}
-    if lhs._m != rhs._m {return false}
-    if lhs._cid != rhs._cid {return false}
-    if lhs.from != rhs.from {return false}
-    if lhs.atMs != rhs.atMs {return false}
-    if lhs.body != rhs.body {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._conversation != rhs_storage._conversation {return false}
+        if _storage._seq != rhs_storage._seq {return false}
+        if _storage._m != rhs_storage._m {return false}
+        if _storage._cid != rhs_storage._cid {return false}
+        if _storage._from != rhs_storage._from {return false}
+        if _storage._atMs != rhs_storage._atMs {return false}
+        if _storage._body != rhs_storage._body {return false}
+        if _storage._reaction != rhs_storage._reaction {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2916,7 +3061,7 @@ nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
 
 nonisolated extension WireMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Message"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}text\0\u{3}reply_to\0\u{1}mentions\0\u{1}media\0\u{4}\u{2}edited_at_ms\0\u{1}erased\0\u{2}\u{2}revision\0\u{b}sealed\0\u{b}reactions\0\u{c}\u{5}\u{1}\u{c}\u{8}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}text\0\u{3}reply_to\0\u{1}mentions\0\u{1}media\0\u{4}\u{2}edited_at_ms\0\u{1}erased\0\u{1}reactions\0\u{1}revision\0\u{b}sealed\0\u{c}\u{5}\u{1}")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2930,6 +3075,7 @@ nonisolated extension WireMessage: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.media) }()
       case 6: try { try decoder.decodeSingularUInt64Field(value: &self._editedAtMs) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.erased) }()
+      case 8: try { try decoder.decodeRepeatedMessageField(value: &self.reactions) }()
       case 9: try { try decoder.decodeSingularUInt64Field(value: &self.revision) }()
       default: break
       }
@@ -2959,6 +3105,9 @@ nonisolated extension WireMessage: SwiftProtobuf.Message, SwiftProtobuf._Message
     if self.erased != false {
       try visitor.visitSingularBoolField(value: self.erased, fieldNumber: 7)
     }
+    if !self.reactions.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.reactions, fieldNumber: 8)
+    }
     if self.revision != 0 {
       try visitor.visitSingularUInt64Field(value: self.revision, fieldNumber: 9)
     }
@@ -2972,7 +3121,48 @@ nonisolated extension WireMessage: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs.media != rhs.media {return false}
     if lhs._editedAtMs != rhs._editedAtMs {return false}
     if lhs.erased != rhs.erased {return false}
+    if lhs.reactions != rhs.reactions {return false}
     if lhs.revision != rhs.revision {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireReaction: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".Reaction"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}emoji\0\u{1}count\0\u{1}mine\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.emoji) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.count) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.mine) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.emoji.isEmpty {
+      try visitor.visitSingularStringField(value: self.emoji, fieldNumber: 1)
+    }
+    if self.count != 0 {
+      try visitor.visitSingularUInt32Field(value: self.count, fieldNumber: 2)
+    }
+    if self.mine != false {
+      try visitor.visitSingularBoolField(value: self.mine, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireReaction, rhs: WireReaction) -> Bool {
+    if lhs.emoji != rhs.emoji {return false}
+    if lhs.count != rhs.count {return false}
+    if lhs.mine != rhs.mine {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3057,6 +3247,46 @@ nonisolated extension WireEraseEntry: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
   static func ==(lhs: WireEraseEntry, rhs: WireEraseEntry) -> Bool {
     if lhs.target != rhs.target {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireReactionEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".ReactionEntry"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}target\0\u{1}emoji\0\u{1}remove\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.target) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.emoji) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.remove) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.target != 0 {
+      try visitor.visitSingularUInt64Field(value: self.target, fieldNumber: 1)
+    }
+    if !self.emoji.isEmpty {
+      try visitor.visitSingularStringField(value: self.emoji, fieldNumber: 2)
+    }
+    if self.remove != false {
+      try visitor.visitSingularBoolField(value: self.remove, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireReactionEntry, rhs: WireReactionEntry) -> Bool {
+    if lhs.target != rhs.target {return false}
+    if lhs.emoji != rhs.emoji {return false}
+    if lhs.remove != rhs.remove {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3387,130 +3617,76 @@ nonisolated extension WireChanged: SwiftProtobuf.Message, SwiftProtobuf._Message
   static let protoMessageName: String = _protobuf_package + ".Changed"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}conversation\0\u{1}head\0\u{1}m\0\u{1}floor\0\u{1}unread\0\u{1}delivered\0\u{1}read\0\u{1}marks\0\u{1}last\0\u{1}left\0")
 
-  fileprivate class _StorageClass {
-    var _conversation: String = String()
-    var _head: UInt64? = nil
-    var _m: UInt64? = nil
-    var _floor: UInt64? = nil
-    var _unread: UInt64? = nil
-    var _delivered: UInt64? = nil
-    var _read: UInt64? = nil
-    var _marks: [WireMark] = []
-    var _last: WireEntry? = nil
-    var _left: Bool = false
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _conversation = source._conversation
-      _head = source._head
-      _m = source._m
-      _floor = source._floor
-      _unread = source._unread
-      _delivered = source._delivered
-      _read = source._read
-      _marks = source._marks
-      _last = source._last
-      _left = source._left
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularStringField(value: &_storage._conversation) }()
-        case 2: try { try decoder.decodeSingularUInt64Field(value: &_storage._head) }()
-        case 3: try { try decoder.decodeSingularUInt64Field(value: &_storage._m) }()
-        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._floor) }()
-        case 5: try { try decoder.decodeSingularUInt64Field(value: &_storage._unread) }()
-        case 6: try { try decoder.decodeSingularUInt64Field(value: &_storage._delivered) }()
-        case 7: try { try decoder.decodeSingularUInt64Field(value: &_storage._read) }()
-        case 8: try { try decoder.decodeRepeatedMessageField(value: &_storage._marks) }()
-        case 9: try { try decoder.decodeSingularMessageField(value: &_storage._last) }()
-        case 10: try { try decoder.decodeSingularBoolField(value: &_storage._left) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.conversation) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self._head) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self._m) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self._floor) }()
+      case 5: try { try decoder.decodeSingularUInt64Field(value: &self._unread) }()
+      case 6: try { try decoder.decodeSingularUInt64Field(value: &self._delivered) }()
+      case 7: try { try decoder.decodeSingularUInt64Field(value: &self._read) }()
+      case 8: try { try decoder.decodeRepeatedMessageField(value: &self.marks) }()
+      case 9: try { try decoder.decodeSingularMessageField(value: &self._last) }()
+      case 10: try { try decoder.decodeSingularBoolField(value: &self.left) }()
+      default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      if !_storage._conversation.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._conversation, fieldNumber: 1)
-      }
-      try { if let v = _storage._head {
-        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 2)
-      } }()
-      try { if let v = _storage._m {
-        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 3)
-      } }()
-      try { if let v = _storage._floor {
-        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 4)
-      } }()
-      try { if let v = _storage._unread {
-        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 5)
-      } }()
-      try { if let v = _storage._delivered {
-        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 6)
-      } }()
-      try { if let v = _storage._read {
-        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 7)
-      } }()
-      if !_storage._marks.isEmpty {
-        try visitor.visitRepeatedMessageField(value: _storage._marks, fieldNumber: 8)
-      }
-      try { if let v = _storage._last {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
-      } }()
-      if _storage._left != false {
-        try visitor.visitSingularBoolField(value: _storage._left, fieldNumber: 10)
-      }
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.conversation.isEmpty {
+      try visitor.visitSingularStringField(value: self.conversation, fieldNumber: 1)
+    }
+    try { if let v = self._head {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._m {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 3)
+    } }()
+    try { if let v = self._floor {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 4)
+    } }()
+    try { if let v = self._unread {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 5)
+    } }()
+    try { if let v = self._delivered {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 6)
+    } }()
+    try { if let v = self._read {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 7)
+    } }()
+    if !self.marks.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.marks, fieldNumber: 8)
+    }
+    try { if let v = self._last {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+    } }()
+    if self.left != false {
+      try visitor.visitSingularBoolField(value: self.left, fieldNumber: 10)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireChanged, rhs: WireChanged) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._conversation != rhs_storage._conversation {return false}
-        if _storage._head != rhs_storage._head {return false}
-        if _storage._m != rhs_storage._m {return false}
-        if _storage._floor != rhs_storage._floor {return false}
-        if _storage._unread != rhs_storage._unread {return false}
-        if _storage._delivered != rhs_storage._delivered {return false}
-        if _storage._read != rhs_storage._read {return false}
-        if _storage._marks != rhs_storage._marks {return false}
-        if _storage._last != rhs_storage._last {return false}
-        if _storage._left != rhs_storage._left {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs.conversation != rhs.conversation {return false}
+    if lhs._head != rhs._head {return false}
+    if lhs._m != rhs._m {return false}
+    if lhs._floor != rhs._floor {return false}
+    if lhs._unread != rhs._unread {return false}
+    if lhs._delivered != rhs._delivered {return false}
+    if lhs._read != rhs._read {return false}
+    if lhs.marks != rhs.marks {return false}
+    if lhs._last != rhs._last {return false}
+    if lhs.left != rhs.left {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -4049,7 +4225,7 @@ nonisolated extension WireLimits: SwiftProtobuf.Message, SwiftProtobuf._MessageI
 
 nonisolated extension WireClientFrame: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ClientFrame"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}auth\0\u{1}send\0\u{1}edit\0\u{1}erase\0\u{2}\u{2}mark\0\u{1}typing\0\u{1}pull\0\u{1}search\0\u{1}watch\0\u{1}unwatch\0\u{1}activity\0\u{1}ping\0\u{b}react\0\u{c}\u{6}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}auth\0\u{1}send\0\u{1}edit\0\u{1}erase\0\u{1}react\0\u{1}mark\0\u{1}typing\0\u{1}pull\0\u{1}search\0\u{1}watch\0\u{1}unwatch\0\u{1}activity\0\u{1}ping\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4108,6 +4284,19 @@ nonisolated extension WireClientFrame: SwiftProtobuf.Message, SwiftProtobuf._Mes
         if let v = v {
           if hadOneofValue {try decoder.handleConflictingOneOf()}
           self.body = .erase(v)
+        }
+      }()
+      case 6: try {
+        var v: WireReact?
+        var hadOneofValue = false
+        if let current = self.body {
+          hadOneofValue = true
+          if case .react(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.body = .react(v)
         }
       }()
       case 7: try {
@@ -4243,6 +4432,10 @@ nonisolated extension WireClientFrame: SwiftProtobuf.Message, SwiftProtobuf._Mes
     case .erase?: try {
       guard case .erase(let v)? = self.body else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    }()
+    case .react?: try {
+      guard case .react(let v)? = self.body else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
     }()
     case .mark?: try {
       guard case .mark(let v)? = self.body else { preconditionFailure() }
@@ -4620,6 +4813,56 @@ nonisolated extension WireErase: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     if lhs.target != rhs.target {return false}
     if lhs.cid != rhs.cid {return false}
     if lhs.forAll != rhs.forAll {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireReact: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".React"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}conversation\0\u{1}target\0\u{1}cid\0\u{1}emoji\0\u{1}remove\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.conversation) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.target) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.cid) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.emoji) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.remove) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.conversation.isEmpty {
+      try visitor.visitSingularStringField(value: self.conversation, fieldNumber: 1)
+    }
+    if self.target != 0 {
+      try visitor.visitSingularUInt64Field(value: self.target, fieldNumber: 2)
+    }
+    if !self.cid.isEmpty {
+      try visitor.visitSingularStringField(value: self.cid, fieldNumber: 3)
+    }
+    if !self.emoji.isEmpty {
+      try visitor.visitSingularStringField(value: self.emoji, fieldNumber: 4)
+    }
+    if self.remove != false {
+      try visitor.visitSingularBoolField(value: self.remove, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireReact, rhs: WireReact) -> Bool {
+    if lhs.conversation != rhs.conversation {return false}
+    if lhs.target != rhs.target {return false}
+    if lhs.cid != rhs.cid {return false}
+    if lhs.emoji != rhs.emoji {return false}
+    if lhs.remove != rhs.remove {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

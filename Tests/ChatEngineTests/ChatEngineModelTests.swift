@@ -69,6 +69,11 @@ import Testing
                 return .setHistory(conversation: id, by: user, isOpen: number(0...2) > 0)
             case 13:
                 return .setTitle(conversation: id, by: user, title: "title \(number(0...9))")
+            case 16...18:
+                let emoji = ["👍", "❤️", "🎉"][Int(number(0...2))]
+                let change = MessageChange.annotate(
+                    number(0...head + 1), .reaction(emoji, isRemoved: number(0...2) == 0))
+                return .message(in: id, peer: nil, by: author(user), change)
             default:
                 return .mark(
                     conversation: id, user: user, delivered: number(0...head + 2),

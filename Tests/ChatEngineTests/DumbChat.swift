@@ -61,6 +61,26 @@ struct DumbChat {
             }
         }
 
+        /// Who reacted to a message with what, in the order in which each emoji came.
+        func reactors(to seq: UInt64) -> [(emoji: String, users: Set<UserID>)] {
+            var reactors: [(emoji: String, users: Set<UserID>)] = []
+            for entry in entries {
+                guard case .annotation(seq, .reaction(let emoji, let isRemoved)) = entry.body else {
+                    continue
+                }
+                let place = reactors.firstIndex { $0.emoji == emoji }
+                if isRemoved, let place {
+                    reactors[place].users.remove(entry.from)
+                } else if let place {
+                    reactors[place].users.insert(entry.from)
+                } else {
+                    reactors.append((emoji, [entry.from]))
+                }
+                reactors.removeAll { $0.users.isEmpty }
+            }
+            return reactors
+        }
+
         /// An entry as somebody sees it who may read some: of the others nothing is said.
         func shown(_ entry: Entry, to readable: Set<UInt64>, for user: UserID) -> Entry {
             func isHidden(_ seq: UInt64) -> Bool {
@@ -70,11 +90,26 @@ struct DumbChat {
             switch entry.body {
             case .edit(let target, _) where !readable.contains(target) || isHidden(target):
                 return entry.withoutContent
+            case .annotation(let target, _) where !readable.contains(target):
+                return entry.withoutContent
             case .message where isHidden(entry.seq):
                 var entry = entry
                 let nothing = MessageContent(text: "")
                 entry.body = .message(
                     Message(content: nothing, isErased: true, revision: entry.seq))
+                return entry
+            case .message(var message) where !message.isErased:
+                let reactors = reactors(to: entry.seq)
+                guard message.reactedSeq > 0 else { return entry }
+                let isSeen = message.reactedSeq <= members[user]?.leftAt ?? .max
+                if !isSeen { message.reactedSeq = 0 }
+                message.reactions = (isSeen ? reactors : []).map {
+                    Reaction(
+                        emoji: $0.emoji, count: UInt64($0.users.count),
+                        isMine: $0.users.contains(user))
+                }
+                var entry = entry
+                entry.body = .message(message)
                 return entry
             default: return entry
             }
@@ -103,6 +138,8 @@ struct DumbChat {
             return change(id, by, target, content, isErase: false)
         case .message(let id, _, let by, .erase(let target)):
             return change(id, by, target, MessageContent(text: ""), isErase: true)
+        case .message(let id, _, let by, .annotate(let target, .reaction(let emoji, let isRemoved))):
+            return react(id, by, target, emoji, isRemoved)
         case .changeMembers(let id, let by, let users, let role):
             return role.map { add(id, by, users, $0) } ?? remove(id, by, users[0])
         case .mark(let id, let user, let delivered, let read):
@@ -158,6 +195,29 @@ struct DumbChat {
         conversations[id]?.known[by] = Known(
             seq: seq, change: change, expiryMs: stampMs + limits.dedupMs)
         return .sent(seq, isDuplicate: false)
+    }
+
+    private mutating func react(
+        _ id: ConversationID, _ by: Author, _ target: UInt64, _ emoji: String, _ isRemoved: Bool
+    ) -> Answer {
+        let asked = MessageChange.annotate(target, .reaction(emoji, isRemoved: isRemoved))
+        if let answer = recall(id, by, asked) { return answer }
+        guard var conversation = conversations[id], let member = conversation.present[by.user],
+            conversation.readable(member).contains(target)
+        else { return .refused(.notFound) }
+        guard case .message(var message) = conversation.entries[Int(target) - 1].body else {
+            return .refused(.invalidArgument)
+        }
+        if message.isErased { return .refused(.gone) }
+        let own = conversation.reactors(to: target).first { $0.emoji == emoji }
+        guard own?.users.contains(by.user) ?? false == isRemoved else { return .refused(.conflict) }
+        log(&conversation, id, user: by.user, by.cid) { _ in
+            .annotation(target: target, .reaction(emoji, isRemoved: isRemoved))
+        }
+        message.reactedSeq = conversation.head
+        conversation.entries[Int(target) - 1].body = .message(message)
+        conversations[id] = conversation
+        return remember(id, by, asked)
     }
 
     private mutating func send(
@@ -220,7 +280,7 @@ struct DumbChat {
         message.revision = conversation.head
         message.content = content
         if isErase {
-            message.isErased = true
+            (message.isErased, message.reactedSeq) = (true, 0)
         } else {
             message.editedAtMs = stampMs
         }

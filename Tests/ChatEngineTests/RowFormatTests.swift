@@ -33,6 +33,10 @@ import Testing
         for ms in [stamp, stamp - 1_000_000] {
             time = time.after(CommandBatch(stampMs: ms, level: .discreet, commands: []))
         }
+        var reactions = ReactionsRow()
+        for _ in 1...300 { reactions.change("❤️", isRemoved: false, at: 25) }
+        var own = OwnReactionsRow()
+        own.emoji = ["❤️"]
         return [
             ("head", head),
             ("member", MemberRow(role: .owner, joinedSeq: 9, floor: 8, joinedM: 5)),
@@ -72,7 +76,7 @@ import Testing
             ("marks own", marks),
             ("erased", id(1) as UserID), ("profile changed", profile),
             ("device used", DeviceRow(createdAtMs: stamp, name: "phone", usedAtMs: 1760000118784)),
-            ("stamp", time),
+            ("stamp", time), ("reactions", reactions), ("own reactions", own),
         ]
     }()
 

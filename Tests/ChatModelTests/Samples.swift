@@ -64,6 +64,9 @@ enum Samples {
         .useDevice(user: id(1), device: id(2)),
         .setHistory(conversation: id(5), by: id(1), isOpen: true),
         .retireBlob(id(3)),
+        .message(
+            in: id(5), peer: nil, by: Author(user: id(1), cid: id(6)),
+            .annotate(300, .reaction("❤️", isRemoved: true))),
     ]
 
     static let entries: [StoredEntry] = {
@@ -77,6 +80,7 @@ enum Samples {
             .settings(title: "new"),
             .settings(title: nil),
             .settings(title: nil, isHistoryOpen: false), .settings(title: "", isHistoryOpen: true),
+            .annotation(target: 12, .reaction("❤️", isRemoved: false)),
         ]
         return bodies.enumerated().map { index, body in
             let entry = Entry(

@@ -28,6 +28,10 @@ struct GoldenLineTests {
         #"{"id":"4","edit":{"conversation":"\#(c)","target":"5","cid":"\#(cid)","text":"new"}}"#,
         #"{"id":"5","erase":{"conversation":"\#(c)","target":"5","cid":"\#(cid)","forAll":true}}"#,
         #"""
+        {"id":"5r","react":{"conversation":"\#(c)","target":"5","cid":"\#(cid)","emoji":"❤️",\#
+        "remove":true}}
+        """#,
+        #"""
         {"id":"6","mark":{"marks":[{"conversation":"\#(c)","delivered":"0"},{\#
         "conversation":"\#(c)","read":"18446744073709551615"}]}}
         """#,
@@ -81,6 +85,14 @@ struct GoldenLineTests {
         """#,
         #"{"conversation":"\#(c)","seq":"6","m":"5",\#(stamp),"settings":{"title":""}}"#,
         #"{"conversation":"\#(c)","seq":"7","m":"6",\#(stamp),"settings":{}}"#,
+        #"""
+        {"conversation":"\#(c)","seq":"8","m":"7","cid":"\#(cid)",\#(stamp),"edit":{},\#
+        "reaction":{"target":"2","emoji":"❤️","remove":true}}
+        """#,
+        #"""
+        {"conversation":"\#(c)","seq":"9","m":"8","cid":"\#(cid)",\#(stamp),"message":{\#
+        "text":"hi","reactions":[{"emoji":"❤️","count":300,"mine":true}],"revision":"9"}}
+        """#,
     ]
 
     static let changed =

@@ -92,6 +92,7 @@ struct RefusalTests {
         (#"{"id":"7","typing":{}}"#, "typing.conversation"),
         (#"{"id":"7","ping":{},"activity":{}}"#, "frame"),
         (#"{"id":"7","wave":{"at":"x"}}"#, "frame"),
+        (#"{"id":"7","react":{"emoji":"x"}}"#, "react.emoji"),
     ]
 
     @Test("the field is named and the id kept", arguments: rows)

@@ -38,6 +38,12 @@ enum WireSamples {
                 .edit(conversation, target: 5, cid: cid, content: MessageContent(text: "new")))),
         ClientFrame(id: "5", body: .message(.erase(conversation, target: 5, cid: cid))),
         ClientFrame(
+            id: "5r",
+            body: .message(
+                MessageRequest(
+                    .conversation(conversation), cid: cid,
+                    .annotate(5, .reaction("❤️", isRemoved: true))))),
+        ClientFrame(
             id: "6",
             body: .mark([
                 MarkRequest(conversation: conversation, delivered: 0, read: nil),
@@ -87,6 +93,13 @@ enum WireSamples {
         entry(1, .membership(user: peer, change: .joined, role: .owner), cid: nil),
         entry(6, .settings(title: ""), cid: nil),
         entry(7, .settings(title: nil), cid: nil),
+        entry(8, .annotation(target: 2, .reaction("❤️", isRemoved: true))),
+        entry(
+            9,
+            .message(
+                Message(
+                    content: MessageContent(text: "hi"), revision: 9,
+                    reactions: [Reaction(emoji: "❤️", count: 300, isMine: true)]))),
     ]
 
     static let changed = ChangedView(

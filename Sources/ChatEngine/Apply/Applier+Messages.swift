@@ -15,6 +15,8 @@ extension Applier {
             case .edit(let target, let content):
                 try edit(conversation, by: author, target: target, content)
             case .erase(let target): try erase(conversation, by: author, target: target)
+            case .annotate(let target, let annotation):
+                try annotate(conversation, by: author, target: target, annotation)
             }
         return .sent(remember(digest, entry))
     }
@@ -109,6 +111,7 @@ extension Applier {
             rows.put(
                 .conversations, KeySchema.erased(conversation, target), stored.entry.from)
         }
+        try eraseReactions(conversation, to: target)
         let entry = append(
             .erase(target: target), from: author.user, cid: author.cid, to: conversation, &head,
             hears: try audience(conversation))
@@ -121,6 +124,80 @@ extension Applier {
             EntryCodec.encode(stored.entry, edits: stored.edits))
         noteChange(conversation, &head)
         return entry
+    }
+
+    private mutating func annotate(
+        _ conversation: ConversationID, by author: Author, target: EntrySequence,
+        _ annotation: Annotation
+    ) throws -> Entry {
+        guard level >= .discreet else {
+            throw ServiceError(.conflict, "not every node runs this release yet")
+        }
+        var (head, member) = try access(conversation, author.user)
+        _ = try targetMessage(conversation, target, head, member)
+        switch annotation {
+        case .reaction(let emoji, let isRemoved):
+            try react(
+                conversation, by: author.user, to: target, emoji, isRemoved: isRemoved,
+                at: head.seq + 1)
+        }
+        let entry = append(
+            .annotation(target: target, annotation), from: author.user, cid: author.cid,
+            to: conversation, &head, hears: try audience(conversation))
+        noteChange(conversation, &head)
+        return entry
+    }
+
+    /// The message itself stays as it is: its reactions have a row, and those of each user another.
+    private func react(
+        _ conversation: ConversationID, by user: UserID, to target: EntrySequence, _ emoji: String,
+        isRemoved: Bool, at seq: EntrySequence
+    ) throws {
+        guard (1...Reaction.bytesMax).contains(emoji.utf8.count) else {
+            throw ServiceError(.invalidArgument, "emoji: must be one emoji")
+        }
+        let key = KeySchema.reactions(conversation, to: target)
+        let ownKey = KeySchema.ownReactions(conversation, by: user, to: target)
+        var all = try rows.row(.conversations, key) ?? ReactionsRow()
+        var own = try rows.row(.conversations, ownKey) ?? OwnReactionsRow()
+        guard own.emoji.contains(emoji) == isRemoved else {
+            throw ServiceError(
+                .conflict, "emoji: your reaction \(isRemoved ? "is not" : "is already") there")
+        }
+        if isRemoved {
+            own.emoji.removeAll { $0 == emoji }
+        } else {
+            own.emoji.append(emoji)
+        }
+        all.change(emoji, isRemoved: isRemoved, at: seq)
+        guard own.emoji.count <= OwnReactionsRow.countMax,
+            all.reactions.count <= ReactionsRow.countMax
+        else {
+            throw ServiceError(
+                .conflict,
+                """
+                emoji: a message has at most \(ReactionsRow.countMax) different ones, \
+                \(OwnReactionsRow.countMax) of each member
+                """)
+        }
+        rows.put(.conversations, key, all)
+        if own.emoji.isEmpty {
+            rows.delete(.conversations, ownKey)
+        } else {
+            rows.put(.conversations, ownKey, own)
+        }
+    }
+
+    private func eraseReactions(_ conversation: ConversationID, to target: EntrySequence) throws {
+        let counted = KeySchema.reactions(conversation, to: target)
+        guard try rows.get(.conversations, counted) != nil else { return }
+        let prefix = KeySchema.ownReactions(conversation, to: target)
+        var keys = [counted]
+        try rows.scan(.conversations, prefix: prefix) { user, _ in
+            keys.append(prefix + user)
+            return true
+        }
+        for key in keys { rows.delete(.conversations, key) }
     }
 
     /// The message that a change is about, if the member may read it and it still has content.

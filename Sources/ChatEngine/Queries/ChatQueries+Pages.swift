@@ -33,10 +33,47 @@ extension ChatQueries {
             case .around: hasMoreBefore || hasMoreAfter
             }
         let times = try times(of: conversation, head)
-        let shown = entries.map { times.shown(sight.shown($0)) }
+        let shown = try entries.map {
+            try showReactions(times.shown(sight.shown($0)), asker, sight)
+        }
         return PageView(
             conversation: conversation, entries: shown, hasMore: hasMore,
             hasMoreBefore: hasMoreBefore, hasMoreAfter: hasMoreAfter, floor: member.floor)
+    }
+
+    /// Adds the reactions to the messages of a span.
+    private func countReactions(_ entries: inout [Entry]) throws {
+        guard let first = entries.first, let last = entries.last else { return }
+        let prefix = KeySchema.reactions(first.conversation, to: first.seq)
+        try view.scan(
+            .conversations, from: prefix,
+            to: KeySchema.reactions(first.conversation, to: last.seq &+ 1), isReversed: false
+        ) { key, value in
+            guard
+                let seq = OrderedKey.integer(UInt64.self, in: key, at: prefix.count - 8),
+                case let place = Int(clamping: seq &- first.seq), place < entries.count,
+                case .message(var message) = entries[place].body
+            else { return true }
+            let row: ReactionsRow = try view.row(.conversations, key, value: value)
+            (message.reactions, message.reactedSeq) = (row.reactions, row.changedSeq)
+            entries[place].body = .message(message)
+            return true
+        }
+    }
+
+    /// An entry with the asker's own reactions marked. Counts from the time when somebody left are
+    /// not kept, so they see none once those have changed.
+    private func showReactions(_ entry: Entry, _ asker: UserID, _ sight: Sight) throws -> Entry {
+        guard case .message(var message) = entry.body, message.reactedSeq > 0 else { return entry }
+        if message.reactedSeq > sight.last { (message.reactions, message.reactedSeq) = ([], 0) }
+        let key = KeySchema.ownReactions(entry.conversation, by: asker, to: entry.seq)
+        let own = try view.row(.conversations, key) ?? OwnReactionsRow()
+        for (place, reaction) in message.reactions.enumerated() {
+            message.reactions[place].isMine = own.emoji.contains(reaction.emoji)
+        }
+        var entry = entry
+        entry.body = .message(message)
+        return entry
     }
 
     /// The entries of a span: the log is dense, so every one must be there.
@@ -65,6 +102,7 @@ extension ChatQueries {
                 keyspace: Keyspace.entries.rawValue, key: KeySchema.entry(conversation, next),
                 expected: "an entry at or below the head")
         }
+        try countReactions(&entries)
         return try present(entries, to: sight)
     }
 

@@ -43,6 +43,8 @@ package enum KeySchema {
             2: ("marks", [.id("user")]),
             3: ("former title", [.number("until seq")]),
             4: ("erased", [.number("seq")]),
+            5: ("reactions", [.number("to seq")]),
+            6: ("own reactions", [.number("to seq"), .id("user")]),
         ],
         .accounts: [0: ("profile", []), 1: ("credential", []), 2: ("device", [.id("device")])],
         .feeds: [
@@ -119,6 +121,18 @@ package enum KeySchema {
     /// That a message was erased.
     static func erased(_ conversation: ConversationID, _ seq: EntrySequence) -> [UInt8] {
         key(key(conversation, 4), then: seq)
+    }
+
+    /// The reactions to a message, counted.
+    static func reactions(_ conversation: ConversationID, to seq: EntrySequence) -> [UInt8] {
+        key(key(conversation, 5), then: seq)
+    }
+
+    /// What one user reacted to a message with; without a user, the prefix of all.
+    static func ownReactions(
+        _ conversation: ConversationID, by user: UserID? = nil, to seq: EntrySequence
+    ) -> [UInt8] {
+        key(key(conversation, 6), then: seq) + (user?.bytes ?? [])
     }
 
     static func profile(_ user: UserID) -> [UInt8] { key(user, 0) }

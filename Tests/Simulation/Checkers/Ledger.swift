@@ -16,6 +16,7 @@ struct Ledger {
             case erase(EntrySequence)
             case membership(UserID, MembershipChange, Role)
             case settings(String?, isHistoryOpen: Bool?)
+            case annotation(EntrySequence)
         }
 
         init(_ entry: Entry) {
@@ -30,6 +31,7 @@ struct Ledger {
                 case .membership(let user, let change, let role): .membership(user, change, role)
                 case .settings(let title, let isOpen):
                     .settings(title, isHistoryOpen: isOpen)
+                case .annotation(let target, _): .annotation(target)
                 }
         }
     }

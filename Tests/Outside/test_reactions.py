@@ -1,0 +1,49 @@
+"""Emoji on messages."""
+
+import uuid
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+from people import Site
+from rooms import KINDS, Member, nodes
+
+
+@pytest.fixture(scope="module", params=KINDS)
+def sites(request: pytest.FixtureRequest, folder: Path, site: Site) -> Iterator[list[Site]]:
+    """Three ways in."""
+    with nodes(request.param, folder, site) as sites:
+        yield sites
+
+
+def react(person: Member, room: str, seq: int, emoji: str, *, remove: bool = False) -> Any:
+    """What the server answers to a reaction."""
+    live = person.connect()
+    change = {"conversation": room, "target": str(seq), "cid": str(uuid.uuid4()), "emoji": emoji}
+    answer = live.ask({"react": {**change, "remove": remove}})
+    live.close()
+    return answer
+
+
+def test_reactions(sites: list[Site]) -> None:
+    """They are heard at once, counted on every node, and go with the message."""
+    ada, ben = Member(sites[0]), Member(sites[1])
+    room = ada.direct(ben)
+    seq = ada.say(room, "Lunch?")
+    live = ada.connect()
+    assert "sent" in react(ben, room, seq, "❤")
+    entry = live.hears("entry")
+    live.close()
+    assert entry["reaction"] == {"target": str(seq), "emoji": "❤️"}
+    assert entry["edit"] == {}, "clients that know no reactions find nothing to do"
+    assert ada.at(sites[2]).entry(room, seq)["message"]["reactions"] == [{"emoji": "❤️", "count": 1}]
+    assert ben.entry(room, seq)["message"]["reactions"][0]["mine"] is True
+    assert react(ben, room, seq, "❤️")["error"]["code"] == "conflict"
+    assert react(ben, room, seq, "yes")["error"]["code"] == "invalid_argument"
+    assert "sent" in react(ada, room, seq, "❤️")
+    assert "sent" in react(ben, room, seq, "❤️", remove=True)
+    reactions = ben.entry(room, seq)["message"]["reactions"]
+    assert reactions == [{"emoji": "❤️", "count": 1}]
+    ada.erase(room, seq)
+    assert "reactions" not in ben.entry(room, seq)["message"]
