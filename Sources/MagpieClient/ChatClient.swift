@@ -2,6 +2,7 @@ internal import ChatModel
 internal import NIOCore
 internal import NIOPosix
 internal import Platform
+internal import Synchronization
 internal import WireProtocol
 
 /// A signed-in user of a Magpie server.
@@ -19,8 +20,8 @@ internal import WireProtocol
 public final class ChatClient: Sendable {
     /// The user, as UUID text.
     public let userID: String
-    /// The bearer token of this device.
-    public let token: String
+    /// The bearer token of this device. The client renews it before it expires.
+    public var token: String { currentToken.withLock { $0 } }
     /// What happens, from the moment the client was made. For one reader; events that nobody reads
     /// are kept, at most 65,536, the oldest first.
     public let events: AsyncStream<ChatEvent>
@@ -28,6 +29,7 @@ public final class ChatClient: Sendable {
     /// ``events``, since a new case would break programs that switch over those.
     public let reactions: AsyncStream<ChatReactionChange>
 
+    private let currentToken: Mutex<String>
     private let api: APIClient
     private let http: HTTPClient
     private let connection: ClientConnection
@@ -39,7 +41,7 @@ public final class ChatClient: Sendable {
         on loop: any EventLoop, _ random: any RandomSource
     ) {
         userID = session.user.id.description
-        token = session.token
+        currentToken = Mutex(session.token)
         api = APIClient(http, .binary)
         self.http = http
         self.random = random
@@ -63,6 +65,17 @@ public final class ChatClient: Sendable {
             if let change = ChatReactionChange(event) { reacted.continuation.yield(change) }
         }
         connection.start()
+        // A token lasts a day at least, so several attempts may fail.
+        loop.scheduleRepeatedTask(initialDelay: .hours(4), delay: .hours(4)) { [weak self] timer in
+            guard let self else { return timer.cancel() }
+            Task { try? await self.renewToken() }
+        }
+    }
+
+    func renewToken() async throws {
+        let token = try await api.refresh(token: token).session.token
+        currentToken.withLock { $0 = token }
+        connection.setToken(token)
     }
 
     /// Registers a user and signs in. `url` is `https://HOST[:PORT][/PATH]`, or the same with

@@ -253,3 +253,14 @@ def test_a_huge_picture_waits_for_a_click(site: Site, sign_in: SignIn) -> None:
     expect(page.get_by_alt_text("map.png")).to_have_count(0)
     with page.expect_request(lambda request: upload["blob"] in request.url):
         button.click()
+
+
+def test_an_open_page_renews_its_token(site: Site, sign_in: SignIn) -> None:
+    """A tab that is never loaded again is in use all the same."""
+    page = sign_in(Person(site))
+    page.clock.install()
+    page.reload()
+    expect(page.locator("#list-left")).to_be_visible()
+    with page.expect_response("**/v1/sessions/current/refresh") as renewal:
+        page.clock.fast_forward(5 * 3_600_000)
+    assert renewal.value.ok

@@ -124,15 +124,20 @@ $("sign-out").onclick = () => {
   }, "Sign out");
 };
 
-// A device stays signed in for as long as its token lives, so each day of use brings a new one.
-async function renew({ token, keptAtMs }) {
-  if (!keptAtMs || Math.abs(Date.now() - keptAtMs) < 86_400_000) return; // clocks are set back, too
+// A device stays signed in for as long as its token lives, so every few hours of use bring a new one.
+async function renew() {
+  const { token, user, keptAtMs = 0 } = saved() || {};
+  if (!token || !api.token || user.id !== store.me.id) return;
+  api.token = socket.token = token; // another tab may have renewed it
+  if (Math.abs(Date.now() - keptAtMs) < 4 * 3_600_000) return; // clocks are set back, too
   try {
     const session = await api.refresh();
+    if (token !== api.token) return; // signed out meanwhile
     keep(session, read(localStorage)?.token === token);
     api.token = socket.token = session.token;
-  } catch { /* tried again at the next load */ }
+  } catch { /* tried again in an hour */ }
 }
+setInterval(renew, 3_600_000);
 
 // ---- a session ----
 
@@ -330,5 +335,5 @@ document.addEventListener("visibilitychange", looked);
 // Somebody signed in may open an invitation too; loading the page again leads back.
 const isInvited = takeInvite(), session = saved();
 isRegistering = Boolean(invite());
-if (session && !isInvited) { start(session); renew(session); }
+if (session && !isInvited) { start(session); renew(); }
 else showWelcome();
