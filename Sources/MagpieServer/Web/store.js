@@ -135,9 +135,9 @@ export class Store extends EventTarget {
     }
     const have = {};
     for (const c of this.sorted().filter((c) => c.have).slice(0, 200)) have[c.id] = String(c.have);
-    // A time that is still to come was told by a wrong clock; without one the server goes back a week.
-    const isKnown = this.usersMs <= nowMs;
-    return { epoch: this.epoch, feed: String(this.feed), have, ...(isKnown && { usersMs: String(this.usersMs) }) };
+    // A time that is still to come was told by a wrong clock.
+    const usersMs = this.usersMs <= nowMs ? this.usersMs : 0;
+    return { epoch: this.epoch, feed: String(this.feed), have, usersMs: String(usersMs) };
   }
 
   takePong({ feed, serverTimeMs }) {
