@@ -173,17 +173,17 @@ private struct Search {
         }
         let relevance = try Relevance(
             request.expression, parts, request.filter.spans, &budget)
-        let lone = LoneWord(request.expression)
+        let single = SingleWordQuery(request.expression)
         if relevance.isEmpty {
-            if let lone, !lone.isPrefix { return }
+            if let single, !single.isPrefix { return }
             return try newest(request.expression, relevance)
         }
         for (index, part) in parts.enumerated()
         where !budget.isSpent && part.reader.summary.mayMatch(request) {
-            if let lone {
+            if let single {
                 // Behind a hit that scores nothing is none that does.
                 if let after, after.score == 0 { break }
-                try rankedWord(index, relevance, lone)
+                try rankedWord(index, relevance, single)
             } else if Self.isUnion(request.expression) {
                 try rankedUnion(index, relevance)
             } else {
@@ -192,17 +192,17 @@ private struct Search {
                 try rankedMatches(index, matcher, relevance)
             }
         }
-        if let lone, lone.isPrefix { try rankedRest(relevance, lone) }
+        if let single, single.isPrefix { try rankedRest(relevance, single) }
     }
 
     /// Documents that have other words of a prefix than the one that it spells score nothing.
     private mutating func rankedRest(
-        _ relevance: Relevance, _ lone: LoneWord
+        _ relevance: Relevance, _ single: SingleWordQuery
     ) throws(SearchError) {
         if let worst = top.worst, worst.score > 0 {
             answer.isExact = false
         } else {
-            try newest(lone.otherwise, relevance)
+            try newest(single.otherwise, relevance)
         }
     }
 
@@ -228,14 +228,14 @@ private struct Search {
     }
 
     private mutating func rankedWord(
-        _ index: Int, _ relevance: Relevance, _ lone: LoneWord
+        _ index: Int, _ relevance: Relevance, _ single: SingleWordQuery
     ) throws(SearchError) {
         guard let postings = relevance.terms[index].postings.first ?? nil else { return }
         var matcher = try SegmentPlanner.follower(
-            parts[index], lone.others, request.filter, relevance.terms[index], &budget)
+            parts[index], single.others, request.filter, relevance.terms[index], &budget)
         if matcher.isEmpty { return }
         // Of a word's documents few are decoded, of a list all are asked about.
-        if let led = try ledMatcher(index, lone.spelled, relevance, matcher, cost: 8) {
+        if let led = try ledMatcher(index, single.spelled, relevance, matcher, cost: 8) {
             return try rankedMatches(index, led, relevance)
         }
         var search = RankedWord(postings, relevance, matcher, limit: request.limit)

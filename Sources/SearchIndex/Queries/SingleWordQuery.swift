@@ -1,6 +1,6 @@
 /// A search in which one word alone decides the score: it, or a prefix that it spells, and what
 /// else must not be or is filtered.
-struct LoneWord {
+struct SingleWordQuery {
     let word: [UInt8]
     /// True when words that begin so are enough.
     let isPrefix: Bool
@@ -25,14 +25,14 @@ struct LoneWord {
             isPrefix = words[0].isPrefix
         case .all(let parts):
             var rest: [SearchExpression] = []
-            var found: LoneWord?
+            var found: SingleWordQuery?
             for part in parts {
                 switch part {
                 case .not, .matching: rest.append(part)
                 case .all, .any: return nil
                 default:
-                    guard found == nil, let lone = LoneWord(part) else { return nil }
-                    found = lone
+                    guard found == nil, let single = SingleWordQuery(part) else { return nil }
+                    found = single
                 }
             }
             guard let found else { return nil }
