@@ -119,7 +119,7 @@ package final class SearchIndexer: @unchecked Sendable {
         box.put(.look(shards, answer: answer))
     }
 
-    /// A search could not read a segment: when it is rotten or lost, its shard is made anew.
+    /// A search could not read a segment: when it is corrupt or lost, its shard is made anew.
     package func noteDamage(_ error: SearchError) { _ = box.put(.damaged(error)) }
 
     /// Makes everything that was applied durable, as far as the disk lets it, and ends. Called when

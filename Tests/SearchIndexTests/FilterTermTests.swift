@@ -100,7 +100,7 @@ struct FilterTermTests {
             documents.append(cursor.document)
             cursor.next()
         }
-        #expect(!cursor.isRotten && documents.count == postings.documents)
+        #expect(!cursor.isCorrupt && documents.count == postings.documents)
         return documents
     }
 

@@ -160,7 +160,7 @@ extension SegmentReader {
                 for position in cursor.positions() { words[Int(cursor.document)][position] = word }
                 cursor.next()
             }
-            if cursor.isRotten {
+            if cursor.isCorrupt {
                 throw SearchError.corrupt(file: path, offset: 0, expected: "list", found: word)
             }
         }

@@ -177,12 +177,12 @@ struct RankedSearchTests {
                 var bytes = original
                 bytes[place] = value
                 let sealed = try #require(Segments.seal(bytes))
-                let rotten = try Segments.open(sealed)
+                let corrupt = try Segments.open(sealed)
                 #expect(throws: SearchError.self, "seed \(seed), byte \(place)") {
-                    try rotten.verify()
+                    try corrupt.verify()
                 }
                 let snapshot = SearchSnapshot([
-                    .init(reader: rotten, dead: DeadDocuments(documents: rotten.documentCount))
+                    .init(reader: corrupt, dead: DeadDocuments(documents: corrupt.documentCount))
                 ])
                 for expression in [
                     SearchExpression.word(word), .prefix(word),

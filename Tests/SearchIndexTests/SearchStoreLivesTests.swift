@@ -5,7 +5,8 @@ import Testing
 
 @testable import SearchIndex
 
-/// One index on one disk through many lives, which end at any moment, and with rot between them.
+/// One index on one disk through many lives, which end at any moment, and with corruption between
+/// them.
 @Suite("Search store through many lives")
 struct SearchStoreLivesTests {
     private static let directory = "/index"
@@ -71,7 +72,7 @@ struct SearchStoreLivesTests {
     }
 
     @Test(
-        "however a life ends, the next finds a committed state with its cursor, or sees the rot",
+        "however a life ends, the next finds a committed state and its cursor, or corruption",
         arguments: Long.seeds(0, 12))
     func lives(seed: UInt64) throws {
         let files = SimulatedFileSystem(seed: seed)
@@ -125,7 +126,7 @@ struct SearchStoreLivesTests {
         for (kind, count) in flips {
             Trust.report(count, "random bit flips in files *\(kind) of a search index")
         }
-        Trust.report(rebuilds, "rotten search indexes built anew")
+        Trust.report(rebuilds, "corrupt search indexes built anew")
     }
 
     /// What a node does with an index that it can't trust: away with it, and all messages again.

@@ -193,21 +193,21 @@ struct SegmentOpeningTests {
 
     // MARK: What is wrong
 
-    enum Harm: CaseIterable { case rot, loss, unreadable, other }
+    enum Harm: CaseIterable { case corruption, loss, unreadable, other }
 
     /// Harms the fourth segment.
     private static func harm(_ harm: Harm, _ files: SimulatedFileSystem) throws {
         let paths = files.paths.filter { $0.hasSuffix(SegmentFormat.ending) }
         let path = paths[3]
         switch harm {
-        case .rot: files.flipBit(path, offset: 200, bit: 3)
+        case .corruption: files.flipBit(path, offset: 200, bit: 3)
         case .loss: try files.unlink(path)
         case .unreadable: files.inject(DiskFault([.read], .inputOutput, on: path, .always))
         case .other: files.setContents(path, try #require(files.contents(paths[2])))
         }
     }
 
-    private static func expectRot(_ comment: String, _ body: () throws -> Void) {
+    private static func expectCorruption(_ comment: String, _ body: () throws -> Void) {
         do {
             try body()
             Issue.record("\(comment): it is not seen")
@@ -232,7 +232,7 @@ struct SegmentOpeningTests {
             SearchRequest(Self.word, filter: Self.filter([0, 1, 2, 4, 5]), limit: 100))
         #expect(rest.hits.count == 50)
         for _ in 0..<2 {
-            Self.expectRot("search") {
+            Self.expectCorruption("search") {
                 _ = try snapshot.search(
                     SearchRequest(Self.word, filter: Self.filter([3]), limit: 100))
             }
@@ -241,12 +241,12 @@ struct SegmentOpeningTests {
         let document = Self.messages(3)[10]
         var builder = SegmentBuilder(memoryMax: 1 << 20)
         builder.put(document)
-        Self.expectRot("preview") {
+        Self.expectCorruption("preview") {
             _ = try snapshot.preview(builder, tokens: Segments.tokens)
         }
         let planned = store.planFullMerge()
         let plan = try #require(planned)
-        Self.expectRot("merge") { _ = try plan.run() }
+        Self.expectCorruption("merge") { _ = try plan.run() }
         do {
             try Self.commit([document], &store)
             Issue.record("commit: it is not seen")
@@ -266,16 +266,16 @@ struct SegmentOpeningTests {
         #expect(!hasOld)
     }
 
-    @Test("rot since the opening is not merged into a sound segment")
+    @Test("corruption since the opening is not merged into a sound segment")
     func late() throws {
         let (files, _) = try Self.world()
         var store = try Self.open(files)
         #expect(try store.snapshot.search(SearchRequest(Self.word, limit: 100)).hits.count == 66)
-        try Self.harm(.rot, files)
+        try Self.harm(.corruption, files)
         let before = Set(files.paths)
         let planned = store.planFullMerge()
         let plan = try #require(planned)
-        Self.expectRot("merge") { _ = try plan.run() }
+        Self.expectCorruption("merge") { _ = try plan.run() }
         #expect(Set(files.paths) == before)
     }
 

@@ -46,7 +46,7 @@ struct SegmentTests {
                 #expect(Array(cursor.positions()) == positions, "seed \(seed), \(word)")
                 cursor.next()
             }
-            #expect(cursor.document == PostingsCursor.end && !cursor.isRotten)
+            #expect(cursor.document == PostingsCursor.end && !cursor.isCorrupt)
         }
     }
 

@@ -47,7 +47,7 @@ struct RankedMatches: RankedSearch {
     }
 
     var work: Int { own.reduce(0) { $0 + $1.work } }
-    var isRotten: Bool { own.contains { $0.isRotten } }
+    var isCorrupt: Bool { own.contains { $0.isCorrupt } }
 
     mutating func next(
         _ matcher: inout SegmentMatcher, worst: TopHits.Entry?,

@@ -4,8 +4,8 @@ protocol RankedSearch {
     var hasSkipped: Bool { get }
     /// Work that no budget was charged with yet.
     var work: Int { get }
-    /// True when rotten bytes were met.
-    var isRotten: Bool { get }
+    /// True when corrupt bytes were met.
+    var isCorrupt: Bool { get }
 
     /// The next document, with its score, that may be better than `worst` and that the matcher
     /// accepts; nil at the end or when the budget is spent.

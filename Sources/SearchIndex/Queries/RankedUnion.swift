@@ -30,7 +30,7 @@ struct RankedUnion: RankedSearch {
     }
 
     var work: Int { lists.reduce(0) { $0 + $1.cursor.work } }
-    var isRotten: Bool { lists.contains { $0.cursor.isRotten } }
+    var isCorrupt: Bool { lists.contains { $0.cursor.isCorrupt } }
 
     mutating func next(
         _ matcher: inout SegmentMatcher, worst: TopHits.Entry?,

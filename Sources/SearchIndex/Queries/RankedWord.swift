@@ -56,7 +56,7 @@ struct RankedWord: RankedSearch {
     }
 
     var work: Int { cursor.work - charged }
-    var isRotten: Bool { cursor.isRotten }
+    var isCorrupt: Bool { cursor.isCorrupt }
 
     mutating func next(
         _ matcher: inout SegmentMatcher, worst: TopHits.Entry?,

@@ -293,14 +293,14 @@ private struct Search {
         }
         if search.hasSkipped { answer.isExact = false }
         budget.left -= search.work
-        try check(search.isRotten, parts[index].reader)
+        try check(search.isCorrupt, parts[index].reader)
         try matcher.settle(&budget)
     }
 
-    private func check(_ isRotten: Bool, _ reader: SegmentReader) throws(SearchError) {
-        if !isRotten { return }
+    private func check(_ isCorrupt: Bool, _ reader: SegmentReader) throws(SearchError) {
+        if !isCorrupt { return }
         throw .corrupt(
             file: reader.path, offset: 0, expected: "lists as the format says",
-            found: "a rotten one")
+            found: "a corrupt one")
     }
 }

@@ -31,8 +31,8 @@ struct SegmentMatcher {
     var isLedByFilter = false
     /// True when some part cannot match in this segment.
     var isEmpty = false
-    /// Rotten bytes were met.
-    private(set) var isRotten = false
+    /// Corrupt bytes were met.
+    private(set) var isCorrupt = false
     private let countsDead: Bool
     private let end: UInt32
 
@@ -170,23 +170,23 @@ struct SegmentMatcher {
         for index in phrases.indices { phrases[index].rewind(to: document) }
     }
 
-    /// Takes the work of the cursors out of the budget, and notes rot.
+    /// Takes the work of the cursors out of the budget, and notes corruption.
     mutating func settle(_ budget: inout Budget) throws(SearchError) {
         settle(cursors, &budget)
         settle(excludedCursors, &budget)
         for group in groups { settle(group, &budget) }
         for phrase in phrases { settle(phrase.endings, &budget) }
-        if isRotten {
+        if isCorrupt {
             throw .corrupt(
                 file: part.reader.path, offset: 0, expected: "lists as the format says",
-                found: "a rotten one")
+                found: "a corrupt one")
         }
     }
 
     private mutating func settle(_ cursors: [PostingsCursor], _ budget: inout Budget) {
         for index in cursors.indices {
             budget.left -= cursors[index].work
-            if cursors[index].isRotten { isRotten = true }
+            if cursors[index].isCorrupt { isCorrupt = true }
         }
     }
 

@@ -260,9 +260,9 @@ struct SegmentPlanner {
         cursor.advance(to: documents.lowerBound)
         bitmap.insert(&cursor, below: documents.upperBound)
         budget.left -= cursor.work
-        if cursor.isRotten {
-            throw Rot(
-                reader.offset(postings.list), "a list as the format says", "a rotten one"
+        if cursor.isCorrupt {
+            throw Corruption(
+                reader.offset(postings.list), "a list as the format says", "a corrupt one"
             ).error(in: reader.path)
         }
     }

@@ -31,5 +31,5 @@ struct SegmentScorer {
     }
 
     var work: Int { cursors.reduce(0) { $0 + $1.work } }
-    var isRotten: Bool { cursors.contains { $0.isRotten } }
+    var isCorrupt: Bool { cursors.contains { $0.isCorrupt } }
 }

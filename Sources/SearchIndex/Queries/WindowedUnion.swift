@@ -58,7 +58,7 @@ struct WindowedUnion: RankedSearch {
     }
 
     var work: Int { listWork - charged + scorer.work }
-    var isRotten: Bool { scorer.isRotten || lists.contains { $0.cursor.isRotten } }
+    var isCorrupt: Bool { scorer.isCorrupt || lists.contains { $0.cursor.isCorrupt } }
     private var listWork: Int { lists.reduce(0) { $0 + $1.cursor.work } }
 
     mutating func next(

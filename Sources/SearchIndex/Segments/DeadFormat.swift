@@ -86,13 +86,13 @@ enum DeadFormat {
 
     static func decode(
         _ bytes: [UInt8], segment: UInt64, version: UInt64, documents: Int
-    ) throws(Rot) -> DeadDocuments {
-        guard bytes.count >= 48 else { throw Rot(0, "at least 48 bytes", "\(bytes.count)") }
+    ) throws(Corruption) -> DeadDocuments {
+        guard bytes.count >= 48 else { throw Corruption(0, "at least 48 bytes", "\(bytes.count)") }
         let body = Array(bytes[..<(bytes.count - 8)])
         let checksum = Checksum.xxh3(body, seed: Checksum.seed(file: segment, offset: version))
         let stored = bytes[(bytes.count - 8)...].reversed().reduce(0) { $0 << 8 | UInt64($1) }
         guard stored == checksum else {
-            throw Rot(UInt64(body.count), "checksum \(checksum)", "\(stored)")
+            throw Corruption(UInt64(body.count), "checksum \(checksum)", "\(stored)")
         }
         do {
             return try ByteReader.readAll(body) { reader in
@@ -119,7 +119,7 @@ enum DeadFormat {
                 return dead
             }
         } catch {
-            throw Rot(0, "dead documents of segment \(segment)", "\(error)")
+            throw Corruption(0, "dead documents of segment \(segment)", "\(error)")
         }
     }
 }

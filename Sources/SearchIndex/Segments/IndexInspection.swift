@@ -131,7 +131,7 @@ package struct IndexInspection {
         files: any FileSystem, path: String, segment: UInt64, version: UInt64
     ) throws(SearchError) -> DeadDocuments {
         let bytes = try SearchStore.read(files, path, max: 1 << 33)
-        do throws(Rot) {
+        do throws(Corruption) {
             return try DeadFormat.decode(
                 bytes, segment: segment, version: version,
                 documents: DeadFormat.storedDocuments(bytes))

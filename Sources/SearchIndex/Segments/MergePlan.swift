@@ -43,7 +43,7 @@ package struct MergePlan: Sendable {
     /// once `isCancelled` says so.
     ///
     /// Inputs are compared with their checksums once more: the result has new ones, which would
-    /// make sound what had become rotten since an input was opened.
+    /// make sound what had become corrupt since an input was opened.
     package func run(
         isCancelled: @escaping @Sendable () -> Bool = { false }
     ) throws(SearchError) -> MergedSegment {

@@ -32,7 +32,7 @@ extension PostingsCursor {
     func stretch(reaching target: UInt32) -> Int { firstBlock(from: 0, reaching: target) }
 
     /// Moves to the first document of a stretch.
-    mutating func enter(_ stretch: Int) { if !isRotten { load(stretch) } }
+    mutating func enter(_ stretch: Int) { if !isCorrupt { load(stretch) } }
 
     /// How often the term stands in each of the ``loaded`` documents.
     mutating func loadedFrequencies() -> UnsafePointer<UInt32> {

@@ -2,7 +2,7 @@
 ///
 /// A list of 128 or more has blocks, found through the skips without decoding those between, and a
 /// tail; a shorter one is all tail. Documents are decoded with their block, frequencies and
-/// positions only when somebody asks. Rotten bytes end the list and set ``isRotten``.
+/// positions only when somebody asks. Corrupt bytes end the list and set ``isCorrupt``.
 struct PostingsCursor {
     /// What ``document`` is behind the last.
     static let end = UInt32.max
@@ -12,7 +12,7 @@ struct PostingsCursor {
     /// The document it stands at.
     var document: UInt32 = 0
     /// True when its bytes are not what the format says.
-    private(set) var isRotten = false
+    private(set) var isCorrupt = false
     /// Lists that were decoded, in postings: what the work cap counts.
     private(set) var work = 0
 
@@ -55,7 +55,7 @@ struct PostingsCursor {
         memory = PostingsMemory()
         numbers = memory.numbers
         details = postings.list
-        if isCut { rot() } else { load(0) }
+        if isCut { endAsCorrupt() } else { load(0) }
     }
 
     // MARK: Moving
@@ -91,7 +91,7 @@ struct PostingsCursor {
     /// Goes back, or ahead, to the first document at or above `target`.
     mutating func rewind(to target: UInt32) {
         shallow = 0
-        if isRotten { return }
+        if isCorrupt { return }
         let wanted = firstBlock(from: 0, reaching: target)
         if wanted != block || filled == 0 {
             load(wanted)
@@ -158,8 +158,8 @@ struct PostingsCursor {
         skips.load(fromByteOffset: block * SegmentFormat.skipBytes + at, as: UInt8.self)
     }
 
-    private mutating func rot() {
-        isRotten = true
+    private mutating func endAsCorrupt() {
+        isCorrupt = true
         document = Self.end
         filled = 0
         block = blocks
@@ -191,12 +191,12 @@ struct PostingsCursor {
         let width = Int(skipByte(wanted, 8))
         guard width <= 32, start <= end, end <= area, end - start >= width * 16, last < limit,
             wanted == 0 || skipLast(wanted - 1) < last
-        else { return rot() }
+        else { return endAsCorrupt() }
         let base = skips + blocks &* SegmentFormat.skipBytes + start
         let before = wanted == 0 ? UInt32.max : skipLast(wanted - 1)
         let isSound = BitPacking.unpackAscending(
             base, width: width, after: before, last: last, into: numbers)
-        guard isSound else { return rot() }
+        guard isSound else { return endAsCorrupt() }
         details = base + width * 16
         detailBytes = end - start - width * 16
         filled = BitPacking.laneNumbers
@@ -210,7 +210,7 @@ struct PostingsCursor {
             blocks == 0
             ? 0
             : SegmentFormat.listHeadBytes + blocks * SegmentFormat.skipBytes + skipEnd(blocks - 1)
-        guard head <= bytes else { return rot() }
+        guard head <= bytes else { return endAsCorrupt() }
         details = list + head
         detailBytes = bytes - head
         let count = documents - blocks * BitPacking.laneNumbers
@@ -221,15 +221,15 @@ struct PostingsCursor {
             let (document, wraps) = (before &+ 1).addingReportingOverflow(head >> 1)
             var frequency: UInt64 = 1
             if head & 1 == 1 { frequency = min(scanner.next(), 1 << 32) + 2 }
-            guard !wraps, document < UInt64(limit), !scanner.isRotten,
+            guard !wraps, document < UInt64(limit), !scanner.isCorrupt,
                 frequency <= UInt64(SegmentFormat.documentWordsMax)
-            else { return rot() }
+            else { return endAsCorrupt() }
             numbers[place] = UInt32(document)
             numbers[128 + place] = UInt32(frequency)
             if hasPositions { for _ in 0..<frequency { _ = scanner.next() } }
             before = document
         }
-        guard !scanner.isRotten else { return rot() }
+        guard !scanner.isCorrupt else { return endAsCorrupt() }
         filled = count
         hasFrequencies = true
         blockLast = numbers[count - 1]
@@ -263,9 +263,9 @@ struct PostingsCursor {
         details = scanner.at
     }
 
-    /// Rot in the details of a block: what was decoded stays readable, and nothing follows.
+    /// Corruption in the details of a block: what was decoded stays readable, and nothing follows.
     private mutating func spoil() {
-        isRotten = true
+        isCorrupt = true
         (numbers + 128).update(repeating: 1, count: BitPacking.laneNumbers)
         detailBytes = 0
     }
@@ -285,7 +285,7 @@ struct PostingsCursor {
         let width = Int(skipByte(block, 9))
         let bytes = BitPacking.runBytes(count: Int(numbers[256 + filled]), width: width)
         if width > 32 || bytes > detailBytes {
-            isRotten = true
+            isCorrupt = true
             target.update(repeating: 0, count: count)
         } else {
             var sum: UInt32 = 0

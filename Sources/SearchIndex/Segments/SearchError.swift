@@ -45,8 +45,8 @@ package indirect enum SearchError: Error, Equatable, Sendable, CustomStringConve
         do { return try body() } catch { throw .disk(error) }
     }
 
-    /// Reads a file of an index, or learns something of it. What the disk cannot read is rot like
-    /// any other: the index is made anew, elsewhere on the disk.
+    /// Reads a file of an index, or learns something of it. What the disk cannot read is corruption
+    /// like any other: the index is made anew, elsewhere on the disk.
     static func whileReading<Value>(
         _ path: String, _ body: () throws(DiskError) -> Value
     ) throws(SearchError) -> Value {

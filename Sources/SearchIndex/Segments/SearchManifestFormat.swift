@@ -61,22 +61,22 @@ enum SearchManifestFormat {
 
     static func decode(
         _ bytes: [UInt8]
-    ) throws(Rot) -> (manifest: SearchManifest, tokens: TokenVersion) {
-        guard bytes.count >= 56 else { throw Rot(0, "at least 56 bytes", "\(bytes.count)") }
+    ) throws(Corruption) -> (manifest: SearchManifest, tokens: TokenVersion) {
+        guard bytes.count >= 56 else { throw Corruption(0, "at least 56 bytes", "\(bytes.count)") }
         let body = Array(bytes[..<(bytes.count - 8)])
         let seed = Checksum.seed(file: 0, offset: UInt64(bytes.count))
         let checksum = Checksum.xxh3(body, seed: seed)
         let stored = bytes[(bytes.count - 8)...].reversed().reduce(0) { $0 << 8 | UInt64($1) }
         guard stored == checksum else {
-            throw Rot(UInt64(body.count), "checksum \(checksum)", "\(stored)")
+            throw Corruption(UInt64(body.count), "checksum \(checksum)", "\(stored)")
         }
         // One of an earlier version is whole, and its index is made anew all the same.
         let found = body[8..<12].reversed().reduce(0) { $0 << 8 | UInt32($1) }
-        guard found == version else { throw Rot(8, version: found) }
+        guard found == version else { throw Corruption(8, version: found) }
         do {
             return try ByteReader.readAll(body) { try read(&$0) }
         } catch {
-            throw Rot(0, "a manifest", "\(error)")
+            throw Corruption(0, "a manifest", "\(error)")
         }
     }
 

@@ -7,7 +7,7 @@ package import Platform
 /// After an error of ``commit(_:cursor:)`` or ``install(_:)`` nobody knows which manifest is on
 /// the disk: the store refuses all that follows and must be opened anew.
 ///
-/// Segments are opened when something in them is needed: what rot and loss there are is met then,
+/// Segments are opened when something in them is needed: corruption and loss show up then,
 /// by a search, a commit or a merge.
 package struct SearchStore: ~Copyable {
     /// One segment in use.
@@ -141,11 +141,11 @@ package struct SearchStore: ~Copyable {
         let name = DeadFormat.name(segment: fileID, version: entry.deadVersion)
         let path = "\(directory)/\(name)"
         let bytes = try read(files, path, max: 1 << 33)
-        do throws(Rot) {
+        do throws(Corruption) {
             let dead = try DeadFormat.decode(
                 bytes, segment: fileID, version: entry.deadVersion, documents: documents)
             guard dead.count == Int(entry.dead) else {
-                throw Rot(32, "\(entry.dead) dead documents", "\(dead.count)")
+                throw Corruption(32, "\(entry.dead) dead documents", "\(dead.count)")
             }
             return dead
         } catch {

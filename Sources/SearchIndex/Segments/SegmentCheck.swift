@@ -19,7 +19,7 @@ struct SegmentCheck {
     /// Throws at the first thing that is wrong.
     static func check(_ reader: SegmentReader) throws(SearchError) {
         var check = SegmentCheck(reader)
-        do throws(Rot) {
+        do throws(Corruption) {
             try check.checkDocuments()
         } catch {
             throw error.error(in: reader.path)
@@ -34,11 +34,11 @@ struct SegmentCheck {
     private func expect(
         _ holds: Bool, _ section: SegmentFormat.Section, _ expected: String,
         _ found: @autoclosure () -> String
-    ) throws(Rot) {
-        if !holds { throw Rot(place(section), expected, found()) }
+    ) throws(Corruption) {
+        if !holds { throw Corruption(place(section), expected, found()) }
     }
 
-    private mutating func checkDocuments() throws(Rot) {
+    private mutating func checkDocuments() throws(Corruption) {
         var lastKey: DocumentKey?
         var words: UInt64 = 0
         var low = UInt64.max
@@ -84,7 +84,7 @@ struct SegmentCheck {
         while try iterator.advance() {
             let postings = iterator.postings
             let isFirst = iterator.next % SegmentFormat.dictionaryTerms == 1
-            do throws(Rot) {
+            do throws(Corruption) {
                 if let before = previousTerm {
                     try expect(
                         before.lexicographicallyPrecedes(iterator.term), .dictionary,
@@ -115,12 +115,12 @@ struct SegmentCheck {
         }
         let left = unlisted.senders + unlisted.flags
         if left.contains(where: { $0 > 0 }) {
-            throw Rot(place(.dictionary), "a list of each sender and flag", "one without")
+            throw Corruption(place(.dictionary), "a list of each sender and flag", "one without")
                 .error(in: reader.path)
         }
         let section = reader.section(.postings)
         if let base = section.baseAddress, listEnd != base + section.count {
-            throw Rot(reader.offset(listEnd), "the end of the lists", "more bytes")
+            throw Corruption(reader.offset(listEnd), "the end of the lists", "more bytes")
                 .error(in: reader.path)
         }
     }
@@ -128,7 +128,7 @@ struct SegmentCheck {
     /// A list says the same as the column when it has as many documents, all of them right.
     private mutating func checkFilter(
         _ term: [UInt8], _ postings: TermPostings
-    ) throws(Rot) {
+    ) throws(Corruption) {
         let reader = reader
         var wanted = 0
         switch FilterTerm(term) {
@@ -146,7 +146,7 @@ struct SegmentCheck {
                 reader.flags($0) & flag.rawValue != 0
             }
         case nil:
-            throw Rot(place(.dictionary), "a word, a sender or a flag", Hex.encode(term))
+            throw Corruption(place(.dictionary), "a word, a sender or a flag", Hex.encode(term))
         }
         try expect(
             postings.documents == wanted, .dictionary, "a list of \(wanted) documents",
@@ -166,7 +166,7 @@ private struct ListCheck {
     /// Throws when the list is not as the format says, or has a document that does not belong.
     static func check(
         _ postings: TermPostings, in reader: SegmentReader, _ belongs: @escaping (UInt32) -> Bool
-    ) throws(Rot) {
+    ) throws(Corruption) {
         var check = ListCheck(reader, hasPositions: postings.hasPositions, belongs)
         let bytes = UnsafeRawBufferPointer(start: postings.list, count: postings.bytes)
         var input = ByteReader(bytes)
@@ -174,7 +174,7 @@ private struct ListCheck {
             try check.list(&input, postings)
             try input.expectEnd()
         } catch {
-            throw Rot(
+            throw Corruption(
                 reader.offset(postings.list) + UInt64(input.offset),
                 "a list of \(postings.documents) documents", "\(error)")
         }

@@ -23,7 +23,7 @@ struct SegmentFile {
 
     private func check(_ size: UInt64) throws(SearchError) -> SegmentFooter {
         guard size >= UInt64(SegmentFooter.bytes), size <= UInt64(Int.max) else {
-            throw rot(0, "at least \(SegmentFooter.bytes) bytes", "\(size)")
+            throw corruption(0, "at least \(SegmentFooter.bytes) bytes", "\(size)")
         }
         let footerOffset = size - UInt64(SegmentFooter.bytes)
         let footer = try decode(try read(footerOffset..<size), at: footerOffset)
@@ -31,13 +31,13 @@ struct SegmentFile {
         let pieceBytes = UInt64(SegmentFormat.pieceBytes)
         let pieces = (body + pieceBytes - 1) / pieceBytes
         guard footerOffset - body == pieces * 8 else {
-            throw rot(body, "\(pieces) checksums", "\(footerOffset - body) bytes")
+            throw corruption(body, "\(pieces) checksums", "\(footerOffset - body) bytes")
         }
         let table = try read(body..<footerOffset)
         guard
             Checksum.xxh3(table, seed: Checksum.seed(file: fileID, offset: body))
                 == footer.tableChecksum
-        else { throw rot(body, "the checksum of the checksums", "another") }
+        else { throw corruption(body, "the checksum of the checksums", "another") }
         var buffer = [UInt8](repeating: 0, count: Int(min(body, pieceBytes)))
         for index in 0..<Int(pieces) {
             let start = UInt64(index) * pieceBytes
@@ -48,7 +48,7 @@ struct SegmentFile {
                     littleEndian: $0.loadUnaligned(fromByteOffset: index * 8, as: UInt64.self))
             }
             guard found == expected else {
-                throw rot(start, "checksum \(expected)", "\(found)")
+                throw corruption(start, "checksum \(expected)", "\(found)")
             }
         }
         return footer
@@ -57,9 +57,9 @@ struct SegmentFile {
     /// The footer, of which the sections lie in order and before it.
     private func decode(_ bytes: [UInt8], at offset: UInt64) throws(SearchError) -> SegmentFooter {
         let footer: SegmentFooter
-        do throws(Rot) {
+        do throws(Corruption) {
             let result = bytes.withUnsafeBytes { raw in
-                Result { () throws(Rot) in
+                Result { () throws(Corruption) in
                     try SegmentFooter.decode(raw, fileID: fileID, at: offset)
                 }
             }
@@ -70,7 +70,7 @@ struct SegmentFile {
         var last: UInt64 = 0
         for end in footer.ends {
             guard end >= last, end <= offset else {
-                throw rot(offset, "sections in order", "one that ends at \(end)")
+                throw corruption(offset, "sections in order", "one that ends at \(end)")
             }
             last = end
         }
@@ -95,11 +95,11 @@ struct SegmentFile {
             try result.get()
         }
         guard got == range.count else {
-            throw rot(range.lowerBound + UInt64(got), "\(range.count) bytes", "\(got)")
+            throw corruption(range.lowerBound + UInt64(got), "\(range.count) bytes", "\(got)")
         }
     }
 
-    private func rot(_ offset: UInt64, _ expected: String, _ found: String) -> SearchError {
-        Rot(offset, expected, found).error(in: file.path)
+    private func corruption(_ offset: UInt64, _ expected: String, _ found: String) -> SearchError {
+        Corruption(offset, expected, found).error(in: file.path)
     }
 }

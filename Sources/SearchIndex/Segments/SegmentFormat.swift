@@ -75,9 +75,9 @@ struct SegmentFooter: Equatable, Sendable {
     /// The footer in `bytes`, or what is wrong with it.
     static func decode(
         _ bytes: UnsafeRawBufferPointer, fileID: UInt64, at offset: UInt64
-    ) throws(Rot) -> SegmentFooter {
+    ) throws(Corruption) -> SegmentFooter {
         guard bytes.count == Self.bytes else {
-            throw Rot(offset, "a footer", "\(bytes.count) bytes")
+            throw Corruption(offset, "a footer", "\(bytes.count) bytes")
         }
         func word(_ at: Int) -> UInt64 {
             UInt64(littleEndian: bytes.loadUnaligned(fromByteOffset: at, as: UInt64.self))
@@ -85,16 +85,16 @@ struct SegmentFooter: Equatable, Sendable {
         func half(_ at: Int) -> UInt32 {
             UInt32(littleEndian: bytes.loadUnaligned(fromByteOffset: at, as: UInt32.self))
         }
-        func expect(_ at: Int, _ name: String, _ expected: UInt64) throws(Rot) {
+        func expect(_ at: Int, _ name: String, _ expected: UInt64) throws(Corruption) {
             if word(at) == expected { return }
-            throw Rot(offset + UInt64(at), "\(name) \(expected)", "\(word(at))")
+            throw Corruption(offset + UInt64(at), "\(name) \(expected)", "\(word(at))")
         }
         try expect(152, "magic", SegmentFormat.magic)
         try expect(64, "file id", fileID)
         let seed = Checksum.seed(file: fileID, offset: offset)
         let checked = UnsafeRawBufferPointer(rebasing: bytes[..<144])
         try expect(144, "footer checksum", Checksum.xxh3(checked, seed: seed))
-        if half(124) != SegmentFormat.version { throw Rot(offset + 124, version: half(124)) }
+        if half(124) != SegmentFormat.version { throw Corruption(offset + 124, version: half(124)) }
         try expect(120, "zero and version", UInt64(SegmentFormat.version) << 32)
         try expect(128, "zero", 0)
         let footer = SegmentFooter(
@@ -107,7 +107,7 @@ struct SegmentFooter: Equatable, Sendable {
 }
 
 /// What was found where it should not be; the reader adds the file.
-struct Rot: Error, Equatable, Sendable {
+struct Corruption: Error, Equatable, Sendable {
     let offset: UInt64
     let expected: String
     let found: String

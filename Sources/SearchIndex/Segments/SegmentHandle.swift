@@ -67,8 +67,8 @@ final class SegmentHandle: Sendable {
         return reader
     }
 
-    /// Compares the file of an open segment with its checksums again, which rot since the opening
-    /// does not pass. One whose file is gone died whole meanwhile.
+    /// Compares the file of an open segment with its checksums again, which corruption since the
+    /// opening does not pass. One whose file is gone died whole meanwhile.
     func checkAgain() throws(SearchError) {
         guard let place else { return }
         let path = place.path(SegmentFormat.name(summary.fileID))

@@ -107,8 +107,10 @@ package struct SegmentMerger {
             let reader = inputs[input].reader
             let sender = Int(clamping: reader.senderIndex(document))
             guard sender < senderNumbers[input].count, lastKey.map({ $0 < key }) ?? true else {
-                throw Rot(0, "documents in order, each with a sender", "document \(document)")
-                    .error(in: reader.path)
+                throw Corruption(
+                    0, "documents in order, each with a sender", "document \(document)"
+                )
+                .error(in: reader.path)
             }
             try writer.append(
                 key: key, time: reader.time(document), senderIndex: senderNumbers[input][sender],
@@ -154,7 +156,7 @@ package struct SegmentMerger {
             for index in sharers {
                 isLive[index] = try iterators[index].advance()
                 guard !isLive[index] || Self.compare(term, iterators[index].term) < 0 else {
-                    throw Rot(0, "ascending terms", "one out of order")
+                    throw Corruption(0, "ascending terms", "one out of order")
                         .error(in: inputs[index].reader.path)
                 }
             }
@@ -185,8 +187,8 @@ package struct SegmentMerger {
             cursors[index].cursor.next()
             cursors[index].settle(numbers)
         }
-        for cursor in cursors where cursor.cursor.isRotten {
-            throw Rot(0, "lists as the format says", "a rotten one")
+        for cursor in cursors where cursor.cursor.isCorrupt {
+            throw Corruption(0, "lists as the format says", "a corrupt one")
                 .error(in: inputs[cursor.input].reader.path)
         }
     }

@@ -50,7 +50,7 @@ extension SegmentReader {
             &+ BitPacking.read(block.runs, Int(document & 127), width: block.timeWidth) &* timeUnit
     }
 
-    /// Which of the segment's senders said it; not below `senderCount` only in rotten bytes.
+    /// Which of the segment's senders said it; not below `senderCount` only in corrupt bytes.
     @inline(__always)
     func senderIndex(_ document: UInt32) -> UInt64 {
         let block = block(of: document)

@@ -63,8 +63,8 @@ extension SegmentReader {
             guard body(posting) else { return true }
             cursor.next()
         }
-        if cursor.isRotten {
-            throw Rot(offset(found.list), "a list as the format says", "a rotten one")
+        if cursor.isCorrupt {
+            throw Corruption(offset(found.list), "a list as the format says", "a corrupt one")
                 .error(in: path)
         }
         return true

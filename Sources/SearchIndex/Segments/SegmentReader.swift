@@ -4,7 +4,7 @@ package import Platform
 /// any number of threads.
 ///
 /// Opening checks the checksums and the tables whose numbers are used as addresses. What a list or
-/// a dictionary block says is checked as it is decoded: rotten bytes there end the search with an
+/// a dictionary block says is checked as it is decoded: corrupt bytes there end the search with an
 /// error, never the process. Decoders read up to ``BitPacking/slack`` bytes beyond what they
 /// decode: behind every section there is at least the footer, which is longer.
 // Immutable after init, which owns the bytes that the pointers lead to.
@@ -92,10 +92,10 @@ package final class SegmentReader: @unchecked Sendable {
         let (footer, size) = try SegmentFile.check(file, fileID: fileID)
         let path = file.path
         let mapped = try SearchError.whileReading(path) { () throws(DiskError) in try file.map() }
-        do throws(Rot) {
+        do throws(Corruption) {
             let bytes = mapped.bytes
             guard bytes.count == Int(size), let memory = bytes.baseAddress else {
-                throw Rot(0, "\(size) bytes", "\(bytes.count)")
+                throw Corruption(0, "\(size) bytes", "\(bytes.count)")
             }
             try checkTables(bytes, footer)
             return SegmentReader(
@@ -110,11 +110,13 @@ package final class SegmentReader: @unchecked Sendable {
 extension SegmentReader {
     private static func checkTables(
         _ bytes: UnsafeRawBufferPointer, _ footer: SegmentFooter
-    ) throws(Rot) {
+    ) throws(Corruption) {
         let documents = Int(footer.documents)
         guard documents > 0, documents <= SegmentFormat.documentsMax, footer.timeUnit > 0,
             footer.minTime <= footer.maxTime
-        else { throw Rot(UInt64(bytes.count), "documents, times and a unit of time", "none") }
+        else {
+            throw Corruption(UInt64(bytes.count), "documents, times and a unit of time", "none")
+        }
         var start = 0
         var tables: [UnsafeRawBufferPointer] = []
         for end in footer.ends {
@@ -130,9 +132,10 @@ extension SegmentReader {
         func table(_ section: SegmentFormat.Section) -> UnsafeRawBufferPointer {
             tables[section.rawValue]
         }
-        func expect(_ section: SegmentFormat.Section, _ size: Int) throws(Rot) {
+        func expect(_ section: SegmentFormat.Section, _ size: Int) throws(Corruption) {
             if table(section).count == size { return }
-            throw Rot(place(section), "\(size) bytes of \(section)", "\(table(section).count)")
+            throw Corruption(
+                place(section), "\(size) bytes of \(section)", "\(table(section).count)")
         }
         try expect(.blocks, blocks * SegmentFormat.blockEntryBytes)
         try expect(.lengths, documents)
@@ -141,7 +144,7 @@ extension SegmentReader {
         let conversations = table(.conversations).count / SegmentFormat.conversationBytes
         try expect(.conversations, conversations * SegmentFormat.conversationBytes)
         guard conversations > 0, !table(.senders).isEmpty else {
-            throw Rot(place(.conversations), "conversations and senders", "none")
+            throw Corruption(place(.conversations), "conversations and senders", "none")
         }
         try checkBlocks(table(.blocks), documents, table(.documents).count, place(.blocks))
         try checkConversations(table(.conversations), documents, place(.conversations))
@@ -151,30 +154,30 @@ extension SegmentReader {
 
     private static func checkBlocks(
         _ table: UnsafeRawBufferPointer, _ documents: Int, _ runBytes: Int, _ place: UInt64
-    ) throws(Rot) {
+    ) throws(Corruption) {
         var expected = 0
         for at in stride(from: 0, to: table.count, by: SegmentFormat.blockEntryBytes) {
             let start = Int(table.loadUnaligned(fromByteOffset: at, as: UInt32.self))
             guard start == expected else {
-                throw Rot(place + UInt64(at), "runs at \(expected)", "\(start)")
+                throw Corruption(place + UInt64(at), "runs at \(expected)", "\(start)")
             }
             let left = documents - at / SegmentFormat.blockEntryBytes * 128
             for column in 0..<4 {
                 let width = Int(table[at + 4 + column])
                 guard BitPacking.isRunWidth(width) else {
-                    throw Rot(place + UInt64(at + 4), "a width", "\(width)")
+                    throw Corruption(place + UInt64(at + 4), "a width", "\(width)")
                 }
                 expected += BitPacking.runBytes(count: min(128, left), width: width)
             }
         }
         guard expected == runBytes else {
-            throw Rot(place, "\(runBytes) bytes of runs", "\(expected)")
+            throw Corruption(place, "\(runBytes) bytes of runs", "\(expected)")
         }
     }
 
     private static func checkConversations(
         _ table: UnsafeRawBufferPointer, _ documents: Int, _ place: UInt64
-    ) throws(Rot) {
+    ) throws(Corruption) {
         var lastID: SearchID?
         var lastFirst = -1
         for at in stride(from: 0, to: table.count, by: SegmentFormat.conversationBytes) {
@@ -185,7 +188,7 @@ extension SegmentReader {
             guard lastID.map({ $0 < id }) ?? true, first > lastFirst, first < documents,
                 at > 0 || first == 0
             else {
-                throw Rot(
+                throw Corruption(
                     place + UInt64(at), "ascending conversations", "one out of order")
             }
             lastID = id
@@ -196,7 +199,7 @@ extension SegmentReader {
     private static func checkTerms(
         _ table: UnsafeRawBufferPointer, _ dictionaryBytes: Int, _ postingsBytes: Int,
         _ place: UInt64
-    ) throws(Rot) {
+    ) throws(Corruption) {
         var lastStart = -1
         var lastList: UInt64 = 0
         for at in stride(from: 0, to: table.count, by: SegmentFormat.termEntryBytes) {
@@ -204,7 +207,7 @@ extension SegmentReader {
             let list = table.loadUnaligned(fromByteOffset: at + 4, as: UInt64.self)
             guard start > lastStart, start < dictionaryBytes, at > 0 || start == 0,
                 list >= lastList, list <= UInt64(postingsBytes)
-            else { throw Rot(place + UInt64(at), "ascending terms", "one out of order") }
+            else { throw Corruption(place + UInt64(at), "ascending terms", "one out of order") }
             lastStart = start
             lastList = list
         }

@@ -27,7 +27,7 @@ struct TermIterator {
     private(set) var shared = 0
     /// True when that term is a ``FilterTerm``.
     private var isFilter = false
-    /// The term it stands at; empty terms exist only in rotten bytes and before the first.
+    /// The term it stands at; empty terms exist only in corrupt bytes and before the first.
     private(set) var term: [UInt8] = []
     /// The postings of the term it stands at.
     private(set) var postings: TermPostings
@@ -60,29 +60,29 @@ struct TermIterator {
         let rest = scanner.next()
         guard shared <= UInt64(length), !isFirst || shared == 0,
             rest <= UInt64(SegmentFormat.termBytesMax) - shared, let bytes = scanner.take(rest)
-        else { throw rot(place, "a term") }
+        else { throw corruption(place, "a term") }
         self.shared = Int(shared)
         length = self.shared + bytes.count
         if shared == 0 { isFilter = FilterTerm.isFilter(bytes) }
         let documents = scanner.next()
         let listBytes = scanner.next()
         guard documents > 0, documents <= UInt64(reader.documentCount) else {
-            throw rot(place, "a number of documents")
+            throw corruption(place, "a number of documents")
         }
         let list: UnsafeRawPointer
         if documents <= UInt64(SegmentFormat.inlineDocumentsMax) {
             guard let inlined = scanner.take(listBytes), let base = inlined.baseAddress else {
-                throw rot(place, "a list")
+                throw corruption(place, "a list")
             }
             list = base
         } else {
             guard let base = lists.baseAddress, listOffset <= UInt64(lists.count),
                 listBytes <= UInt64(lists.count) - listOffset
-            else { throw rot(place, "a list inside the postings") }
+            else { throw corruption(place, "a list inside the postings") }
             list = base + Int(listOffset)
             listOffset += listBytes
         }
-        if scanner.isRotten { throw rot(place, "an entry") }
+        if scanner.isCorrupt { throw corruption(place, "an entry") }
         postings = TermPostings(
             documents: Int(documents), list: list, bytes: Int(listBytes),
             hasPositions: !isFilter)
@@ -162,14 +162,14 @@ struct TermIterator {
         let base = (dictionary.baseAddress ?? reader.termEntries) + start
         var scanner = VarintScanner(base, count: dictionary.count - start)
         let shared = scanner.next()
-        guard shared == 0, let bytes = scanner.take(scanner.next()), !scanner.isRotten else {
-            throw rot(base, "a first term")
+        guard shared == 0, let bytes = scanner.take(scanner.next()), !scanner.isCorrupt else {
+            throw corruption(base, "a first term")
         }
         return bytes
     }
 
-    private func rot(_ place: UnsafeRawPointer, _ expected: String) -> SearchError {
-        Rot(reader.offset(place), expected, "rotten bytes").error(in: reader.path)
+    private func corruption(_ place: UnsafeRawPointer, _ expected: String) -> SearchError {
+        Corruption(reader.offset(place), expected, "corrupt bytes").error(in: reader.path)
     }
 }
 

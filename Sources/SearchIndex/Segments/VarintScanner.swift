@@ -1,9 +1,9 @@
 /// Reads varints from bytes that are not trusted, without throwing: past the end, or when a varint
-/// is too long, everything reads as 0 and ``isRotten`` stays set.
+/// is too long, everything reads as 0 and ``isCorrupt`` stays set.
 struct VarintScanner {
     private(set) var at: UnsafeRawPointer
     private let end: UnsafeRawPointer
-    private(set) var isRotten = false
+    private(set) var isCorrupt = false
 
     @inline(__always)
     init(_ start: UnsafeRawPointer, count: Int) {
@@ -57,7 +57,7 @@ struct VarintScanner {
     }
 
     mutating func fail() {
-        isRotten = true
+        isCorrupt = true
         at = end
     }
 }

@@ -3,8 +3,8 @@ import Testing
 
 @testable import SearchIndex
 
-@Suite("Rotten segment")
-struct SegmentRotTests {
+@Suite("Corrupt segment")
+struct SegmentCorruptionTests {
     @Test("any flipped bit is seen when it is opened")
     func flips() throws {
         var maker = MessageMaker(seed: 3)
