@@ -293,14 +293,7 @@ private struct Search {
         }
         if search.hasSkipped { answer.isExact = false }
         budget.left -= search.work
-        try check(search.isCorrupt, parts[index].reader)
+        if search.isCorrupt { throw parts[index].reader.corruptLists }
         try matcher.settle(&budget)
-    }
-
-    private func check(_ isCorrupt: Bool, _ reader: SegmentReader) throws(SearchError) {
-        if !isCorrupt { return }
-        throw .corrupt(
-            file: reader.path, offset: 0, expected: "lists as the format says",
-            found: "a corrupt one")
     }
 }

@@ -176,11 +176,7 @@ struct SegmentMatcher {
         settle(excludedCursors, &budget)
         for group in groups { settle(group, &budget) }
         for phrase in phrases { settle(phrase.endings, &budget) }
-        if isCorrupt {
-            throw .corrupt(
-                file: part.reader.path, offset: 0, expected: "lists as the format says",
-                found: "a corrupt one")
-        }
+        if isCorrupt { throw part.reader.corruptLists }
     }
 
     private mutating func settle(_ cursors: [PostingsCursor], _ budget: inout Budget) {

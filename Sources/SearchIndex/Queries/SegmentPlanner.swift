@@ -260,11 +260,7 @@ struct SegmentPlanner {
         cursor.advance(to: documents.lowerBound)
         bitmap.insert(&cursor, below: documents.upperBound)
         budget.left -= cursor.work
-        if cursor.isCorrupt {
-            throw Corruption(
-                reader.offset(postings.list), "a list as the format says", "a corrupt one"
-            ).error(in: reader.path)
-        }
+        if cursor.isCorrupt { throw reader.corruptList(postings) }
     }
 
     private mutating func union(

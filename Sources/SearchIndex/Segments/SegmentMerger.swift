@@ -188,8 +188,7 @@ package struct SegmentMerger {
             cursors[index].settle(numbers)
         }
         for cursor in cursors where cursor.cursor.isCorrupt {
-            throw Corruption(0, "lists as the format says", "a corrupt one")
-                .error(in: inputs[cursor.input].reader.path)
+            throw inputs[cursor.input].reader.corruptLists
         }
     }
 

@@ -63,10 +63,7 @@ extension SegmentReader {
             guard body(posting) else { return true }
             cursor.next()
         }
-        if cursor.isCorrupt {
-            throw Corruption(offset(found.list), "a list as the format says", "a corrupt one")
-                .error(in: path)
-        }
+        if cursor.isCorrupt { throw corruptList(found) }
         return true
     }
 }

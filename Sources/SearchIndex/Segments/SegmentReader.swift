@@ -212,4 +212,15 @@ extension SegmentReader {
             lastList = list
         }
     }
+
+    /// The error for a cursor that met corrupt bytes in this list.
+    func corruptList(_ postings: TermPostings) -> SearchError {
+        Corruption(offset(postings.list), "a list as the format says", "a corrupt one")
+            .error(in: path)
+    }
+
+    /// The same when it is not known which list is corrupt.
+    var corruptLists: SearchError {
+        Corruption(0, "lists as the format says", "a corrupt one").error(in: path)
+    }
 }
