@@ -126,19 +126,6 @@ struct FamilyJob: EngineJob {
     var progress: Progress
     private(set) var measurements: [Measurement] = []
 
-    init(
-        family: Family, wanted: [Workload], scale: Scale, directory: String,
-        bodies: MessageBodies, seed: UInt64, progress: Progress
-    ) {
-        self.family = family
-        self.wanted = wanted
-        self.scale = scale
-        self.directory = directory
-        self.bodies = bodies
-        self.seed = seed
-        self.progress = progress
-    }
-
     mutating func perform<Engine: StorageEngine>(
         _ kind: EngineKind, open: @escaping (EngineSetup) throws -> Engine
     ) throws {

@@ -6,11 +6,6 @@ struct SegmentFile {
     private let file: any File
     private let fileID: UInt64
 
-    private init(_ file: any File, _ fileID: UInt64) {
-        self.file = file
-        self.fileID = fileID
-    }
-
     /// Reads all of it; what its footer says, and its size.
     static func check(
         _ file: any File, fileID: UInt64
@@ -18,7 +13,7 @@ struct SegmentFile {
         let size = try SearchError.whileReading(file.path) { () throws(DiskError) in
             try file.size()
         }
-        return (try SegmentFile(file, fileID).check(size), size)
+        return (try SegmentFile(file: file, fileID: fileID).check(size), size)
     }
 
     private func check(_ size: UInt64) throws(SearchError) -> SegmentFooter {

@@ -172,7 +172,9 @@ package struct SegmentMerger {
         _ lists: [(input: Int, postings: TermPostings)], to writer: inout SegmentWriter
     ) throws(SearchError) {
         var cursors = lists.map { list in
-            MergeCursor(list.input, PostingsCursor(list.postings, in: inputs[list.input].reader))
+            MergeCursor(
+                input: list.input,
+                cursor: PostingsCursor(list.postings, in: inputs[list.input].reader))
         }
         for index in cursors.indices { cursors[index].settle(numbers) }
         while true {
@@ -197,11 +199,6 @@ package struct SegmentMerger {
         let input: Int
         var cursor: PostingsCursor
         var number = SegmentMerger.gone
-
-        init(_ input: Int, _ cursor: PostingsCursor) {
-            self.input = input
-            self.cursor = cursor
-        }
 
         mutating func settle(_ numbers: [[UInt32]]) {
             while cursor.document != PostingsCursor.end {

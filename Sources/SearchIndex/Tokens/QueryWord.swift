@@ -8,13 +8,6 @@ package struct QueryWord: Equatable, Sendable {
         package var offset: UInt32
         /// True when every term of the index that begins with these bytes will do.
         package var isPrefix: Bool
-
-        /// A term of a query.
-        package init(bytes: [UInt8], offset: UInt32, isPrefix: Bool) {
-            self.bytes = bytes
-            self.offset = offset
-            self.isPrefix = isPrefix
-        }
     }
 
     /// All that a message must hold, each at its offset from one common position; offsets ascend.
