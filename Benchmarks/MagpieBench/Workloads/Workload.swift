@@ -139,16 +139,6 @@ enum Workload: String, CaseIterable, Sendable {
     func isOffered(by engine: EngineKind) -> Bool {
         self != .checkpoint || engine.hasCheckpoints
     }
-
-    /// True for rows in which writes are what is measured.
-    var isWrite: Bool {
-        switch self {
-        case .fillseq, .fillrandom, .overwrite, .chatAppend1, .chatAppend8, .chatAppend64,
-            .bareFdatasync:
-            true
-        default: false
-        }
-    }
 }
 
 /// What a row compares.
