@@ -117,6 +117,14 @@ struct Latencies: Sendable {
         }
     }
 
+    /// Records the time since `last` and advances it, with one reading of the clock.
+    @inline(__always)
+    mutating func recordLap(since last: inout UInt64) {
+        let now = Meter.now()
+        record(now &- last)
+        last = now
+    }
+
     /// Takes another thread's in.
     mutating func add(_ other: Latencies) {
         histogram.add(other.histogram)

@@ -29,9 +29,7 @@ enum BareDisk {
             try file.sync()
             offset += recordBytes
             count += 1
-            let now = Meter.now()
-            latencies.record(now &- last)
-            last = now
+            latencies.recordLap(since: &last)
         }
         let reading = meter.reading
         var measurement = Measurement(

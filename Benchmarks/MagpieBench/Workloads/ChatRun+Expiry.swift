@@ -64,9 +64,7 @@ extension ChatRun {
             try engine.scan(from: ConversationName(number: dropped.order[place]), rows: 50) { _ in
                 rows += 1
             }
-            let now = Meter.now()
-            latencies.record(now &- last)
-            last = now
+            latencies.recordLap(since: &last)
         }
         let reading = meter.reading
         var measurement = Measurement(

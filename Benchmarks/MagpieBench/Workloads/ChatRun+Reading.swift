@@ -35,9 +35,7 @@ extension ChatRun {
             let there = sequences[conversation].load(ordering: .relaxed)
             if page.rows != Int(min(50, there)) { wrong += 1 }
             count += 1
-            let now = Meter.now()
-            latencies.record(now &- last)
-            last = now
+            latencies.recordLap(since: &last)
         }
         let reading = meter.reading
         guard wrong == 0 else { throw EngineError("\(name): \(wrong) pages are not whole") }
@@ -75,9 +73,7 @@ extension ChatRun {
             ) { try engine.containsChatRow($0) }
             if found != isThere { wrong += 1 }
             count += 1
-            let now = Meter.now()
-            latencies.record(now &- last)
-            last = now
+            latencies.recordLap(since: &last)
         }
         let seconds = Double(last &- start) / 1e9
         let outcome = try background.wait()[0]

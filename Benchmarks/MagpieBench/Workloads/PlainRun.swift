@@ -52,9 +52,7 @@ struct PlainRun<Engine: StorageEngine> {
         for index in 0..<scale.keys {
             let number = isRandom ? generator.next() % UInt64(scale.keys) : UInt64(index)
             try keys.with(number) { try engine.put($0, values.value(index)) }
-            let now = Meter.now()
-            latencies.record(now &- last)
-            last = now
+            latencies.recordLap(since: &last)
             if !isPresent[Int(number)] {
                 isPresent[Int(number)] = true
                 presentCount += 1
@@ -93,9 +91,7 @@ struct PlainRun<Engine: StorageEngine> {
             let number = generator.next() % UInt64(scale.keys)
             let found = try keys.with(number) { try engine.get($0) }
             if (found != nil) != (isPresent[Int(number)] && !isMissing) { wrong += 1 }
-            let now = Meter.now()
-            latencies.record(now &- last)
-            last = now
+            latencies.recordLap(since: &last)
         }
         let reading = meter.reading
         guard wrong == 0 else { throw EngineError("\(name): \(wrong) look-ups answered wrongly") }
@@ -138,9 +134,7 @@ struct PlainRun<Engine: StorageEngine> {
         var bytes = 0
         for _ in 0..<scale.seeks {
             bytes += try seekOnce(&keys, generator.next() % UInt64(scale.keys))
-            let now = Meter.now()
-            latencies.record(now &- last)
-            last = now
+            latencies.recordLap(since: &last)
         }
         let reading = meter.reading
         guard bytes > 0 else { throw EngineError("\(name): seeks found nothing") }
