@@ -4,7 +4,8 @@
     /// LevelDB through its C interface, checksums verified on every read.
     // `database` changes only in `settle`, when no other thread is at work; LevelDB allows every
     // other call used here from any thread.
-    final class LevelEngine: StorageEngine, @unchecked Sendable {
+    final class LevelEngine: CEngine, @unchecked Sendable {
+        static let library = "leveldb"
         static let version = "LevelDB \(leveldb_major_version()).\(leveldb_minor_version())"
 
         private(set) var database: OpaquePointer
@@ -43,28 +44,20 @@
         private static func open(
             _ directory: String, _ options: OpaquePointer
         ) throws -> OpaquePointer {
-            try orThrow(
-                checked("leveldb", free: { leveldb_free($0) }) {
-                    leveldb_open(options, directory, $0)
-                })
+            try orThrow(Self.checked { leveldb_open(options, directory, $0) })
         }
 
-        private static func orThrow(_ handle: OpaquePointer?) throws -> OpaquePointer {
-            guard let handle else { throw EngineError("leveldb: no memory") }
-            return handle
-        }
+        static func free(_ pointer: UnsafeMutableRawPointer) { leveldb_free(pointer) }
 
         func put(_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws {
             leveldb_writebatch_clear(batch)
             leveldb_writebatch_put(batch, key.chars, key.count, value.chars, value.count)
-            try checked("leveldb", free: { leveldb_free($0) }) {
-                leveldb_write(database, asyncWrites, batch, $0)
-            }
+            try Self.checked { leveldb_write(database, asyncWrites, batch, $0) }
         }
 
         func get(_ key: UnsafeRawBufferPointer) throws -> Int? {
             var count = 0
-            let value = try checked("leveldb", free: { leveldb_free($0) }) {
+            let value = try Self.checked {
                 leveldb_get(database, reads, key.chars, key.count, &count, $0)
             }
             guard let value else { return nil }
@@ -91,8 +84,7 @@
                 raw[0] = 1
                 conversation.write(to: base + 1)
                 (base + length).storeBytes(of: seq.bigEndian, as: UInt64.self)
-                let cursor = LevelRows(
-                    try Self.orThrow(leveldb_create_iterator(database, reads)))
+                let cursor = try self.rows()
                 cursor.seek(UnsafeRawBufferPointer(raw))
                 if cursor.isValid { cursor.previous() } else { cursor.seekToLast() }
                 let prefix = UnsafeRawBufferPointer(rebasing: raw[..<length])
@@ -110,7 +102,7 @@
             from conversation: ConversationName, rows: Int,
             _ visit: (UnsafeRawBufferPointer) -> Void
         ) throws {
-            let cursor = LevelRows(try Self.orThrow(leveldb_create_iterator(database, reads)))
+            let cursor = try self.rows()
             ([1] + conversation.prefix).withUnsafeBytes { cursor.seek($0) }
             var count = 0
             while cursor.isValid, count < rows, cursor.key.first == 1 {
@@ -121,31 +113,24 @@
             }
         }
 
-        func containsChatRow(_ key: UnsafeRawBufferPointer) throws -> Bool { try get(key) != nil }
-
         /// There is no range delete: every row is looked up and removed.
         func drop(_ conversation: ConversationName) throws {
             let batch = try Self.orThrow(leveldb_writebatch_create())
             defer { leveldb_writebatch_destroy(batch) }
             for keyspace in [1, 2, 5] as [UInt8] {
                 let prefix = [keyspace] + conversation.prefix
-                let cursor = LevelRows(try Self.orThrow(leveldb_create_iterator(database, reads)))
+                let cursor = try self.rows()
                 prefix.withUnsafeBytes { cursor.seek($0) }
                 while cursor.isValid, cursor.key.starts(with: prefix) {
                     leveldb_writebatch_delete(batch, cursor.key.chars, cursor.key.count)
                     cursor.next()
                 }
             }
-            try checked("leveldb", free: { leveldb_free($0) }) {
-                leveldb_write(database, asyncWrites, batch, $0)
-            }
+            try Self.checked { leveldb_write(database, asyncWrites, batch, $0) }
         }
 
         /// Not told.
         var blockReads: UInt64? { nil }
-
-        func drain() {}
-        func awaitRecovery() {}
 
         /// There is no flush: opening again turns the log into tables.
         func flush() throws {
@@ -198,9 +183,7 @@
             builder.rows(of: message) { key, value in
                 leveldb_writebatch_put(batch, key.chars, key.count, value.chars, value.count)
             }
-            try checked("leveldb", free: { leveldb_free($0) }) {
-                leveldb_write(engine.database, options, batch, $0)
-            }
+            try LevelEngine.checked { leveldb_write(engine.database, options, batch, $0) }
         }
     }
 

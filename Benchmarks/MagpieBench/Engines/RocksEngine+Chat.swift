@@ -25,8 +25,6 @@
             }
         }
 
-        func containsChatRow(_ key: UnsafeRawBufferPointer) throws -> Bool { try get(key) != nil }
-
         /// Range deletes, and files that lie inside a range go at once.
         func drop(_ conversation: ConversationName) throws {
             let batch = try Self.orThrow(rocksdb_writebatch_create())
@@ -41,12 +39,10 @@
                         batch, lower.chars, lower.count, upper.chars, upper.count)
                 }
             }
-            try checked("rocksdb", free: { rocksdb_free($0) }) {
-                rocksdb_write(database, asyncWrites, batch, $0)
-            }
+            try Self.checked { rocksdb_write(database, asyncWrites, batch, $0) }
             for (lower, upper) in ranges {
                 try Self.withChars(lower, upper) { lower, upper in
-                    try checked("rocksdb", free: { rocksdb_free($0) }) {
+                    try Self.checked {
                         rocksdb_delete_file_in_range(
                             database, lower.chars, lower.count, upper.chars, upper.count, $0)
                     }
@@ -57,13 +53,9 @@
         /// What is in memory is flushed for it, so that no log need be copied.
         func checkpoint(to directory: String) throws {
             let checkpoint = try Self.orThrow(
-                checked("rocksdb", free: { rocksdb_free($0) }) {
-                    rocksdb_checkpoint_object_create(database, $0)
-                })
+                Self.checked { rocksdb_checkpoint_object_create(database, $0) })
             defer { rocksdb_checkpoint_object_destroy(checkpoint) }
-            try checked("rocksdb", free: { rocksdb_free($0) }) {
-                rocksdb_checkpoint_create(checkpoint, directory, 0, $0)
-            }
+            try Self.checked { rocksdb_checkpoint_create(checkpoint, directory, 0, $0) }
         }
 
         func compact() { rocksdb_compact_range(database, nil, 0, nil, 0) }

@@ -5,7 +5,8 @@
 
     /// RocksDB through its C interface: write-ahead log on, checksums verified, reads pinned.
     // The handles are made by init; RocksDB allows every call used here from any thread.
-    final class RocksEngine: StorageEngine, @unchecked Sendable {
+    final class RocksEngine: CEngine, @unchecked Sendable {
+        static let library = "rocksdb"
         /// The library's, as the first store that was opened says: C has no call for it.
         static var version: String { "RocksDB \(knownVersion.withLock { $0 } ?? "")" }
         private static let knownVersion = Mutex<String?>(nil)
@@ -25,10 +26,7 @@
             let handles = Self.makeOptions(setup, isTuned: isTuned)
             options = handles
             self.isTuned = isTuned
-            database = try Self.orThrow(
-                checked("rocksdb", free: { rocksdb_free($0) }) {
-                    rocksdb_open(handles, directory, $0)
-                })
+            database = try Self.orThrow(Self.checked { rocksdb_open(handles, directory, $0) })
             asyncWrites = try Self.orThrow(rocksdb_writeoptions_create())
             syncWrites = try Self.orThrow(rocksdb_writeoptions_create())
             reads = try Self.orThrow(rocksdb_readoptions_create())
@@ -51,11 +49,6 @@
                 .map { $0.trimmingCharacters(in: .whitespaces) }
             guard let line = lines.first(where: { $0.hasPrefix(key) }) else { return }
             knownVersion.withLock { $0 = String(line.dropFirst(key.count)) }
-        }
-
-        static func orThrow(_ handle: OpaquePointer?) throws -> OpaquePointer {
-            guard let handle else { throw EngineError("rocksdb: no memory") }
-            return handle
         }
 
         private static func makeOptions(_ setup: EngineSetup, isTuned: Bool) -> OpaquePointer {
@@ -101,16 +94,16 @@
             }
         }
 
+        static func free(_ pointer: UnsafeMutableRawPointer) { rocksdb_free(pointer) }
+
         func put(_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws {
             rocksdb_writebatch_clear(batch)
             rocksdb_writebatch_put(batch, key.chars, key.count, value.chars, value.count)
-            try checked("rocksdb", free: { rocksdb_free($0) }) {
-                rocksdb_write(database, asyncWrites, batch, $0)
-            }
+            try Self.checked { rocksdb_write(database, asyncWrites, batch, $0) }
         }
 
         func get(_ key: UnsafeRawBufferPointer) throws -> Int? {
-            let slice = try checked("rocksdb", free: { rocksdb_free($0) }) {
+            let slice = try Self.checked {
                 rocksdb_get_pinned(database, reads, key.chars, key.count, $0)
             }
             guard let slice else { return nil }
@@ -165,16 +158,11 @@
             }
         }
 
-        func drain() {}
-        func awaitRecovery() {}
-
         func flush() throws {
             let flush = try Self.orThrow(rocksdb_flushoptions_create())
             defer { rocksdb_flushoptions_destroy(flush) }
             rocksdb_flushoptions_set_wait(flush, 1)
-            try checked("rocksdb", free: { rocksdb_free($0) }) {
-                rocksdb_flush(database, flush, $0)
-            }
+            try Self.checked { rocksdb_flush(database, flush, $0) }
         }
 
         func settle() throws {
@@ -222,9 +210,7 @@
             builder.rows(of: message) { key, value in
                 rocksdb_writebatch_put(batch, key.chars, key.count, value.chars, value.count)
             }
-            try checked("rocksdb", free: { rocksdb_free($0) }) {
-                rocksdb_write(engine.database, options, batch, $0)
-            }
+            try RocksEngine.checked { rocksdb_write(engine.database, options, batch, $0) }
         }
     }
 
