@@ -164,9 +164,33 @@ package struct SearchRun {
         return try !snapshot.search(request).hits.isEmpty
     }
 
+    /// The next part of the hits.
+    private mutating func page() throws -> SearchView {
+        guard !interrupted.isEmpty else { return try collect(limit) }
+        // The index also finds edits that the asker may not read. A cursor that counted them, or
+        // that was there because of them, would confirm guesses at their text.
+        let shownBefore = rank
+        rank = 0
+        var part = try collect(shownBefore + limit)
+        let shown = part.hits.count
+        if part.cursor != nil, shown == shownBefore + limit {
+            var ahead = self
+            ahead.rank = 0
+            let next = try ahead.collect(shown + 1)
+            if next.hits.count == shown, next.cursor == nil { part.cursor = nil }
+        }
+        if part.cursor != nil, query.sort == .relevance {
+            part.cursor = shown > shownBefore ? SearchCursor.rank(shown).text : nil
+        }
+        part.hits = Array(part.hits.dropFirst(shownBefore))
+        part.atLeast = part.hits.count
+        view.cursor = part.cursor
+        return part
+    }
+
     /// Searches, and looks up the entries of the hits. What is gone, or is not any more as it is in
     /// the index, is passed over, and more is fetched in its place.
-    private mutating func page() throws -> SearchView {
+    private mutating func collect(_ limit: Int) throws -> SearchView {
         // By relevance what was shown before is found again and passed over.
         var passed = query.sort == .relevance ? rank : 0
         var isMore = true

@@ -254,3 +254,23 @@ def test_files_are_found_by_name(ada: Member, name: str, queries: list[str]) -> 
         assert hits(search(ada, query, room)) == ["As promised"], query
     ada.erase(room, seq)
     assert hits(search(ada, queries[0], room)) == []
+
+
+@pytest.mark.parametrize("sort", ["newest", "relevance"])
+def test_cursors_confirm_no_guess(ada: Member, sort: str) -> None:
+    """Somebody who left gets the same answers for a right and a wrong guess at a later edit."""
+    ben = Member(ada.site)
+    room = ada.group(ben)
+    old = ada.say(room, "Tulips")
+    for text in ("Seeds", "More seeds"):
+        ada.say(room, text)
+    ada.remove(room, ben)
+    ada.edit(room, old, "Roses")
+    for limit in (1, 2):
+        right, wrong = (
+            search(ben, f"seeds OR {guess}", room, sort=sort, limit=limit)
+            for guess in ("roses", "lilies")
+        )
+        assert right == wrong
+        assert len(hits(right)) == limit
+        assert ("cursor" in right) == (limit == 1)
