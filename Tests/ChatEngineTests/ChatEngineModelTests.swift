@@ -1,11 +1,15 @@
 import Bytes
 import ChatEngine
 import ChatModel
+import Foundation
 import Testing
 
 /// The engine against ``DumbChat`` over random commands: the same answers, and after every few
 /// batches the same conversations, seen by everyone.
 @Suite struct ChatEngineModelTests {
+    private static let seeds: ClosedRange<UInt64> =
+        ProcessInfo.processInfo.environment["MAGPIE_LONG"] == "1" ? 1...300 : 1...6
+
     /// Draws commands that hit and miss.
     private struct Source {
         var random: SplitMix64
@@ -82,7 +86,7 @@ import Testing
         }
     }
 
-    @Test("Any commands leave what a dumb model leaves", arguments: 1...6)
+    @Test("Any commands leave what a dumb model leaves", arguments: seeds)
     func random(seed: UInt64) throws {
         var world = World { limits in
             limits.smallGroupMembers = 4

@@ -1,4 +1,5 @@
 import ChatModel
+import Foundation
 import Session
 import ShardStore
 import Simulation
@@ -9,9 +10,12 @@ import Testing
 /// A node's searches against a look at every page, whatever happens to the node.
 @Suite("Searches against every page")
 struct SearchModelTests {
+    private static let seeds: ClosedRange<UInt64> =
+        ProcessInfo.processInfo.environment["MAGPIE_LONG"] == "1" ? 1...300 : 1...6
+
     @Test(
         "Sends, edits, erasures, joins, leaves and restarts: what is found is what can be read",
-        arguments: 1...6 as ClosedRange<UInt64>)
+        arguments: seeds)
     func random(seed: UInt64) throws {
         let model = try SearchModel(seed: seed)
         let world = model.world
