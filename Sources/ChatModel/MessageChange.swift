@@ -100,10 +100,12 @@ extension MessageChange {
 /// the same bytes.
 package enum Annotation: Equatable, Sendable {
     case reaction(String, isRemoved: Bool)
+    /// For all members, whoever set it.
+    case pin(isRemoved: Bool)
 
     var isRemoved: Bool {
         switch self {
-        case .reaction(_, let isRemoved): isRemoved
+        case .reaction(_, let isRemoved), .pin(let isRemoved): isRemoved
         }
     }
 
@@ -111,6 +113,7 @@ package enum Annotation: Equatable, Sendable {
         let start = reader.offset
         switch try reader.readByte() {
         case 1: self = .reaction(try reader.readText(), isRemoved: try reader.readFlag())
+        case 2: self = .pin(isRemoved: try reader.readFlag())
         default: throw .invalid(offset: start, what: "annotation kind")
         }
     }
@@ -120,6 +123,7 @@ package enum Annotation: Equatable, Sendable {
         case .reaction(let emoji, _):
             writer.write(UInt8(1))
             writer.write(text: emoji)
+        case .pin: writer.write(UInt8(2))
         }
         writer.write(flag: isRemoved)
     }
@@ -173,5 +177,13 @@ package struct MessageRequest: Equatable, Sendable {
         _ conversation: ConversationID, target: EntrySequence, cid: ClientMessageID
     ) -> MessageRequest {
         MessageRequest(.conversation(conversation), cid: cid, .erase(target))
+    }
+
+    /// A pin on a message, or its end.
+    package static func pin(
+        _ conversation: ConversationID, target: EntrySequence, cid: ClientMessageID, isRemoved: Bool
+    ) -> MessageRequest {
+        MessageRequest(
+            .conversation(conversation), cid: cid, .annotate(target, .pin(isRemoved: isRemoved)))
     }
 }

@@ -129,11 +129,14 @@ package struct ConversationView: Equatable, Sendable {
     package var lastAtMs: Milliseconds
     /// Whoever joins may read what was said since this was switched on.
     package var isHistoryOpen: Bool
+    /// The pinned messages that the asker may read, ascending.
+    package var pins: [EntrySequence]
 
     /// A view.
     package init(
         kind: ConversationKind, title: String, memberCount: UInt64, members: [MemberView],
-        role: Role, state: ChangedView, lastAtMs: Milliseconds, isHistoryOpen: Bool = false
+        role: Role, state: ChangedView, lastAtMs: Milliseconds, isHistoryOpen: Bool = false,
+        pins: [EntrySequence] = []
     ) {
         self.kind = kind
         self.title = title
@@ -143,6 +146,7 @@ package struct ConversationView: Equatable, Sendable {
         self.state = state
         self.lastAtMs = lastAtMs
         self.isHistoryOpen = isHistoryOpen
+        self.pins = pins
     }
 }
 

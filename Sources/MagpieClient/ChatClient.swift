@@ -229,6 +229,28 @@ public final class ChatClient: Sendable {
         _ = try await change(MessageRequest(.conversation(room), cid: makeID(), reaction))
     }
 
+    /// Pins a message for all members, unless it is pinned. In groups, admins and owners may.
+    public func pin(_ seq: UInt64, in conversation: String) async throws(ChatError) {
+        let room: ConversationID = try id(conversation, "conversation")
+        _ = try await change(.pin(room, target: seq, cid: makeID(), isRemoved: false))
+    }
+
+    /// Unpins a message, if it is pinned.
+    public func unpin(_ seq: UInt64, in conversation: String) async throws(ChatError) {
+        let room: ConversationID = try id(conversation, "conversation")
+        _ = try await change(.pin(room, target: seq, cid: makeID(), isRemoved: true))
+    }
+
+    /// The positions of the pinned messages that the user may read, ascending.
+    public func pins(in conversation: String) async throws(ChatError) -> [UInt64] {
+        let room: ConversationID = try id(conversation, "conversation")
+        do {
+            return try await api.conversation(room, token: token).pins
+        } catch {
+            throw ChatError(error)
+        }
+    }
+
     private func change(_ request: MessageRequest) async throws(ChatError) -> UInt64 {
         do {
             return try await connection.submit(request).get().seq

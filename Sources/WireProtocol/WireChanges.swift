@@ -11,6 +11,7 @@ private protocol WireChange {
 extension WireEdit: WireChange {}
 extension WireErase: WireChange {}
 extension WireReact: WireChange {}
+extension WirePin: WireChange {}
 
 extension WireChange {
     init(_ request: MessageRequest, _ target: EntrySequence) {
@@ -51,6 +52,8 @@ extension ClientFrameDecoder {
             return try react.request("react") {
                 .annotate($0, .reaction(emoji, isRemoved: react.remove))
             }
+        case .pin(let pin):
+            return try pin.request("pin") { .annotate($0, .pin(isRemoved: pin.remove)) }
         default: throw FieldReader.refusal("frame", "is not known")
         }
     }
@@ -96,6 +99,10 @@ extension ClientFrameEncoder {
             wire.emoji = emoji
             wire.remove = isRemoved
             return .react(wire)
+        case .annotate(let target, .pin(let isRemoved)):
+            var wire = WirePin(request, target)
+            wire.remove = isRemoved
+            return .pin(wire)
         }
     }
 

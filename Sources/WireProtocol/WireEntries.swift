@@ -33,6 +33,10 @@ extension WireWriter {
             wire.reaction.emoji = emoji
             wire.reaction.remove = isRemoved
             wire.edit = WireEditEntry()
+        case .annotation(let target, .pin(let isRemoved)):
+            wire.pin.target = target
+            wire.pin.remove = isRemoved
+            wire.edit = WireEditEntry()
         }
         return wire
     }
@@ -78,6 +82,9 @@ extension WireViews {
         if wire.hasReaction {
             let reaction = Annotation.reaction(wire.reaction.emoji, isRemoved: wire.reaction.remove)
             return .annotation(target: wire.reaction.target, reaction)
+        }
+        if wire.hasPin {
+            return .annotation(target: wire.pin.target, .pin(isRemoved: wire.pin.remove))
         }
         switch wire.body {
         // A kind of later versions changes no message that this one knows.

@@ -40,7 +40,7 @@ struct WireViews {
                 m: wire.m, floor: wire.floor, unread: wire.unread, delivered: wire.delivered,
                 read: wire.read, marks: try marks(wire.marks),
                 last: wire.hasLast ? try entry(wire.last) : nil, hasLeft: wire.left),
-            lastAtMs: wire.lastAtMs, isHistoryOpen: wire.openHistory)
+            lastAtMs: wire.lastAtMs, isHistoryOpen: wire.openHistory, pins: wire.pins)
     }
 
     /// A page.

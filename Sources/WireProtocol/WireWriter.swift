@@ -41,6 +41,7 @@ struct WireWriter {
         wire.lastAtMs = view.lastAtMs
         wire.left = view.state.hasLeft
         wire.openHistory = view.isHistoryOpen
+        wire.pins = view.pins
         return wire
     }
 

@@ -389,6 +389,16 @@ nonisolated struct WireEntry: @unchecked Sendable {
   /// Clears the value of `reaction`. Subsequent reads from it will return its default value.
   mutating func clearReaction() {_uniqueStorage()._reaction = nil}
 
+  /// Comes with an empty edit, too.
+  var pin: WirePinEntry {
+    get {_storage._pin ?? WirePinEntry()}
+    set {_uniqueStorage()._pin = newValue}
+  }
+  /// Returns true if `pin` has been explicitly set.
+  var hasPin: Bool {_storage._pin != nil}
+  /// Clears the value of `pin`. Subsequent reads from it will return its default value.
+  mutating func clearPin() {_uniqueStorage()._pin = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Body: Equatable, Sendable {
@@ -518,6 +528,21 @@ nonisolated struct WireReactionEntry: Sendable {
   var target: UInt64 = 0
 
   var emoji: String = String()
+
+  var remove: Bool = false
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+/// An earlier message was pinned or unpinned.
+nonisolated struct WirePinEntry: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var target: UInt64 = 0
 
   var remove: Bool = false
 
@@ -932,6 +957,12 @@ nonisolated struct WireConversation: @unchecked Sendable {
     set {_uniqueStorage()._openHistory = newValue}
   }
 
+  /// The pinned messages that the asker may read, ascending.
+  var pins: [UInt64] {
+    get {_storage._pins}
+    set {_uniqueStorage()._pins = newValue}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -1323,6 +1354,14 @@ nonisolated struct WireClientFrame: Sendable {
     set {body = .ping(newValue)}
   }
 
+  var pin: WirePin {
+    get {
+      if case .pin(let v)? = body {return v}
+      return WirePin()
+    }
+    set {body = .pin(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Body: Equatable, Sendable {
@@ -1339,6 +1378,7 @@ nonisolated struct WireClientFrame: Sendable {
     case unwatch(WireWatch)
     case activity(WireActivity)
     case ping(WirePing)
+    case pin(WirePin)
 
   }
 
@@ -1560,6 +1600,24 @@ nonisolated struct WireReact: Sendable {
   var cid: String = String()
 
   var emoji: String = String()
+
+  var remove: Bool = false
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WirePin: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var conversation: String = String()
+
+  var target: UInt64 = 0
+
+  var cid: String = String()
 
   var remove: Bool = false
 
@@ -2855,7 +2913,7 @@ nonisolated extension WireLastSeenVisibility.Value: SwiftProtobuf._ProtoNameProv
 
 nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Entry"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}conversation\0\u{1}seq\0\u{1}m\0\u{1}cid\0\u{1}from\0\u{3}at_ms\0\u{1}message\0\u{1}edit\0\u{1}erase\0\u{1}reaction\0\u{1}membership\0\u{1}settings\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}conversation\0\u{1}seq\0\u{1}m\0\u{1}cid\0\u{1}from\0\u{3}at_ms\0\u{1}message\0\u{1}edit\0\u{1}erase\0\u{1}reaction\0\u{1}membership\0\u{1}settings\0\u{1}pin\0")
 
   fileprivate class _StorageClass {
     var _conversation: String = String()
@@ -2866,6 +2924,7 @@ nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     var _atMs: UInt64 = 0
     var _body: WireEntry.OneOf_Body?
     var _reaction: WireReactionEntry? = nil
+    var _pin: WirePinEntry? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2884,6 +2943,7 @@ nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       _atMs = source._atMs
       _body = source._body
       _reaction = source._reaction
+      _pin = source._pin
     }
   }
 
@@ -2974,6 +3034,7 @@ nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
             _storage._body = .settings(v)
           }
         }()
+        case 13: try { try decoder.decodeSingularMessageField(value: &_storage._pin) }()
         default: break
         }
       }
@@ -3033,6 +3094,9 @@ nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       }()
       default: break
       }
+      try { if let v = _storage._pin {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -3050,6 +3114,7 @@ nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         if _storage._atMs != rhs_storage._atMs {return false}
         if _storage._body != rhs_storage._body {return false}
         if _storage._reaction != rhs_storage._reaction {return false}
+        if _storage._pin != rhs_storage._pin {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -3286,6 +3351,41 @@ nonisolated extension WireReactionEntry: SwiftProtobuf.Message, SwiftProtobuf._M
   static func ==(lhs: WireReactionEntry, rhs: WireReactionEntry) -> Bool {
     if lhs.target != rhs.target {return false}
     if lhs.emoji != rhs.emoji {return false}
+    if lhs.remove != rhs.remove {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WirePinEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".PinEntry"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}target\0\u{1}remove\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.target) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.remove) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.target != 0 {
+      try visitor.visitSingularUInt64Field(value: self.target, fieldNumber: 1)
+    }
+    if self.remove != false {
+      try visitor.visitSingularBoolField(value: self.remove, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WirePinEntry, rhs: WirePinEntry) -> Bool {
+    if lhs.target != rhs.target {return false}
     if lhs.remove != rhs.remove {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -3694,7 +3794,7 @@ nonisolated extension WireChanged: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Conversation"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}kind\0\u{1}title\0\u{4}\u{2}member_count\0\u{1}members\0\u{1}role\0\u{1}head\0\u{1}m\0\u{1}floor\0\u{1}unread\0\u{1}delivered\0\u{1}read\0\u{1}marks\0\u{1}last\0\u{3}last_at_ms\0\u{2}\u{3}left\0\u{3}open_history\0\u{b}avatar\0\u{b}retention\0\u{b}encryption\0\u{c}\u{4}\u{1}\u{c}\u{11}\u{1}\u{c}\u{12}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}kind\0\u{1}title\0\u{4}\u{2}member_count\0\u{1}members\0\u{1}role\0\u{1}head\0\u{1}m\0\u{1}floor\0\u{1}unread\0\u{1}delivered\0\u{1}read\0\u{1}marks\0\u{1}last\0\u{3}last_at_ms\0\u{2}\u{3}left\0\u{3}open_history\0\u{1}pins\0\u{b}avatar\0\u{b}retention\0\u{b}encryption\0\u{c}\u{4}\u{1}\u{c}\u{11}\u{1}\u{c}\u{12}\u{1}")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -3714,6 +3814,7 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _lastAtMs: UInt64? = nil
     var _left: Bool = false
     var _openHistory: Bool = false
+    var _pins: [UInt64] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -3741,6 +3842,7 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
       _lastAtMs = source._lastAtMs
       _left = source._left
       _openHistory = source._openHistory
+      _pins = source._pins
     }
   }
 
@@ -3776,6 +3878,7 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 16: try { try decoder.decodeSingularUInt64Field(value: &_storage._lastAtMs) }()
         case 19: try { try decoder.decodeSingularBoolField(value: &_storage._left) }()
         case 20: try { try decoder.decodeSingularBoolField(value: &_storage._openHistory) }()
+        case 21: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._pins) }()
         default: break
         }
       }
@@ -3839,6 +3942,9 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
       if _storage._openHistory != false {
         try visitor.visitSingularBoolField(value: _storage._openHistory, fieldNumber: 20)
       }
+      if !_storage._pins.isEmpty {
+        try visitor.visitPackedUInt64Field(value: _storage._pins, fieldNumber: 21)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -3865,6 +3971,7 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._lastAtMs != rhs_storage._lastAtMs {return false}
         if _storage._left != rhs_storage._left {return false}
         if _storage._openHistory != rhs_storage._openHistory {return false}
+        if _storage._pins != rhs_storage._pins {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -4225,7 +4332,7 @@ nonisolated extension WireLimits: SwiftProtobuf.Message, SwiftProtobuf._MessageI
 
 nonisolated extension WireClientFrame: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ClientFrame"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}auth\0\u{1}send\0\u{1}edit\0\u{1}erase\0\u{1}react\0\u{1}mark\0\u{1}typing\0\u{1}pull\0\u{1}search\0\u{1}watch\0\u{1}unwatch\0\u{1}activity\0\u{1}ping\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}auth\0\u{1}send\0\u{1}edit\0\u{1}erase\0\u{1}react\0\u{1}mark\0\u{1}typing\0\u{1}pull\0\u{1}search\0\u{1}watch\0\u{1}unwatch\0\u{1}activity\0\u{1}ping\0\u{1}pin\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4403,6 +4510,19 @@ nonisolated extension WireClientFrame: SwiftProtobuf.Message, SwiftProtobuf._Mes
           self.body = .ping(v)
         }
       }()
+      case 15: try {
+        var v: WirePin?
+        var hadOneofValue = false
+        if let current = self.body {
+          hadOneofValue = true
+          if case .pin(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.body = .pin(v)
+        }
+      }()
       default: break
       }
     }
@@ -4468,6 +4588,10 @@ nonisolated extension WireClientFrame: SwiftProtobuf.Message, SwiftProtobuf._Mes
     case .ping?: try {
       guard case .ping(let v)? = self.body else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
+    }()
+    case .pin?: try {
+      guard case .pin(let v)? = self.body else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
     }()
     case nil: break
     }
@@ -4862,6 +4986,51 @@ nonisolated extension WireReact: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     if lhs.target != rhs.target {return false}
     if lhs.cid != rhs.cid {return false}
     if lhs.emoji != rhs.emoji {return false}
+    if lhs.remove != rhs.remove {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WirePin: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".Pin"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}conversation\0\u{1}target\0\u{1}cid\0\u{1}remove\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.conversation) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.target) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.cid) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.remove) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.conversation.isEmpty {
+      try visitor.visitSingularStringField(value: self.conversation, fieldNumber: 1)
+    }
+    if self.target != 0 {
+      try visitor.visitSingularUInt64Field(value: self.target, fieldNumber: 2)
+    }
+    if !self.cid.isEmpty {
+      try visitor.visitSingularStringField(value: self.cid, fieldNumber: 3)
+    }
+    if self.remove != false {
+      try visitor.visitSingularBoolField(value: self.remove, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WirePin, rhs: WirePin) -> Bool {
+    if lhs.conversation != rhs.conversation {return false}
+    if lhs.target != rhs.target {return false}
+    if lhs.cid != rhs.cid {return false}
     if lhs.remove != rhs.remove {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true

@@ -48,7 +48,7 @@ import Testing
             let id = Make.conversation(place)
             let head = heads[id] ?? 0
             let user = user()
-            switch number(0...18) {
+            switch number(0...20) {
             case 0:
                 let group = NewGroup(
                     conversation: Make.conversation(place > 2 ? place : place + 2), creator: user,
@@ -77,6 +77,10 @@ import Testing
                 let emoji = ["👍", "❤️", "🎉"][Int(number(0...2))]
                 let change = MessageChange.annotate(
                     number(0...head + 1), .reaction(emoji, isRemoved: number(0...2) == 0))
+                return .message(in: id, peer: nil, by: author(user), change)
+            case 19...20:
+                let change = MessageChange.annotate(
+                    number(0...head + 1), .pin(isRemoved: number(0...2) == 0))
                 return .message(in: id, peer: nil, by: author(user), change)
             default:
                 return .mark(
@@ -178,6 +182,11 @@ import Testing
                     #expect(part?.hasMoreAfter == true, comment)
                 }
                 let view = try #require(try world.ask.conversation(id, asker: user), comment)
+                let pins = entries.filter { entry in
+                    guard case .message(let message) = entry.body else { return false }
+                    return !message.isErased && expected.pins.contains(entry.seq)
+                }
+                #expect(view.pins == (member.leftAt == nil ? pins.map(\.seq) : []), comment)
                 #expect(view.title == member.titleAtEnd ?? expected.title, comment)
                 #expect(
                     view.memberCount == member.countAtEnd ?? UInt64(expected.present.count),

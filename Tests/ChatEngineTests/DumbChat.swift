@@ -34,6 +34,7 @@ struct DumbChat {
         var known: [Author: Known] = [:]
         /// Whoever joins may read from here on.
         var openSince: UInt64?
+        var pins: Set<UInt64> = []
 
         /// Displayable messages up to a seq.
         func count(_ seq: UInt64) -> UInt64 {
@@ -140,6 +141,8 @@ struct DumbChat {
             return change(id, by, target, MessageContent(text: ""), isErase: true)
         case .message(let id, _, let by, .annotate(let target, .reaction(let emoji, let isRemoved))):
             return react(id, by, target, emoji, isRemoved)
+        case .message(let id, _, let by, .annotate(let target, .pin(let isRemoved))):
+            return pin(id, by, target, isRemoved)
         case .changeMembers(let id, let by, let users, let role):
             return role.map { add(id, by, users, $0) } ?? remove(id, by, users[0])
         case .mark(let id, let user, let delivered, let read):
@@ -195,6 +198,34 @@ struct DumbChat {
         conversations[id]?.known[by] = Known(
             seq: seq, change: change, expiryMs: stampMs + limits.dedupMs)
         return .sent(seq, isDuplicate: false)
+    }
+
+    private mutating func pin(
+        _ id: ConversationID, _ by: Author, _ target: UInt64, _ isRemoved: Bool
+    ) -> Answer {
+        let asked = MessageChange.annotate(target, .pin(isRemoved: isRemoved))
+        if let answer = recall(id, by, asked) { return answer }
+        guard var conversation = conversations[id], let member = conversation.present[by.user]
+        else { return .refused(.notFound) }
+        if conversation.kind == .group, member.role == .member {
+            return .refused(.permissionDenied)
+        }
+        guard conversation.readable(member).contains(target) else { return .refused(.notFound) }
+        guard case .message(let message) = conversation.entries[Int(target) - 1].body else {
+            return .refused(.invalidArgument)
+        }
+        if message.isErased, !isRemoved { return .refused(.gone) }
+        guard conversation.pins.contains(target) == isRemoved else {
+            _ = remember(id, by, asked)
+            return .sent(conversation.head, isDuplicate: true)
+        }
+        conversation.pins.formSymmetricDifference([target])
+        if conversation.pins.count > 100 { return .refused(.conflict) }
+        log(&conversation, id, user: by.user, by.cid) { _ in
+            .annotation(target: target, .pin(isRemoved: isRemoved))
+        }
+        conversations[id] = conversation
+        return remember(id, by, asked)
     }
 
     private mutating func react(
@@ -281,6 +312,7 @@ struct DumbChat {
         message.content = content
         if isErase {
             (message.isErased, message.reactedSeq) = (true, 0)
+            conversation.pins.remove(target)
         } else {
             message.editedAtMs = stampMs
         }

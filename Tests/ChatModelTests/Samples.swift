@@ -67,6 +67,9 @@ enum Samples {
         .message(
             in: id(5), peer: nil, by: Author(user: id(1), cid: id(6)),
             .annotate(300, .reaction("❤️", isRemoved: true))),
+        .message(
+            in: id(5), peer: nil, by: Author(user: id(1), cid: id(6)),
+            .annotate(300, .pin(isRemoved: true))),
     ]
 
     static let entries: [StoredEntry] = {
@@ -81,6 +84,7 @@ enum Samples {
             .settings(title: nil),
             .settings(title: nil, isHistoryOpen: false), .settings(title: "", isHistoryOpen: true),
             .annotation(target: 12, .reaction("❤️", isRemoved: false)),
+            .annotation(target: 12, .pin(isRemoved: false)),
         ]
         return bodies.enumerated().map { index, body in
             let entry = Entry(

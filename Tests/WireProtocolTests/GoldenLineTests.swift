@@ -31,6 +31,7 @@ struct GoldenLineTests {
         {"id":"5r","react":{"conversation":"\#(c)","target":"5","cid":"\#(cid)","emoji":"❤️",\#
         "remove":true}}
         """#,
+        #"{"id":"5p","pin":{"conversation":"\#(c)","target":"5","cid":"\#(cid)","remove":true}}"#,
         #"""
         {"id":"6","mark":{"marks":[{"conversation":"\#(c)","delivered":"0"},{\#
         "conversation":"\#(c)","read":"18446744073709551615"}]}}
@@ -92,6 +93,10 @@ struct GoldenLineTests {
         #"""
         {"conversation":"\#(c)","seq":"9","m":"8","cid":"\#(cid)",\#(stamp),"message":{\#
         "text":"hi","reactions":[{"emoji":"❤️","count":300,"mine":true}],"revision":"9"}}
+        """#,
+        #"""
+        {"conversation":"\#(c)","seq":"10","m":"9","cid":"\#(cid)",\#(stamp),"edit":{},\#
+        "pin":{"target":"2","remove":true}}
         """#,
     ]
 

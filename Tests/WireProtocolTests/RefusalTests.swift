@@ -93,6 +93,7 @@ struct RefusalTests {
         (#"{"id":"7","ping":{},"activity":{}}"#, "frame"),
         (#"{"id":"7","wave":{"at":"x"}}"#, "frame"),
         (#"{"id":"7","react":{"emoji":"x"}}"#, "react.emoji"),
+        (#"{"id":"7","pin":{}}"#, "pin.conversation"),
     ]
 
     @Test("the field is named and the id kept", arguments: rows)

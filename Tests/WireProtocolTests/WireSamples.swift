@@ -44,6 +44,8 @@ enum WireSamples {
                     .conversation(conversation), cid: cid,
                     .annotate(5, .reaction("❤️", isRemoved: true))))),
         ClientFrame(
+            id: "5p", body: .message(.pin(conversation, target: 5, cid: cid, isRemoved: true))),
+        ClientFrame(
             id: "6",
             body: .mark([
                 MarkRequest(conversation: conversation, delivered: 0, read: nil),
@@ -100,6 +102,7 @@ enum WireSamples {
                 Message(
                     content: MessageContent(text: "hi"), revision: 9,
                     reactions: [Reaction(emoji: "❤️", count: 300, isMine: true)]))),
+        entry(10, .annotation(target: 2, .pin(isRemoved: true))),
     ]
 
     static let changed = ChangedView(
@@ -128,7 +131,7 @@ enum WireSamples {
     static let conversationView = ConversationView(
         kind: .group, title: "three", memberCount: 3,
         members: [MemberView(user: user, role: .owner, joinedSeq: 1)], role: .owner,
-        state: changed, lastAtMs: 1_700_000_000_000)
+        state: changed, lastAtMs: 1_700_000_000_000, pins: [2, 300])
 
     static let sent = Sent(
         conversation: conversation, seq: 2, m: 1, atMs: 1_700_000_000_000, cid: cid,

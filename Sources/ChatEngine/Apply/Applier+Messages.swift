@@ -3,13 +3,16 @@ import LSMTree
 
 /// Messages: send, edit, erase, and the memory that makes each happen once.
 extension Applier {
+    /// Most pinned messages of a conversation.
+    private static var pinsMax: Int { 100 }
+
     /// Does to messages what somebody asks for, once: a repeat gets the first answer.
     mutating func change(
         _ conversation: ConversationID, peer: UserID?, by author: Author, _ change: MessageChange
     ) throws -> CommandResult {
         let digest = SendDigest(conversation, author, change)
         if let earlier = try rows.recall(digest, atMs: innerMs) { return .sent(earlier) }
-        let entry =
+        let entry: Entry? =
             switch change {
             case .send(let content): try send(conversation, peer: peer, by: author, content)
             case .edit(let target, let content):
@@ -18,7 +21,13 @@ extension Applier {
             case .annotate(let target, let annotation):
                 try annotate(conversation, by: author, target: target, annotation)
             }
-        return .sent(remember(digest, entry))
+        if let entry { return .sent(remember(digest, entry)) }
+        // It was so already. The id is still kept, or a late retry could undo a newer change.
+        // As a duplicate, the answer makes no session wait for an entry.
+        let (head, _) = try access(conversation, author.user)
+        var sent = remember(digest, try rows.existingEntry(conversation, head.seq).entry)
+        sent.isDuplicate = true
+        return .sent(sent)
     }
 
     private mutating func send(
@@ -112,6 +121,8 @@ extension Applier {
                 .conversations, KeySchema.erased(conversation, target), stored.entry.from)
         }
         try eraseReactions(conversation, to: target)
+        let pin = KeySchema.pin(conversation, target)
+        if try rows.get(.conversations, pin) != nil { rows.delete(.conversations, pin) }
         let entry = append(
             .erase(target: target), from: author.user, cid: author.cid, to: conversation, &head,
             hears: try audience(conversation))
@@ -126,26 +137,58 @@ extension Applier {
         return entry
     }
 
+    /// Nil when there is nothing to change.
     private mutating func annotate(
         _ conversation: ConversationID, by author: Author, target: EntrySequence,
         _ annotation: Annotation
-    ) throws -> Entry {
+    ) throws -> Entry? {
         guard level >= .discreet else {
             throw ServiceError(.conflict, "not every node runs this release yet")
         }
         var (head, member) = try access(conversation, author.user)
-        _ = try targetMessage(conversation, target, head, member)
         switch annotation {
         case .reaction(let emoji, let isRemoved):
+            _ = try targetMessage(conversation, target, head, member)
             try react(
                 conversation, by: author.user, to: target, emoji, isRemoved: isRemoved,
                 at: head.seq + 1)
+        case .pin(let isRemoved):
+            guard try pin(conversation, target, isRemoved: isRemoved, head, member) else {
+                return nil
+            }
         }
         let entry = append(
             .annotation(target: target, annotation), from: author.user, cid: author.cid,
             to: conversation, &head, hears: try audience(conversation))
         noteChange(conversation, &head)
         return entry
+    }
+
+    /// Pins or unpins a message; false when it is so already.
+    private func pin(
+        _ conversation: ConversationID, _ target: EntrySequence, isRemoved: Bool, _ head: HeadRow,
+        _ member: MemberRow
+    ) throws -> Bool {
+        guard head.kind == .direct || member.role >= .admin else {
+            throw ServiceError(.permissionDenied, "only admins and owners pin and unpin messages")
+        }
+        do {
+            _ = try targetMessage(conversation, target, head, member)
+        } catch let error as ServiceError where error.code == .gone && isRemoved {
+            // Erasing has unpinned it.
+            return false
+        }
+        let key = KeySchema.pin(conversation, target)
+        let isPinned = try rows.get(.conversations, key) != nil
+        guard isPinned == isRemoved else { return false }
+        if isRemoved {
+            rows.delete(.conversations, key)
+        } else if try rows.pins(conversation).count < Self.pinsMax {
+            rows.put(.conversations, key, [])
+        } else {
+            throw ServiceError(.conflict, "a conversation has at most \(Self.pinsMax) pins")
+        }
+        return true
     }
 
     /// The message itself stays as it is: its reactions have a row, and those of each user another.

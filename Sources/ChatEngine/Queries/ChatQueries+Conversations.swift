@@ -1,3 +1,4 @@
+import Bytes
 package import ChatModel
 import LSMTree
 
@@ -27,7 +28,20 @@ extension ChatQueries {
             role: member.role, state: state,
             lastAtMs: try state.last?.atMs
                 ?? times(of: conversation, head).shown(head.lastAtMs, of: head.seq),
-            isHistoryOpen: member.left == nil && head.openSince != nil)
+            isHistoryOpen: member.left == nil && head.openSince != nil, pins: try pins(in: sight))
+    }
+
+    /// The pinned messages that somebody may read. Earlier pins are not kept, so those who left see
+    /// none: the present ones would tell them what happened since.
+    private func pins(in sight: Sight) throws -> [EntrySequence] {
+        if sight.hasLeft { return [] }
+        return try view.pins(sight.conversation).filter { seq in
+            guard sight.stretches.contains(seq) else { return false }
+            if sight.isWhole { return true }
+            let entry = try view.existingEntry(sight.conversation, seq).entry
+            guard case .message(let message) = entry.body else { return false }
+            return sight.sees(message)
+        }
     }
 
     /// The part of a conversation that changes often, or nil. One who left sees it as it was then.
@@ -163,5 +177,17 @@ extension ChatQueries {
 
     func clamp(_ limit: Int?) -> Int {
         min(max(limit ?? limits.pageDefault, 1), limits.pageMax)
+    }
+}
+
+extension RowView {
+    /// All pinned messages, ascending.
+    func pins(_ conversation: ConversationID) throws -> [EntrySequence] {
+        var pins: [EntrySequence] = []
+        try scan(.conversations, prefix: KeySchema.pins(conversation)) { rest, _ in
+            if let seq = OrderedKey.integer(UInt64.self, in: rest, at: 0) { pins.append(seq) }
+            return true
+        }
+        return pins
     }
 }

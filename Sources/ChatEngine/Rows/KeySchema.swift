@@ -45,6 +45,7 @@ package enum KeySchema {
             4: ("erased", [.number("seq")]),
             5: ("reactions", [.number("to seq")]),
             6: ("own reactions", [.number("to seq"), .id("user")]),
+            7: ("pin", [.number("seq")]),
         ],
         .accounts: [0: ("profile", []), 1: ("credential", []), 2: ("device", [.id("device")])],
         .feeds: [
@@ -134,6 +135,12 @@ package enum KeySchema {
     ) -> [UInt8] {
         key(key(conversation, 6), then: seq) + (user?.bytes ?? [])
     }
+
+    /// That a message is pinned.
+    static func pin(_ conversation: ConversationID, _ seq: EntrySequence) -> [UInt8] {
+        key(pins(conversation), then: seq)
+    }
+    static func pins(_ conversation: ConversationID) -> [UInt8] { key(conversation, 7) }
 
     static func profile(_ user: UserID) -> [UInt8] { key(user, 0) }
     static func credential(_ user: UserID) -> [UInt8] { key(user, 1) }

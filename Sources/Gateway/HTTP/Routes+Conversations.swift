@@ -19,6 +19,8 @@ extension Routes {
             Call(.get, "/v1/conversations/:conversation/marks", marks),
             Call(.get, "/v1/conversations/:conversation/entries", entries),
             Call(.post, "/v1/conversations/:conversation/entries", send),
+            Call(.put, "/v1/conversations/:conversation/pins/:seq", pin),
+            Call(.delete, "/v1/conversations/:conversation/pins/:seq", pin),
         ]
     }
 
@@ -167,6 +169,21 @@ extension Routes {
             throw ServiceError(.internal, "the node answered something else")
         }
         return reply(request, sent.isDuplicate ? .ok : .created, by: identity) { $0.sent(sent) }
+    }
+
+    @Sendable private func pin(
+        _ request: Request, _ context: GatewayContext
+    ) async throws -> Response {
+        let identity = try await identity(request)
+        guard let seq = context.parameters.get("seq", as: EntrySequence.self) else {
+            throw ServiceError(.notFound, "the path names nothing")
+        }
+        let pin = MessageRequest.pin(
+            try context.identifier("conversation"), target: seq,
+            cid: ClientMessageID(high: host.randomSeed(), low: host.randomSeed()),
+            isRemoved: request.method == .delete)
+        _ = try await submit(.message(pin), by: identity, context)
+        return Self.noContent
     }
 
     private func submit(
