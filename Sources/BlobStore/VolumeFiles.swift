@@ -1,3 +1,4 @@
+import Bytes
 import Platform
 import Synchronization
 
@@ -68,9 +69,7 @@ enum VolumeName {
     private static let upload = ".upload"
 
     static func name(_ id: UInt64, isUpload: Bool) -> String {
-        let digits = String(id, radix: 16)
-        return String(repeating: "0", count: 16 - digits.count) + digits
-            + (isUpload ? upload : volume)
+        Hex.encode(word: id) + (isUpload ? upload : volume)
     }
 
     /// The id and kind that a name stands for; nil when it is none of ours.

@@ -33,4 +33,15 @@ package enum Hex {
         }
         return high == nil ? bytes : nil
     }
+
+    /// The 16 digits of `word`, the most significant first.
+    package static func encode(word: UInt64) -> String {
+        withUnsafeBytes(of: word.bigEndian) { encode($0) }
+    }
+
+    /// The number that `text` spells; nil unless it is exactly 16 digits.
+    package static func decodeWord(_ text: some StringProtocol) -> UInt64? {
+        guard let bytes = decode(text), bytes.count == 8 else { return nil }
+        return bytes.reduce(0) { $0 &<< 8 | UInt64($1) }
+    }
 }

@@ -20,9 +20,9 @@ package enum RecordDump {
                 lines.append("record at \(offset)")
                 lines.append("  length    \(header.length)")
                 lines.append("  type      \(header.type)\(name(header.type))")
-                lines.append("  check     \(hex(UInt64(header.check), digits: 4))")
+                lines.append("  check     \(Hex.encode(word: UInt64(header.check)).suffix(4))")
                 lines.append("  mark      \(header.mark)")
-                lines.append("  checksum  \(hex(header.checksum, digits: 16))")
+                lines.append("  checksum  \(Hex.encode(word: header.checksum))")
                 lines.append("  payload   \(shown)\(dots)")
                 offset = end
             case .unreadable(let expected, let found):
@@ -48,10 +48,5 @@ package enum RecordDump {
         case RecordFormat.releaseType: " (release)"
         default: ""
         }
-    }
-
-    private static func hex(_ value: UInt64, digits: Int) -> String {
-        let text = String(value, radix: 16)
-        return String(repeating: "0", count: max(0, digits - text.count)) + text
     }
 }

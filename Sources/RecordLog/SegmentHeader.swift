@@ -56,8 +56,7 @@ struct SegmentHeader: Equatable {
 enum SegmentName {
     /// `NNNNNNNNNNNNNNNN.log`, the id in 16 hexadecimal digits.
     static func name(_ id: UInt64) -> String {
-        let digits = String(id, radix: 16)
-        return String(repeating: "0", count: 16 - digits.count) + digits + ".log"
+        Hex.encode(word: id) + ".log"
     }
 
     /// The id that a file name stands for; nil when it is not a segment's.

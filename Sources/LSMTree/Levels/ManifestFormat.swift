@@ -19,37 +19,27 @@ enum ManifestFormat {
 
     /// The name of the manifest with this id.
     static func name(_ id: UInt64) -> String {
-        digits(id) + ending
+        Hex.encode(word: id) + ending
     }
 
     /// The id in a manifest's name, or nil.
     static func id(_ name: String) -> UInt64? {
-        guard name.utf8.count == 16 + ending.utf8.count, name.hasSuffix(ending) else { return nil }
-        return number(name.prefix(16))
+        name.hasSuffix(ending) ? Hex.decodeWord(name.dropLast(ending.count)) : nil
     }
 
     /// The bytes of `CURRENT`.
     static func current(_ id: UInt64) -> [UInt8] {
-        let digits = digits(id)
+        let digits = Hex.encode(word: id)
         return [UInt8](
-            "\(digits) \(Self.digits(Checksum.xxh3([UInt8](digits.utf8))))\n".utf8)
+            "\(digits) \(Hex.encode(word: Checksum.xxh3([UInt8](digits.utf8))))\n".utf8)
     }
 
     /// The manifest id that `CURRENT` names, or nil when the bytes are not that.
     static func currentID(_ bytes: [UInt8]) -> UInt64? {
         guard bytes.count == 34, let text = String(validating: bytes, as: UTF8.self),
-            let id = number(text.prefix(16)), current(id) == bytes
+            let id = Hex.decodeWord(text.prefix(16)), current(id) == bytes
         else { return nil }
         return id
-    }
-
-    private static func digits(_ value: UInt64) -> String {
-        Hex.encode(withUnsafeBytes(of: value.bigEndian) { [UInt8]($0) })
-    }
-
-    private static func number(_ digits: some StringProtocol) -> UInt64? {
-        guard let bytes = Hex.decode(digits), bytes.count == 8 else { return nil }
-        return bytes.reduce(0) { $0 &<< 8 | UInt64($1) }
     }
 }
 

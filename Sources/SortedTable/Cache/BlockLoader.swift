@@ -156,8 +156,8 @@ struct BlockLoader: Sendable {
             seed: Checksum.seed(file: fileID, offset: handle.offset))
         guard found == expected else {
             throw corrupt(
-                handle.offset, "checksum \(hexadecimal(expected)) of the \(role) block",
-                hexadecimal(found))
+                handle.offset, "checksum \(Hex.encode(word: expected)) of the \(role) block",
+                Hex.encode(word: found))
         }
         return loaded
     }
@@ -189,9 +189,4 @@ struct BlockLoader: Sendable {
         }
         return loaded
     }
-}
-
-/// 16 hexadecimal digits.
-func hexadecimal(_ value: UInt64) -> String {
-    Hex.encode(withUnsafeBytes(of: value.bigEndian) { [UInt8]($0) })
 }

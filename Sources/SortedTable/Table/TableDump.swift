@@ -36,8 +36,8 @@ package enum TableDump {
                 for (name, value) in fields(reader.properties) { line("    \(name) \(value)") }
             }
             let type = TableFormat.type(block.role, block.encoding)
-            let typeText = hexadecimal(UInt64(type)).suffix(2)
-            line("\(end): type \(typeText), checksum \(hexadecimal(block.checksum))")
+            let typeText = Hex.encode([type])
+            line("\(end): type \(typeText), checksum \(Hex.encode(word: block.checksum))")
         }
         let footer = reader.footer
         line("\(reader.loader.endOffset): footer")
@@ -45,7 +45,7 @@ package enum TableDump {
         line("    root at \(footer.root.offset), \(footer.root.bytes) bytes")
         line(
             "    range tombstones at \(footer.tombstones.offset), \(footer.tombstones.bytes) bytes")
-        line("    version \(TableFormat.version), file id \(hexadecimal(reader.fileID))")
+        line("    version \(TableFormat.version), file id \(Hex.encode(word: reader.fileID))")
         line("\(reader.bytes): end")
     }
 
@@ -55,7 +55,7 @@ package enum TableDump {
             value == none ? "none" : "\(value)"
         }
         return [
-            ("fileID", hexadecimal(properties.fileID)),
+            ("fileID", Hex.encode(word: properties.fileID)),
             ("keyspace", "\(properties.keyspace)"),
             ("filterPrefixLength", properties.filterPrefixLength.map { "\($0)" } ?? "none"),
             ("rows", "\(properties.rows)"),

@@ -56,14 +56,11 @@ package enum TableName {
 
     /// `NNNNNNNNNNNNNNNN.sst`: the file id as 16 hexadecimal digits.
     package static func make(_ fileID: UInt64) -> String {
-        Hex.encode(withUnsafeBytes(of: fileID.bigEndian) { [UInt8]($0) }) + ending
+        Hex.encode(word: fileID) + ending
     }
 
     /// The file id of a name made by ``make(_:)``, or nil.
     package static func fileID(_ name: some StringProtocol) -> UInt64? {
-        guard name.utf8.count == 20, name.hasSuffix(ending),
-            let bytes = Hex.decode(name.dropLast(4))
-        else { return nil }
-        return bytes.reduce(0) { $0 &<< 8 | UInt64($1) }
+        name.hasSuffix(ending) ? Hex.decodeWord(name.dropLast(ending.count)) : nil
     }
 }
