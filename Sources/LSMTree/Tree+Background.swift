@@ -173,38 +173,11 @@ extension Tree {
         let (view, bytes) = state.withLock { ($0.view, $0.installedState) }
         do throws(TreeError) {
             try manifest.rewrite(
-                Self.openings(
-                    view.keyspaces, nextFileID: store.nextFileID + 1,
-                    lastSequence: installedSequence(view), state: bytes))
+                view.keyspaces, lastSequence: installedSequence(view), state: bytes)
         } catch {
             // The one in use goes on; the next install tries again.
             if !isWaitedOut(error) { fail(error) }
         }
-    }
-
-    /// The records that open a manifest with these tables.
-    static func openings(
-        _ keyspaces: [KeyspaceLevels], nextFileID: UInt64, lastSequence: SequenceNumber,
-        state: [UInt8]?
-    ) -> [ManifestEdit] {
-        var additions: [ManifestEdit.Addition] = []
-        for keyspace in keyspaces {
-            for (level, tables) in keyspace.levels.enumerated() {
-                additions += tables.map { .init(level: UInt8(level), summary: $0.metadata.summary) }
-            }
-        }
-        var edits: [ManifestEdit] = []
-        repeat {
-            var edit = ManifestEdit(
-                isOpening: true, nextFileID: nextFileID, lastSequence: lastSequence)
-            let part = additions.prefix(ManifestFormat.tablesPerRecordMax)
-            edit.additions = Array(part)
-            additions.removeFirst(part.count)
-            if edits.isEmpty { edit.state = state }
-            edit.endsOpening = additions.isEmpty
-            edits.append(edit)
-        } while !additions.isEmpty
-        return edits
     }
 
     // MARK: Failure

@@ -65,10 +65,7 @@ extension Tree {
             let manifest = Manifest(target)
             defer { manifest.close() }
             let last = installedSequence(view)
-            try manifest.rewrite(
-                Self.openings(
-                    view.keyspaces, nextFileID: target.nextFileID + 1, lastSequence: last,
-                    state: bytes))
+            try manifest.rewrite(view.keyspaces, lastSequence: last, state: bytes)
             return Checkpoint(
                 directory: directory, tables: tables.count,
                 bytes: tables.reduce(0) { $0 + $1.bytes }, lastSequence: last, state: bytes)

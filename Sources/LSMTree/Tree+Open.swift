@@ -72,12 +72,9 @@ extension Tree {
         let keyspaces = try openTables(store, contents)
         let highest = names.compactMap { TableName.fileID($0) ?? ManifestFormat.id($0) }.max() ?? 0
         store.raiseFileIDs(to: max(contents.nextFileID, highest + 1))
-        try manifest.rewrite(
-            openings(
-                keyspaces, nextFileID: store.nextFileID + 1,
-                lastSequence: contents.lastSequence, state: contents.state))
+        try manifest.rewrite(keyspaces, lastSequence: contents.lastSequence, state: contents.state)
         let live = Set(contents.listed.map(\.summary.fileID))
-        removeOrphans(names, live: live, manifest: manifest.currentID, store)
+        removeOrphans(names, live: live, manifest: manifest.id, store)
         return RecoveredTree(
             keyspaces: keyspaces, lastSequence: contents.lastSequence, state: contents.state)
     }
@@ -109,8 +106,8 @@ extension Tree {
         var keyspaces = store.options.keyspaces.map { _ in KeyspaceLevels() }
         var added: [[(level: Int, table: TableHandle)]] = keyspaces.map { _ in [] }
         for item in contents.listed {
-            guard let place = places.find(item.keyspace) else {
-                throw .unknownKeyspace(item.keyspace)
+            guard let place = places.find(item.summary.keyspace) else {
+                throw .unknownKeyspace(item.summary.keyspace)
             }
             let table = try asTreeError { () throws(TableError) in try store.open(item.summary) }
             added[place].append((item.level, table))

@@ -8,7 +8,7 @@ import SortedTable
 final class Manifest: @unchecked Sendable {
     private let store: TableStore
     private var writer: RecordFileWriter?
-    private var id: UInt64 = 0
+    private(set) var id: UInt64 = 0
     private var openingBytes: UInt64 = 0
 
     init(_ store: TableStore) {
@@ -37,7 +37,18 @@ final class Manifest: @unchecked Sendable {
     /// The order makes a crash at any point leave a whole manifest behind: the new file and its
     /// name are durable before `CURRENT` names it, and the old file goes when that is durable. When
     /// the disk has no room, or too many files are open, the old one stays in use.
-    func rewrite(_ openings: [ManifestEdit]) throws(TreeError) {
+    func rewrite(
+        _ keyspaces: [KeyspaceLevels], lastSequence: SequenceNumber, state: [UInt8]?
+    ) throws(TreeError) {
+        var listed: [ManifestEdit.Addition] = []
+        for keyspace in keyspaces {
+            for (level, tables) in keyspace.levels.enumerated() {
+                listed += tables.map { .init(level: UInt8(level), summary: $0.metadata.summary) }
+            }
+        }
+        // The new manifest takes the next file id itself.
+        let openings = ManifestEdit.openings(
+            listed, nextFileID: store.nextFileID + 1, lastSequence: lastSequence, state: state)
         let old = id
         let fileSystem = store.fileSystem
         let fresh = store.takeFileID()
@@ -47,7 +58,7 @@ final class Manifest: @unchecked Sendable {
             next = try write(openings, fresh, path)
             try asTreeError(disk: { () throws(DiskError) in
                 try fileSystem.syncDirectory(store.directory)
-                try pointCurrent(to: fresh)
+                try Self.pointCurrent(to: fresh, fileSystem, store.directory)
             })
         } catch {
             // What can be waited out comes before `CURRENT` changes: the old one goes on, and the
@@ -84,16 +95,16 @@ final class Manifest: @unchecked Sendable {
         return writer
     }
 
-    private func pointCurrent(to id: UInt64) throws(DiskError) {
-        let fileSystem = store.fileSystem
-        let newPath = store.directory + "/" + ManifestFormat.newCurrentName
+    static func pointCurrent(
+        to id: UInt64, _ fileSystem: any FileSystem, _ directory: String
+    ) throws(DiskError) {
+        let newPath = directory + "/" + ManifestFormat.newCurrentName
         if try fileSystem.exists(newPath) { try fileSystem.unlink(newPath) }
         let file = try fileSystem.open(newPath, .create)
         defer { file.close() }
         try file.write(ManifestFormat.current(id), at: 0)
         try file.sync()
-        try fileSystem.renameDurably(
-            newPath, to: store.directory + "/" + ManifestFormat.currentName)
+        try fileSystem.renameDurably(newPath, to: directory + "/" + ManifestFormat.currentName)
     }
 
     /// Closes the file.
@@ -101,9 +112,6 @@ final class Manifest: @unchecked Sendable {
         writer?.file.close()
         writer = nil
     }
-
-    /// The id of the manifest that `CURRENT` names.
-    var currentID: UInt64 { id }
 }
 
 extension TreeError {

@@ -145,3 +145,23 @@ package struct ManifestEdit: Equatable, Sendable {
         return level
     }
 }
+
+extension ManifestEdit {
+    /// The records that open a manifest which lists `tables`.
+    static func openings(
+        _ tables: [Addition], nextFileID: UInt64, lastSequence: SequenceNumber, state: [UInt8]?
+    ) -> [ManifestEdit] {
+        var rest = tables[...]
+        var edits: [ManifestEdit] = []
+        repeat {
+            let part = rest.prefix(ManifestFormat.tablesPerRecordMax)
+            rest = rest.dropFirst(part.count)
+            edits.append(
+                ManifestEdit(
+                    isOpening: true, endsOpening: rest.isEmpty, nextFileID: nextFileID,
+                    lastSequence: lastSequence, state: edits.isEmpty ? state : nil,
+                    additions: Array(part)))
+        } while !rest.isEmpty
+        return edits
+    }
+}

@@ -1,6 +1,6 @@
 package import Platform
 import RecordLog
-import SortedTable
+package import SortedTable
 
 /// Reads manifests: for the tree when it opens, and for tools.
 package enum ManifestReader {
@@ -59,20 +59,15 @@ package enum ManifestReader {
 
 /// The tree that a manifest's records add up to.
 struct ManifestContents {
-    struct Listed {
-        var keyspace: UInt8
-        var level: Int
-        var summary: TableSummary
-    }
 
     private(set) var nextFileID: UInt64 = 1
     private(set) var lastSequence: SequenceNumber = 0
     private(set) var state: [UInt8]?
     private(set) var isOpened = false
-    private var tables: [UInt64: Listed] = [:]
+    private var tables: [UInt64: ListedTable] = [:]
 
     /// The listed tables, by file id.
-    var listed: [Listed] {
+    var listed: [ListedTable] {
         tables.values.sorted { $0.summary.fileID < $1.summary.fileID }
     }
 
@@ -85,7 +80,7 @@ struct ManifestContents {
         if edit.lastSequence < lastSequence { return "a sequence that goes back" }
         for removal in edit.removals {
             guard let old = tables.removeValue(forKey: removal.fileID),
-                old.keyspace == removal.keyspace, old.level == Int(removal.level)
+                old.summary.keyspace == removal.keyspace, old.level == Int(removal.level)
             else { return "table \(removal.fileID) removed where it is not" }
         }
         for addition in edit.additions {
@@ -94,9 +89,7 @@ struct ManifestContents {
             guard !addition.summary.isEmpty, id < edit.nextFileID else {
                 return "table \(id) is empty or from the future"
             }
-            tables[id] = Listed(
-                keyspace: addition.summary.keyspace, level: Int(addition.level),
-                summary: addition.summary)
+            tables[id] = ListedTable(level: Int(addition.level), summary: addition.summary)
         }
         nextFileID = edit.nextFileID
         lastSequence = edit.lastSequence
@@ -104,4 +97,12 @@ struct ManifestContents {
         if edit.endsOpening { isOpened = true }
         return nil
     }
+}
+
+/// A table as the records list it.
+package struct ListedTable: Sendable {
+    /// Its level.
+    package let level: Int
+    /// What the manifest says of it.
+    package let summary: TableSummary
 }

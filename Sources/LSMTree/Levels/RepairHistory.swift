@@ -8,13 +8,6 @@ package import SortedTable
 /// was replaced leaves two) the one that `CURRENT` names counts, else the newest whose opening is
 /// whole.
 package struct RepairHistory {
-    /// A table as the records list it.
-    package struct Listed: Sendable {
-        /// Its level.
-        package let level: Int
-        /// What the manifest says of it.
-        package let summary: TableSummary
-    }
 
     /// What is wrong with `CURRENT`; nil when it names a manifest.
     package private(set) var currentDamage: String?
@@ -27,7 +20,7 @@ package struct RepairHistory {
     /// Records taken.
     package private(set) var records = 0
     /// The tables after the last of them, by file id.
-    package private(set) var listed: [Listed] = []
+    package private(set) var listed: [ListedTable] = []
     /// Tables that a record removed for good.
     package private(set) var removed: Set<UInt64> = []
     /// The owner's bytes after the last record.
@@ -96,7 +89,7 @@ package struct RepairHistory {
         manifest = id
         damage = end
         records = count
-        listed = contents.listed.map { Listed(level: $0.level, summary: $0.summary) }
+        listed = contents.listed
         removed = gone
         state = contents.state
         lastSequence = contents.lastSequence

@@ -279,12 +279,15 @@ extension TreeRepair {
         let file = try fileSystem.open(manifest, .create)
         defer { file.close() }
         let writer = RecordFileWriter(file, id: id)
-        for opening in openings(plan, nextFileID: id + 1, state: state) {
+        let openings = ManifestEdit.openings(
+            plan.tables.map { .init(level: UInt8($0.level), summary: $0.summary) },
+            nextFileID: id + 1, lastSequence: plan.lastSequence, state: state)
+        for opening in openings {
             try writer.append(type: ManifestFormat.openingType, payload: opening.encode())
         }
         try writer.sync()
         try fileSystem.syncDirectory(directory)
-        try pointCurrent(to: id)
+        try Manifest.pointCurrent(to: id, fileSystem, directory)
         return Outcome(manifest: manifest, aside: aside)
     }
 
@@ -305,33 +308,5 @@ extension TreeRepair {
         }
         try fileSystem.syncDirectory(aside)
         return aside
-    }
-
-    private func openings(
-        _ plan: RepairPlan, nextFileID: UInt64, state: [UInt8]?
-    ) -> [ManifestEdit] {
-        var rest = plan.tables[...]
-        var edits: [ManifestEdit] = []
-        repeat {
-            let part = rest.prefix(ManifestFormat.tablesPerRecordMax)
-            rest = rest.dropFirst(part.count)
-            var edit = ManifestEdit(
-                isOpening: true, endsOpening: rest.isEmpty, nextFileID: nextFileID,
-                lastSequence: plan.lastSequence, state: edits.isEmpty ? state : nil)
-            edit.additions = part.map { .init(level: UInt8($0.level), summary: $0.summary) }
-            edits.append(edit)
-        } while !rest.isEmpty
-        return edits
-    }
-
-    private func pointCurrent(to id: UInt64) throws {
-        let fresh = directory + "/" + ManifestFormat.newCurrentName
-        if try fileSystem.exists(fresh) { try fileSystem.unlink(fresh) }
-        let file = try fileSystem.open(fresh, .create)
-        defer { file.close() }
-        try file.write(ManifestFormat.current(id), at: 0)
-        try file.sync()
-        try fileSystem.rename(fresh, to: directory + "/" + ManifestFormat.currentName)
-        try fileSystem.syncDirectory(directory)
     }
 }
