@@ -94,9 +94,7 @@ func sharedPrefix(_ left: UnsafeRawBufferPointer, _ right: UnsafeRawBufferPointe
     guard let a = left.baseAddress, let b = right.baseAddress else { return 0 }
     var index = 0
     while index &+ 8 <= end {
-        let difference =
-            UInt64(littleEndian: a.loadUnaligned(fromByteOffset: index, as: UInt64.self))
-            ^ UInt64(littleEndian: b.loadUnaligned(fromByteOffset: index, as: UInt64.self))
+        let difference = a.uint64(at: index) ^ b.uint64(at: index)
         if difference != 0 { return index &+ difference.trailingZeroBitCount &>> 3 }
         index &+= 8
     }

@@ -37,7 +37,7 @@ extension TableBlock {
         var keyBytesMax = 0
         var baseBytes = 0
         var start = 0
-        var stored = rows > 0 ? storedOffset(0) : 0
+        var stored = rows > 0 ? rowOffset(0) : 0
         var number = 0
         while number < rows {
             guard stored == start else {
@@ -45,7 +45,7 @@ extension TableBlock {
                     offset: end + number * width, expected: "row offset \(start)",
                     found: "\(stored)")
             }
-            let next = number &+ 1 < rows ? storedOffset(number &+ 1) : end
+            let next = number &+ 1 < rows ? rowOffset(number &+ 1) : end
             guard next > start, next <= end else {
                 return BlockProblem(
                     offset: end + number * width,
@@ -74,14 +74,6 @@ extension TableBlock {
         if rows > 0 { buildHeads() }
         header.pointee.hasBuckets = hasBuckets
         return hasBuckets ? checkBuckets() : nil
-    }
-
-    @inline(__always)
-    private func storedOffset(_ number: Int) -> Int {
-        let place = rowsEnd &+ number &* offsetBytes
-        return offsetBytes == 2
-            ? Int(UInt16(littleEndian: base.loadUnaligned(fromByteOffset: place, as: UInt16.self)))
-            : Int(UInt32(littleEndian: base.loadUnaligned(fromByteOffset: place, as: UInt32.self)))
     }
 
     /// Bytes of the row's user key, or -1 when the row is not valid.

@@ -38,17 +38,9 @@ extension TableBlock {
         switch width {
         case 0: return 0
         case 1: return UInt64(place.load(fromByteOffset: row, as: UInt8.self))
-        case 2:
-            return UInt64(
-                UInt16(
-                    littleEndian: place.loadUnaligned(fromByteOffset: row &* 2, as: UInt16.self)))
-        case 4:
-            return UInt64(
-                UInt32(
-                    littleEndian: place.loadUnaligned(fromByteOffset: row &* 4, as: UInt32.self)))
-        default:
-            return UInt64(
-                littleEndian: place.loadUnaligned(fromByteOffset: row &* 8, as: UInt64.self))
+        case 2: return UInt64(place.uint16(at: row &* 2))
+        case 4: return UInt64(place.uint32(at: row &* 4))
+        default: return place.uint64(at: row &* 8)
         }
     }
 
@@ -83,18 +75,9 @@ extension TableBlock {
         let run = UnsafeRawPointer(base + (Int(truncatingIfNeeded: places.runs) &+ number &* bytes))
         let isLast = number &+ 1 == Int(truncatingIfNeeded: places.runCount)
         return ColumnRun(
-            firstRow: Int(
-                UInt32(
-                    littleEndian: run.loadUnaligned(fromByteOffset: prefixBytes, as: UInt32.self))),
-            endRow: isLast
-                ? rowCount
-                : Int(
-                    UInt32(
-                        littleEndian: run.loadUnaligned(
-                            fromByteOffset: bytes &+ prefixBytes, as: UInt32.self))),
-            firstNumber: UInt64(
-                littleEndian: run.loadUnaligned(
-                    fromByteOffset: prefixBytes &+ 4, as: UInt64.self)),
+            firstRow: Int(run.uint32(at: prefixBytes)),
+            endRow: isLast ? rowCount : Int(run.uint32(at: bytes &+ prefixBytes)),
+            firstNumber: run.uint64(at: prefixBytes &+ 4),
             prefix: run)
     }
 

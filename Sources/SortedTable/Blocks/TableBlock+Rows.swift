@@ -12,7 +12,7 @@ struct BlockRow {
 
     @inline(__always)
     var trailer: UInt64 {
-        UInt64(littleEndian: rest.loadUnaligned(fromByteOffset: restBytes, as: UInt64.self))
+        rest.uint64(at: restBytes)
     }
 }
 
@@ -20,16 +20,10 @@ struct BlockRow {
 /// block does.
 extension TableBlock {
     @inline(__always)
-    private func rowOffset(_ row: Int) -> Int {
-        let offsets = base + rowsEnd
-        if offsetBytes == 2 {
-            return Int(
-                UInt16(
-                    littleEndian: offsets.loadUnaligned(fromByteOffset: row &<< 1, as: UInt16.self))
-            )
-        }
-        return Int(
-            UInt32(littleEndian: offsets.loadUnaligned(fromByteOffset: row &<< 2, as: UInt32.self)))
+    func rowOffset(_ row: Int) -> Int {
+        let offsets = UnsafeRawPointer(base + rowsEnd)
+        if offsetBytes == 2 { return Int(offsets.uint16(at: row &<< 1)) }
+        return Int(offsets.uint32(at: row &<< 2))
     }
 
     /// The row with this number, which must be below ``rowCount``.

@@ -107,3 +107,21 @@ struct LoadedBlock: ~Copyable, @unchecked Sendable {
 
     deinit { block.memory.deallocate() }
 }
+
+/// Unaligned little-endian loads. The caller has checked the range.
+extension UnsafeRawPointer {
+    @inline(__always)
+    func uint16(at offset: Int) -> UInt16 {
+        UInt16(littleEndian: loadUnaligned(fromByteOffset: offset, as: UInt16.self))
+    }
+
+    @inline(__always)
+    func uint32(at offset: Int) -> UInt32 {
+        UInt32(littleEndian: loadUnaligned(fromByteOffset: offset, as: UInt32.self))
+    }
+
+    @inline(__always)
+    func uint64(at offset: Int) -> UInt64 {
+        UInt64(littleEndian: loadUnaligned(fromByteOffset: offset, as: UInt64.self))
+    }
+}

@@ -11,26 +11,15 @@ struct FileTail: ~Copyable {
     /// The size of the whole file.
     let fileBytes: UInt64
 
-    private init(_ memory: UnsafeMutableRawBufferPointer, start: UInt64, fileBytes: UInt64) {
-        self.memory = memory
-        self.start = start
-        self.fileBytes = fileBytes
-    }
-
     /// Reads the last bytes of a file; throws when they are not there.
     static func read(_ file: any File) throws(TableError) -> FileTail {
         let size: UInt64
         do { size = try file.size() } catch { throw .disk(error) }
         let start = size - min(size, bytesMax)
         let tail = FileTail(
-            .allocate(byteCount: Int(size - start), alignment: 16), start: start, fileBytes: size)
-        let got: Int
-        do { got = try file.read(into: tail.memory, at: start) } catch { throw .disk(error) }
-        guard got == tail.memory.count else {
-            throw .corrupt(
-                file: file.path, offset: start, expected: "\(size - start) bytes",
-                found: "the end of the file after \(got)")
-        }
+            memory: .allocate(byteCount: Int(size - start), alignment: 16), start: start,
+            fileBytes: size)
+        try file.readFully(into: tail.memory, at: start)
         return tail
     }
 
@@ -141,14 +130,7 @@ struct BlockLoader: Sendable {
         let block = loaded.block
         let target = UnsafeMutableRawBufferPointer(
             start: block.base, count: bytes + TableFormat.trailerBytes)
-        if !copy(target) {
-            let got: Int
-            do { got = try file.read(into: target, at: handle.offset) } catch { throw .disk(error) }
-            guard got == target.count else {
-                throw corrupt(
-                    handle.offset, "\(target.count) bytes", "the end of the file after \(got)")
-            }
-        }
+        if !copy(target) { try file.readFully(into: target, at: handle.offset) }
         let found = UInt64(
             littleEndian: block.base.loadUnaligned(fromByteOffset: bytes + 1, as: UInt64.self))
         let expected = Checksum.xxh3(
@@ -188,5 +170,19 @@ struct BlockLoader: Sendable {
             throw corrupt(handle.offset, "an lz4 block of \(count) bytes", "something else")
         }
         return loaded
+    }
+}
+
+extension File {
+    /// Fills `target`. A table that ends earlier is corrupt.
+    func readFully(into target: UnsafeMutableRawBufferPointer, at offset: UInt64) throws(TableError)
+    {
+        let got: Int
+        do { got = try read(into: target, at: offset) } catch { throw .disk(error) }
+        guard got == target.count else {
+            throw .corrupt(
+                file: path, offset: offset, expected: "\(target.count) bytes",
+                found: "the end of the file after \(got)")
+        }
     }
 }

@@ -13,6 +13,18 @@ struct CacheQueues {
         /// Oldest first; the last one is being filled.
         var segments: [CacheSegment] = []
         var bytes = 0
+
+        mutating func push(_ segment: CacheSegment) {
+            segments.append(segment)
+            bytes += segment.header.pointee.capacity
+        }
+
+        /// Removes the oldest segment.
+        mutating func pop() -> CacheSegment? {
+            guard !segments.isEmpty else { return nil }
+            bytes -= segments[0].header.pointee.capacity
+            return segments.removeFirst()
+        }
     }
 
     /// Memory that is out of sight, until the last one who may still look has left.
@@ -128,14 +140,7 @@ struct CacheQueues {
         if copy == nil {
             let bytes = CacheSegment.headerBytes + CacheSegment.roomBytes(block)
             let fresh = takeSegment(bytes)
-            fresh.header.pointee.isMain = isMain
-            if isMain {
-                main.segments.append(fresh)
-                main.bytes += fresh.header.pointee.capacity
-            } else {
-                small.segments.append(fresh)
-                small.bytes += fresh.header.pointee.capacity
-            }
+            if isMain { main.push(fresh) } else { small.push(fresh) }
             copy = fresh.append(block, fileID: fileID, offset: offset)
             segment = fresh
         }
@@ -148,11 +153,7 @@ struct CacheQueues {
 
     private mutating func takeSegment(_ bytes: Int) -> CacheSegment {
         if bytes > segmentBytes { return CacheSegment(capacity: bytes) }
-        if let segment = spare {
-            spare = nil
-            return segment
-        }
-        return CacheSegment(capacity: segmentBytes)
+        return spare.take() ?? CacheSegment(capacity: segmentBytes)
     }
 
     private mutating func keepOutside(
@@ -212,7 +213,7 @@ struct CacheQueues {
     private mutating func evict(_ budget: Int, keepsSome: Bool) -> Bool {
         let isFromMain =
             small.segments.isEmpty || (small.bytes <= budget / 10 && !main.segments.isEmpty)
-        guard let segment = pop(isMain: isFromMain) else { return false }
+        guard let segment = isFromMain ? main.pop() : small.pop() else { return false }
         var limit = isFromMain ? mainLimit(segment) : Limit(least: 2, roomBytes: 0)
         if !keepsSome { limit = Limit(least: .max, roomBytes: 0) }
         segment.forEach { block in
@@ -233,19 +234,6 @@ struct CacheQueues {
         }
         retire(segment)
         return true
-    }
-
-    private mutating func pop(isMain: Bool) -> CacheSegment? {
-        if isMain {
-            guard !main.segments.isEmpty else { return nil }
-            let segment = main.segments.removeFirst()
-            main.bytes -= segment.header.pointee.capacity
-            return segment
-        }
-        guard !small.segments.isEmpty else { return nil }
-        let segment = small.segments.removeFirst()
-        small.bytes -= segment.header.pointee.capacity
-        return segment
     }
 
     /// Which blocks of a segment whose turn it is move on.

@@ -17,7 +17,6 @@ struct CacheSegment: Equatable {
         var keptBlocks = 0
         /// Set when it was taken out of sight.
         var epoch: UInt64 = 0
-        var isMain = false
     }
 
     let memory: UnsafeMutableRawPointer

@@ -81,13 +81,9 @@ extension TableReader {
         while offset < bytes {
             let wanted = Int(min(UInt64(piece.count), bytes - offset))
             let target = UnsafeMutableRawBufferPointer(rebasing: piece[..<wanted])
-            let got: Int
-            do { got = try loader.file.read(into: target, at: offset) } catch { throw .disk(error) }
-            guard got == wanted else {
-                throw loader.corrupt(offset, "\(wanted) bytes", "the end of the file after \(got)")
-            }
+            try loader.file.readFully(into: target, at: offset)
             digest = TableFormat.digest(UnsafeRawBufferPointer(target), after: digest)
-            offset += UInt64(got)
+            offset += UInt64(wanted)
         }
         return digest
     }
@@ -113,12 +109,7 @@ extension BlockLoader {
         let target = UnsafeMutableRawBufferPointer.allocate(
             byteCount: TableFormat.trailerBytes, alignment: 16)
         defer { target.deallocate() }
-        let place = handle.offset &+ UInt64(handle.bytes)
-        let got: Int
-        do { got = try file.read(into: target, at: place) } catch { throw .disk(error) }
-        guard got == target.count else {
-            throw corrupt(place, "a block trailer", "the end of the file after \(got) bytes")
-        }
+        try file.readFully(into: target, at: handle.offset &+ UInt64(handle.bytes))
         return (
             target[0],
             UInt64(littleEndian: target.loadUnaligned(fromByteOffset: 1, as: UInt64.self))

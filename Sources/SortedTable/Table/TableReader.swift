@@ -204,10 +204,7 @@ extension TableReader {
         let size = try file.size()
         let place = UInt64(TableFormat.footerBytes - TableFooter.fileIDOffset)
         guard size >= place else { return nil }
-        var word: UInt64 = 0
-        let result = withUnsafeMutableBytes(of: &word) { target in
-            Result { () throws(DiskError) in try file.read(into: target, at: size - place) }
-        }
-        return try result.get() == 8 ? UInt64(littleEndian: word) : nil
+        let bytes = try file.read(8, at: size - place)
+        return try? ByteReader.readAll(bytes) { try $0.readFixed(UInt64.self) }
     }
 }

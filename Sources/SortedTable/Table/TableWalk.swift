@@ -6,14 +6,17 @@ internal import Bytes
 /// reader, not its file.
 package struct TableWalk: Sendable {
     private let reader: TableReader
-    private var check: TableCheck
+    private var counted = TableProperties()
+    /// Where the next block must start.
+    private var position: UInt64 = 0
+    private var lastKey: [UInt8] = []
+    private var lastSeparator: [UInt8] = []
     private var partition = 0
     private var isOver = false
 
     /// A walk that stands at the first byte.
     package init(_ reader: TableReader) {
         self.reader = reader
-        check = TableCheck(reader)
     }
 
     /// Reads and checks the next piece, about a megabyte: how many bytes of the file it was, or nil
@@ -22,40 +25,26 @@ package struct TableWalk: Sendable {
         _ visit: (UnsafeRawBufferPointer, UnsafeRawBufferPointer) -> Void = { _, _ in }
     ) throws(TableError) -> UInt64? {
         if isOver { return nil }
-        let start = check.position
+        let start = position
         if partition < reader.root.rowCount {
-            try check.checkPartition(partition, visit)
+            try checkPartition(partition, visit)
             partition += 1
-            return check.position - start
+            return position - start
         }
         let footer = reader.footer
-        try check.take(footer.root, .root)
-        if footer.tombstones.bytes > 0 { try check.take(footer.tombstones, .tombstones) }
-        try check.take(footer.properties, .properties)
-        try check.finish()
+        try take(footer.root, .root)
+        if footer.tombstones.bytes > 0 { try take(footer.tombstones, .tombstones) }
+        try take(footer.properties, .properties)
+        try finish()
         isOver = true
         return reader.bytes - start
-    }
-}
-
-/// Counts again what the properties of a table say.
-struct TableCheck: Sendable {
-    private let reader: TableReader
-    private var counted = TableProperties()
-    /// Where the next block must start.
-    private(set) var position: UInt64 = 0
-    private var lastKey: [UInt8] = []
-    private var lastSeparator: [UInt8] = []
-
-    init(_ reader: TableReader) {
-        self.reader = reader
     }
 
     private var loader: BlockLoader { reader.loader }
 
     /// Reads the next block in file order.
     @discardableResult
-    mutating func take(
+    private mutating func take(
         _ handle: BlockHandle, _ role: TableFormat.Role
     ) throws(TableError) -> LoadedBlock {
         guard handle.offset == position else {
@@ -72,7 +61,7 @@ struct TableCheck: Sendable {
         return block
     }
 
-    mutating func checkPartition(
+    private mutating func checkPartition(
         _ partition: Int, _ visit: (UnsafeRawBufferPointer, UnsafeRawBufferPointer) -> Void
     ) throws(TableError) {
         let handle = reader.root.handle(partition)
@@ -183,7 +172,7 @@ struct TableCheck: Sendable {
     }
 
     /// Compares what was counted with the properties, and the end with the footer and its place.
-    mutating func finish() throws(TableError) {
+    private mutating func finish() throws(TableError) {
         guard position == loader.endOffset else {
             throw loader.corrupt(
                 position, "the footer", "\(loader.endOffset - position) more bytes")
