@@ -13,6 +13,10 @@ struct DecidedEntry: Sendable {
         /// The number of their first command in the entry.
         let offset: Int
         let answers: [Answer<CommandResult>]
+
+        func fail(_ error: ServiceError) {
+            for answer in answers { answer(.failure(error)) }
+        }
     }
 
     let shard: ShardID
@@ -21,7 +25,7 @@ struct DecidedEntry: Sendable {
 
     /// The entry comes to nothing here.
     func fail(_ error: ServiceError) {
-        for waiters in waiters { for answer in waiters.answers { answer(.failure(error)) } }
+        for waiters in waiters { waiters.fail(error) }
     }
 }
 

@@ -30,6 +30,10 @@ struct Forwarding {
                 proposals: Array(proposals[range]), deadline: deadline,
                 age: age + UInt64(range.lowerBound))
         }
+
+        func fail(_ error: ServiceError) {
+            for proposal in proposals { proposal.answer(.failure(error)) }
+        }
     }
 
     /// A shard's batches under way.
@@ -107,7 +111,7 @@ extension ConsensusLoop {
     func leaderNode(of shard: GroupID) -> NodeNumber? {
         guard let leader = replicator.leader(of: shard) else { return nil }
         let node = ReplicaName.node(of: leader)
-        return cluster.peer(node)?.isConnected == true ? node : nil
+        return cluster.isConnected(node) ? node : nil
     }
 
     /// Sends units where their shard is led; parks them while nobody knows where. Units of other
@@ -135,15 +139,7 @@ extension ConsensusLoop {
     private func send(_ batch: Forwarding.Batch, of shard: GroupID, to node: NodeNumber) {
         var first = 0
         while first < batch.proposals.count {
-            var bytes = 0
-            var next = first
-            while next < batch.proposals.count,
-                next == first
-                    || bytes + batch.proposals[next].command.count <= StoreLimits.entryBytesMax
-            {
-                bytes += batch.proposals[next].command.count
-                next += 1
-            }
+            let next = batch.proposals.endOfEntry(from: first) { $0.command.count }
             guard sendPart(batch[first..<next], of: shard, to: node) else {
                 return park(batch[first..<batch.proposals.count], of: shard)
             }
@@ -170,7 +166,7 @@ extension ConsensusLoop {
     /// Has commands of this node wait for a leader.
     func park(_ batch: Forwarding.Batch, of shard: GroupID) {
         if batch.proposals.isEmpty || forwarding.park(batch, of: shard) { return }
-        for proposal in batch.proposals { proposal.answer(.failure(.overloaded)) }
+        batch.fail(.overloaded)
     }
 
     /// Takes what another node's leader said of a forwarded batch.
@@ -181,13 +177,12 @@ extension ConsensusLoop {
             let answers = sent.batch.proposals.map(\.answer)
             // Applied already: its results went by, and nobody can tell them any more.
             guard index > (replicator.handedOut(sent.shard)) else {
-                for answer in answers { answer(.failure(.unknownOutcome)) }
-                return
+                return sent.batch.fail(.unknownOutcome)
             }
             wait(answers, for: (sent.shard, index, term), offset: offset)
         case .notLeader: park(sent.batch, of: sent.shard)
         case .overloaded, .tooLarge, .unreadable:
-            for proposal in sent.batch.proposals { proposal.answer(.failure(Self.error(outcome))) }
+            sent.batch.fail(Self.error(outcome))
         }
     }
 
@@ -236,10 +231,7 @@ extension ConsensusLoop {
 
     /// A node is gone: what was sent to it may be in the log or not.
     func loseForwarded(to node: NodeNumber) {
-        for request in forwarding.sent.keys.sorted()
-        where forwarding.sent[request]?.node == node {
-            giveUp(forwarding.take(request)?.batch.proposals ?? [])
-        }
+        giveUpSent { $0.node == node }
     }
 
     /// What was sent to a node that does not lead its shard any more may never be answered, if that
@@ -256,10 +248,7 @@ extension ConsensusLoop {
             }
             forwarding.flights[shard]?.strayTicks += 1
             guard flight.strayTicks >= StoreLimits.strayTicks else { continue }
-            for request in forwarding.sent.keys.sorted()
-            where forwarding.sent[request]?.shard == shard {
-                giveUp(forwarding.take(request)?.batch.proposals ?? [])
-            }
+            giveUpSent { $0.shard == shard }
         }
     }
 
@@ -267,19 +256,13 @@ extension ConsensusLoop {
     func expireForwarded() {
         giveUpStrays()
         for shard in forwarding.parked.keys.sorted() { retry(shard) }
-        for request in forwarding.sent.keys.sorted() {
-            guard let batch = forwarding.sent[request]?.batch, batch.deadline <= tickCount else {
-                continue
-            }
-            _ = forwarding.take(request)
-            giveUp(batch.proposals)
-        }
+        giveUpSent { $0.batch.deadline <= tickCount }
     }
 
     /// Tries again what waits for a shard's leader, unless some of it is still on its way.
     private func retry(_ shard: GroupID) {
         let waiting = forwarding.takeParked(shard)
-        for batch in waiting where batch.deadline <= tickCount { giveUp(batch.proposals) }
+        for batch in waiting where batch.deadline <= tickCount { batch.fail(.unknownOutcome) }
         let batches = waiting.filter { $0.deadline > tickCount }
         guard forwarding.flights[shard] == nil else {
             for batch in batches { park(batch, of: shard) }
@@ -300,16 +283,17 @@ extension ConsensusLoop {
     }
 
     func abandonForwarded() {
-        for request in forwarding.sent.keys.sorted() {
-            giveUp(forwarding.take(request)?.batch.proposals ?? [])
-        }
+        giveUpSent { _ in true }
         for shard in forwarding.parked.keys.sorted() {
-            for item in forwarding.takeParked(shard) { giveUp(item.proposals) }
+            for item in forwarding.takeParked(shard) { item.fail(.unknownOutcome) }
         }
         forwarding = Forwarding()
     }
 
-    private func giveUp(_ proposals: [Proposal]) {
-        for proposal in proposals { proposal.answer(.failure(.unknownOutcome)) }
+    /// Stops waiting for the sent batches that match, oldest first. Their outcome is unknown.
+    private func giveUpSent(where matches: (Forwarding.Sent) -> Bool) {
+        for request in forwarding.sent.filter({ matches($0.value) }).keys.sorted() {
+            forwarding.take(request)?.batch.fail(.unknownOutcome)
+        }
     }
 }

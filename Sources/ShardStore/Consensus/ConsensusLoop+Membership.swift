@@ -23,8 +23,6 @@ struct Contact {
 struct HandOver {
     let done: @Sendable () -> Void
     var deadline: UInt64?
-
-    func finish() { done() }
 }
 
 /// Leaders keep their groups as the placement says: a node that has no replica in its group, or
@@ -46,7 +44,7 @@ extension ConsensusLoop {
                     : "the clock of this node agrees with the others again")
         }
         if replicator.isDiskSlow || isClockOff {
-            giveUpLeaderships()
+            for (shard, replica) in ledReplicas { _ = moveAway(shard, replica) }
             return
         }
         finishLeaving()
@@ -108,9 +106,7 @@ extension ConsensusLoop {
                 learners.removeAll { ReplicaName.node(of: $0) == node }
                 return change(shard, voters, learners + [name])
             }
-            guard let status = replica.peerStatus(of: name), status.isActive,
-                status.match + StoreLimits.promotionLag >= replica.commitIndex
-            else { continue }
+            guard isUpToDate(name, replica) else { continue }
             learners.remove(at: place)
             voters.removeAll { ReplicaName.node(of: $0) == node }
             return change(shard, voters + [name], learners)
@@ -176,13 +172,9 @@ extension ConsensusLoop {
         return replicator.transferLeadership(shard, to: target) == .started
     }
 
-    /// A leader whose disk stalls makes everybody wait: others lead better.
-    private func giveUpLeaderships() {
-        for shard in replicator.groupIDs {
-            guard replicator.isLeading(shard), let replica = replicator.replica(of: shard) else {
-                continue
-            }
-            _ = moveAway(shard, replica)
+    private var ledReplicas: [(shard: GroupID, replica: Replica)] {
+        replicator.groupIDs.filter(replicator.isLeading).compactMap { shard in
+            replicator.replica(of: shard).map { (shard, $0) }
         }
     }
 
@@ -205,18 +197,13 @@ extension ConsensusLoop {
     /// Gives every leadership away and waits, one second at most, until the others have them.
     private func tickHandOver() {
         guard var state = handOver else { return }
-        let led = replicator.groupIDs.compactMap { shard -> (GroupID, Replica)? in
-            guard replicator.isLeading(shard), let replica = replicator.replica(of: shard) else {
-                return nil
-            }
-            return (shard, replica)
-        }
+        let led = ledReplicas
         if state.deadline == nil { state.deadline = tickCount + StoreLimits.askTicks }
         handOver = state
         let hasHeir = cluster.connected.contains { cluster.isReady($0) }
         if led.isEmpty || !hasHeir || tickCount >= state.deadline ?? 0 {
             handOver = nil
-            state.finish()
+            state.done()
             return
         }
         for (shard, replica) in led where replica.transferTarget == nil {

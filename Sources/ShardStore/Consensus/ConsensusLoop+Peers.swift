@@ -20,7 +20,7 @@ extension ConsensusLoop {
             events.notice("node \(hello.node) is connected")
         case .disconnected(let node, _):
             events.notice("node \(node) is gone")
-            guard cluster.peer(node)?.isConnected != true else { return nil }
+            guard !cluster.isConnected(node) else { return nil }
             replicator.lost { ReplicaName.node(of: $0) == node }
             loseForwarded(to: node)
             loseAsked(of: node)
@@ -66,7 +66,7 @@ extension ConsensusLoop {
     /// Puts a message into the frame of this drain for the node it goes to.
     func say(_ item: GroupMessage) {
         let node = ReplicaName.node(of: item.message.to)
-        guard cluster.peer(node)?.isConnected == true else { return }
+        guard cluster.isConnected(node) else { return }
         if outgoing[node] == nil {
             var writer = ByteWriter(capacity: 256)
             writer.write(PeerFrame.raftKind)

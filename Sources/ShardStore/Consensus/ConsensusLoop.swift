@@ -223,14 +223,7 @@ final class ConsensusLoop: @unchecked Sendable {
         let stampMs = clock.wallMilliseconds()
         var first = 0
         while first < units.count {
-            var bytes = 0
-            var next = first
-            while next < units.count,
-                next == first || bytes + units[next].bytes <= StoreLimits.entryBytesMax
-            {
-                bytes += units[next].bytes
-                next += 1
-            }
+            let next = units.endOfEntry(from: first) { $0.bytes }
             append(units[first..<next], to: shard, stampMs: stampMs)
             first = next
         }
@@ -285,8 +278,7 @@ final class ConsensusLoop: @unchecked Sendable {
         switch unit.source {
         case .node(let origin): refuse(origin, of: shard, outcome)
         case .here(let batch):
-            let error = reason == .stopped ? .stopping : Self.error(outcome)
-            for proposal in batch.proposals { proposal.answer(.failure(error)) }
+            batch.fail(reason == .stopped ? .stopping : Self.error(outcome))
         }
     }
 
@@ -350,7 +342,7 @@ final class ConsensusLoop: @unchecked Sendable {
                 waiters.append(mine.waiters)
             } else {
                 // Another leader's entry took its place: it never will be.
-                for answer in mine.waiters.answers { answer(.failure(.leaderless)) }
+                mine.waiters.fail(.leaderless)
             }
         }
         return DecidedEntry(shard: committed.group, entry: entry, waiters: waiters)
@@ -359,12 +351,7 @@ final class ConsensusLoop: @unchecked Sendable {
     /// An entry of a new term is decided: what an older term had behind it never will be.
     private func refuseOvertaken(_ shard: GroupID, by entry: RaftCore.Entry) {
         for index in (pending[shard] ?? [:]).keys.sorted() where index > entry.index {
-            let waiting = pending[shard]?[index] ?? []
-            let left = waiting.filter { $0.term >= entry.term }
-            pending[shard]?[index] = left.isEmpty ? nil : left
-            for mine in waiting where mine.term < entry.term {
-                for answer in mine.waiters.answers { answer(.failure(.leaderless)) }
-            }
+            failPending(shard, index, .leaderless) { $0.term < entry.term }
         }
     }
 
@@ -373,15 +360,18 @@ final class ConsensusLoop: @unchecked Sendable {
         let due = deadlines.prefix { $0.tick <= tickCount }
         if due.isEmpty { return }
         for item in due {
-            let waiting = pending[item.shard]?[item.index] ?? []
-            if waiting.isEmpty { continue }
-            let left = waiting.filter { $0.deadline > tickCount }
-            pending[item.shard]?[item.index] = left.isEmpty ? nil : left
-            for late in waiting where late.deadline <= tickCount {
-                for answer in late.waiters.answers { answer(.failure(.unknownOutcome)) }
-            }
+            failPending(item.shard, item.index, .unknownOutcome) { $0.deadline <= tickCount }
         }
         deadlines.removeFirst(due.count)
+    }
+
+    private func failPending(
+        _ shard: GroupID, _ index: LogIndex, _ error: ServiceError, where isOver: (Pending) -> Bool
+    ) {
+        guard let waiting = pending[shard]?[index] else { return }
+        let left = waiting.filter { !isOver($0) }
+        pending[shard]?[index] = left.isEmpty ? nil : left
+        for item in waiting where isOver(item) { item.waiters.fail(error) }
     }
 
     /// The log is dead or the node stops: what was proposed may or may not be on disk.
@@ -400,7 +390,19 @@ final class ConsensusLoop: @unchecked Sendable {
         deadlines = []
         abandonForwarded()
         abandonReads()
-        handOver?.finish()
+        handOver?.done()
         handOver = nil
+    }
+}
+
+extension Array {
+    /// The end of the elements from `first` on that fit into one log entry; at least one is taken.
+    func endOfEntry(from first: Int, bytes: (Element) -> Int) -> Int {
+        var total = 0
+        for next in first..<count {
+            total += bytes(self[next])
+            if next > first, total > StoreLimits.entryBytesMax { return next }
+        }
+        return count
     }
 }
