@@ -116,9 +116,9 @@ extension PeerFrame {
             case 4: .propose(try readBatch(&reader))
             case 5: .proposed(request: try reader.readVarint(), try readOutcome(&reader))
             case 6:
-                .readAsk(request: try reader.readVarint(), shards: try readShards(&reader))
+                .readAsk(request: try reader.readVarint(), shards: try readList(&reader, readShard))
             case 7:
-                .readAnswer(request: try reader.readVarint(), try readAnswers(&reader))
+                .readAnswer(request: try reader.readVarint(), try readList(&reader, readOneAnswer))
             case 8:
                 .snapshotAsk(
                     SnapshotCursor(
@@ -136,7 +136,7 @@ extension PeerFrame {
                         isReady: try reader.readFlag(),
                         groupsLed: try reader.readCount(),
                         wallMs: try reader.readVarint(), mapEpoch: try reader.readVarint()))
-            case 14: .stateMarks(try readMarks(&reader))
+            case 14: .stateMarks(try readList(&reader, itemBytesMin: 10, readMark))
             case 15: .map(try ClusterMap(from: &reader))
             default: throw DecodeError.invalid(offset: 0, what: "kind of peer frame")
             }
@@ -144,15 +144,10 @@ extension PeerFrame {
     }
 
     private static func readBatch(_ reader: inout ByteReader) throws -> ForwardedBatch {
-        let request = try reader.readVarint()
-        let flight = try reader.readVarint()
-        let shard = try readShard(&reader)
-        let epoch = try reader.readVarint()
-        let count = try reader.readCount(max: reader.remaining)
-        var commands: [[UInt8]] = []
-        for _ in 0..<count { commands.append(try reader.readPrefixedBytes()) }
-        return ForwardedBatch(
-            request: request, flight: flight, shard: shard, epoch: epoch, commands: commands)
+        ForwardedBatch(
+            request: try reader.readVarint(), flight: try reader.readVarint(),
+            shard: try readShard(&reader), epoch: try reader.readVarint(),
+            commands: try readList(&reader) { try $0.readPrefixedBytes() })
     }
 
     private static func readOutcome(_ reader: inout ByteReader) throws -> ForwardOutcome {
@@ -170,22 +165,20 @@ extension PeerFrame {
         }
     }
 
-    private static func readShards(_ reader: inout ByteReader) throws -> [GroupID] {
-        let count = try reader.readCount(max: reader.remaining)
-        var shards: [GroupID] = []
-        for _ in 0..<count { shards.append(try readShard(&reader)) }
-        return shards
+    /// A count, then that many items of at least `itemBytesMin` bytes each.
+    private static func readList<Item>(
+        _ reader: inout ByteReader, itemBytesMin: Int = 1, _ item: (inout ByteReader) throws -> Item
+    ) throws -> [Item] {
+        let count = try reader.readCount(max: reader.remaining / itemBytesMin)
+        var items: [Item] = []
+        for _ in 0..<count { items.append(try item(&reader)) }
+        return items
     }
 
-    private static func readAnswers(_ reader: inout ByteReader) throws -> [ReadAnswer] {
-        let count = try reader.readCount(max: reader.remaining)
-        var answers: [ReadAnswer] = []
-        for _ in 0..<count {
-            let shard = try readShard(&reader)
-            let index = try reader.readVarint()
-            answers.append(ReadAnswer(shard: shard, index: index == 0 ? nil : index - 1))
-        }
-        return answers
+    private static func readOneAnswer(_ reader: inout ByteReader) throws -> ReadAnswer {
+        let shard = try readShard(&reader)
+        let index = try reader.readVarint()
+        return ReadAnswer(shard: shard, index: index == 0 ? nil : index - 1)
     }
 
     private static func readChunk(_ reader: inout ByteReader) throws -> SnapshotChunk {
@@ -197,16 +190,10 @@ extension PeerFrame {
             isFinished: try reader.readFlag(), rows: try reader.readPrefixedBytes())
     }
 
-    private static func readMarks(_ reader: inout ByteReader) throws -> [StateMarks.Mark] {
-        let count = try reader.readCount(max: reader.remaining / 10)
-        var marks: [StateMarks.Mark] = []
-        for _ in 0..<count {
-            marks.append(
-                StateMarks.Mark(
-                    shard: try readShard(&reader), index: try reader.readVarint(),
-                    hash: try reader.readFixed()))
-        }
-        return marks
+    private static func readMark(_ reader: inout ByteReader) throws -> StateMarks.Mark {
+        StateMarks.Mark(
+            shard: try readShard(&reader), index: try reader.readVarint(),
+            hash: try reader.readFixed())
     }
 
     private static func readShard(_ reader: inout ByteReader) throws -> GroupID {
@@ -216,5 +203,4 @@ extension PeerFrame {
         }
         return shard
     }
-
 }
