@@ -136,7 +136,7 @@ package final class BlobStore: Sendable {
     /// Keeps a short blob, durably; where it stands.
     func keep(_ bytes: [UInt8], as hash: BlobHash) throws(BlobError) -> BlobLocation {
         try makeRoom()
-        let written = try lockedState { (state) throws(BlobError) in
+        let written = try state.withLock { (state) throws(BlobError) in
             try self.write(bytes, hash, &state)
         }
         switch written {
@@ -237,7 +237,7 @@ package final class BlobStore: Sendable {
     }
 
     private func writeMark() throws(BlobError) {
-        try lockedState { (state) throws(BlobError) in
+        try state.withLock { (state) throws(BlobError) in
             guard var volume = state.shared,
                 volume.markedEnd < volume.blobEnd, volume.durableEnd >= volume.blobEnd
             else { return }
@@ -331,11 +331,5 @@ package final class BlobStore: Sendable {
             if state.withLock({ $0.isDead }) { throw .dead }
             try body()
         }
-    }
-
-    private func lockedState<Value>(
-        _ body: (inout State) throws(BlobError) -> sending Value
-    ) throws(BlobError) -> sending Value {
-        try state.withLock { (state) throws(BlobError) in try body(&state) }
     }
 }

@@ -21,11 +21,6 @@ enum KeyOrder {
     /// True when `left` sorts before `right`.
     static func less(_ left: [UInt8], _ right: [UInt8]) -> Bool { compare(left, right) < 0 }
 
-    /// The smaller of two keys.
-    static func lesser(_ left: [UInt8], _ right: [UInt8]) -> [UInt8] {
-        less(right, left) ? right : left
-    }
-
     /// The first key after `key`: the same bytes and a zero.
     static func successor(_ key: [UInt8]) -> [UInt8] { key + [0] }
 }

@@ -1,3 +1,4 @@
+import Bytes
 import Platform
 import Synchronization
 
@@ -47,7 +48,7 @@ package final class LogReader: Sendable {
         var raw = try onDisk { () throws(DiskError) in
             try file.read(guessBytes, at: position.offset)
         }
-        let seed = RecordFormat.seed(id: position.segment, offset: position.offset)
+        let seed = Checksum.seed(file: position.segment, offset: position.offset)
         let header = raw.withUnsafeBytes { bytes in
             bytes.count < RecordFormat.headerBytes ? nil : RecordHeader(bytes)
         }

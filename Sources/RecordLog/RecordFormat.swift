@@ -57,11 +57,6 @@ package enum RecordFormat {
         for _ in 0..<padding { target.append(0) }
     }
 
-    /// What ties a record to its place.
-    static func seed(id: UInt64, offset: UInt64) -> UInt64 {
-        Checksum.seed(file: id, offset: offset)
-    }
-
     /// The check of a header; `front` is its first six bytes as an integer.
     @inline(__always)
     static func check(front: UInt64, mark: UInt64, seed: UInt64) -> UInt16 {

@@ -124,7 +124,7 @@ extension Replicator {
             job.bases.append((position, log.baseIndex, log.baseTerm))
         }
         movedBases.removeAll(keepingCapacity: true)
-        isJobUnderWay = true
+        isWriting = true
         let (writer, lane, complete, whole) = (writer, lane, complete, job)
         let perform: @Sendable () -> Void = { Self.perform(whole, writer, lane, complete) }
         if BriefWork.fits(bytes) { lane.handOver(perform) } else { lane.submit(perform) }
@@ -223,9 +223,7 @@ extension Replicator {
     private static func reading(
         _ position: Int, _ read: LogRead, _ entries: [Entry]
     ) -> LogCompletion {
-        var completion = LogCompletion()
-        completion.reading = LogCompletion.Reading(group: position, read: read, entries: entries)
-        return completion
+        LogCompletion(reading: .init(group: position, read: read, entries: entries))
     }
 
     private static func entries(

@@ -57,7 +57,8 @@ package final class Replicator: @unchecked Sendable {
     let readLane: any Lane
     let complete: @Sendable (LogCompletion) -> Void
 
-    var isJobUnderWay = false
+    /// True while the log lane works on a job.
+    package internal(set) var isWriting = false
     /// At the start: an earlier run may have ended before it released what a cut has.
     var isReleaseDue = true
     /// Groups whose base moved since the log lane was told.
@@ -101,9 +102,6 @@ package final class Replicator: @unchecked Sendable {
 
     /// The groups, ascending.
     package var groupIDs: [GroupID] { groups.map(\.id) }
-
-    /// True while a turn of the log is under way.
-    package var isWriting: Bool { isJobUnderWay }
 
     /// True while a turn of the log takes much longer than a disk should: who leads should not.
     package var isDiskSlow: Bool { turnTicks >= options.slowTurnTicks }
@@ -165,8 +163,8 @@ package final class Replicator: @unchecked Sendable {
             groups[position].replica.tick()
             touch(position)
         }
-        turnTicks = isJobUnderWay ? turnTicks + 1 : 0
-        if isUnmarked, !isJobUnderWay { quietTicks += 1 }
+        turnTicks = isWriting ? turnTicks + 1 : 0
+        if isUnmarked, !isWriting { quietTicks += 1 }
         if options.hasPeers, ticks % UInt64(options.releaseTicks) == 0 { releaseWhatPeersHave() }
     }
 
@@ -189,7 +187,7 @@ package final class Replicator: @unchecked Sendable {
             touch(reading.group)
             return
         }
-        isJobUnderWay = false
+        isWriting = false
         turnTicks = 0
         if let error = completion.failure {
             failure = error
@@ -235,7 +233,7 @@ package final class Replicator: @unchecked Sendable {
             if effects.hasMoreCommitted || effects.hasWrite { touch(position) }
             effects.removeAll()
         }
-        if !isJobUnderWay { startJob() }
+        if !isWriting { startJob() }
         return output
     }
 

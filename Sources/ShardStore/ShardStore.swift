@@ -59,7 +59,8 @@ package final class ShardStore: Sendable {
     let parts = Mutex<Parts?>(nil)
 
     struct Parts {
-        let snapshots: SnapshotExchange
+        let source: SnapshotSource
+        let fetcher: SnapshotFetcher
         let apply: ApplyLoop
         let consensus: ConsensusLoop
     }
@@ -115,26 +116,27 @@ package final class ShardStore: Sendable {
     package func start(
         _ machine: any StateMachine, firstExport: UInt64 = 0, events: Events = Events()
     ) throws {
-        let snapshots = SnapshotExchange(
-            source: SnapshotSource(
-                shards: shards, keyspaces: options.tree.keyspaces, clock: clock,
-                lane: lanes.exports, firstExport: firstExport,
-                pin: { [applyBox] in applyBox.putCompletion(.pin($0, answer: $1)) },
-                send: { [cluster] in _ = cluster.send($0, to: $1) }, failed: failed),
-            fetcher: SnapshotFetcher(
-                tree: files.tree, shards: shards, keyspaces: options.tree.keyspaces, clock: clock,
-                lane: lanes.rebuild,
-                ask: { [cluster] in _ = cluster.send(.snapshotAsk($0), to: $1) },
-                install: { [applyBox] in applyBox.putCompletion(.install($0, $1, answer: $2)) },
-                notice: events.notice, failed: failed))
+        let source = SnapshotSource(
+            shards: shards, keyspaces: options.tree.keyspaces, clock: clock,
+            lane: lanes.exports, firstExport: firstExport,
+            pin: { [applyBox] in applyBox.putCompletion(.pin($0, answer: $1)) },
+            send: { [cluster] in _ = cluster.send($0, to: $1) }, failed: failed)
+        let fetcher = SnapshotFetcher(
+            tree: files.tree, shards: shards, keyspaces: options.tree.keyspaces, clock: clock,
+            lane: lanes.rebuild,
+            ask: { [cluster] in _ = cluster.send(.snapshotAsk($0), to: $1) },
+            install: { [applyBox] in applyBox.putCompletion(.install($0, $1, answer: $2)) },
+            notice: events.notice, failed: failed)
         let apply = ApplyLoop(
             files: files, shards: shards, erasableKeyspaces: options.erasableKeyspaces,
             clock: clock, lane: lanes.apply, meters: meters, leadership: leadership,
             machine: machine, outlets: applyOutlets)
         let consensus = ConsensusLoop(
             files: files, clock: clock, cluster: cluster, meters: meters, leadership: leadership,
-            reports: reports, outlets: consensusOutlets(snapshots), events: events)
-        parts.withLock { $0 = Parts(snapshots: snapshots, apply: apply, consensus: consensus) }
+            reports: reports, outlets: consensusOutlets(source, fetcher), events: events)
+        parts.withLock {
+            $0 = Parts(source: source, fetcher: fetcher, apply: apply, consensus: consensus)
+        }
         applyBox.open { apply.take($0) }
         consensusBox.open { consensus.take($0) }
         try cluster.attach { [consensusBox, meters] event in
@@ -160,19 +162,21 @@ package final class ShardStore: Sendable {
             verified: { [reports] in reports.set(verified: $0) })
     }
 
-    private func consensusOutlets(_ snapshots: SnapshotExchange) -> ConsensusLoop.Outlets {
+    private func consensusOutlets(
+        _ source: SnapshotSource, _ fetcher: SnapshotFetcher
+    ) -> ConsensusLoop.Outlets {
         ConsensusLoop.Outlets(
             decided: { [applyBox] entries in
                 let bytes = entries.reduce(0) { $0 + $1.entry.payload.count }
                 applyBox.putCompletion(.decided(entries), isHandedOver: BriefWork.fits(bytes))
             },
             failed: failed,
-            fetch: { snapshots.fetcher.want($0, from: $1, upTo: $2) },
+            fetch: { fetcher.want($0, from: $1, upTo: $2) },
             frame: { [applyBox] node, frame in
-                if case .stateMarks(let marks) = frame {
-                    _ = applyBox.put(.compare(node, marks))
-                } else {
-                    snapshots.take(frame, from: node)
+                switch frame {
+                case .stateMarks(let marks): _ = applyBox.put(.compare(node, marks))
+                case .snapshotAsk(let cursor): source.ask(cursor, from: node)
+                default: fetcher.take(frame, from: node)
                 }
             })
     }
@@ -269,8 +273,9 @@ package final class ShardStore: Sendable {
     /// acknowledged is in the log.
     package func stop() {
         cluster.detach()
-        if let snapshots = parts.withLock({ $0?.snapshots }) {
-            snapshots.stop()
+        if let parts = parts.withLock({ $0 }) {
+            parts.source.stop()
+            parts.fetcher.stop()
             consensusBox.putCompletion(.stop)
         }
         consensusBox.close()

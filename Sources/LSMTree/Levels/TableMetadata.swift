@@ -80,7 +80,7 @@ struct KeySpan: Sendable, Equatable {
     }
 
     private mutating func form(_ table: TableMetadata) {
-        lower = KeyOrder.lesser(lower, table.smallest)
+        if KeyOrder.less(table.smallest, lower) { lower = table.smallest }
         let order = KeyOrder.compare(upper, table.largest)
         if order < 0 {
             upper = table.largest

@@ -12,6 +12,9 @@ import Replication
 /// the sender has forgotten the state does the shard begin anew.
 // Confined to its lane, but for `want` and `take`.
 final class SnapshotFetcher: @unchecked Sendable {
+    typealias Install =
+        @Sendable (ShardPosition, TreeIngest, @escaping @Sendable (Bool) -> Void) -> Void
+
     private struct Fetch {
         enum Phase {
             /// Between an answer and the next question.
@@ -48,10 +51,7 @@ final class SnapshotFetcher: @unchecked Sendable {
     private let ask: @Sendable (SnapshotCursor, NodeNumber) -> Void
     /// Installs on the apply lane, which owns the ingest from then on; the answer is true when it
     /// was taken or is of no use any more, false when it must be tried again.
-    private let install:
-        @Sendable (
-            ShardPosition, TreeIngest, @escaping @Sendable (Bool) -> Void
-        ) -> Void
+    private let install: Install
     private let notice: @Sendable (String) -> Void
     private let failed: @Sendable (StoreFailure) -> Void
     private var current: Fetch?
@@ -68,11 +68,7 @@ final class SnapshotFetcher: @unchecked Sendable {
         tree: Tree, shards: [ShardPlacement], keyspaces: [KeyspaceOptions], clock: any Clock,
         lane: any Lane,
         ask: @escaping @Sendable (SnapshotCursor, NodeNumber) -> Void,
-        install:
-            @escaping @Sendable (
-                ShardPosition, TreeIngest, @escaping @Sendable (Bool) -> Void
-            ) -> Void,
-        notice: @escaping @Sendable (String) -> Void,
+        install: @escaping Install, notice: @escaping @Sendable (String) -> Void,
         failed: @escaping @Sendable (StoreFailure) -> Void
     ) {
         self.tree = tree

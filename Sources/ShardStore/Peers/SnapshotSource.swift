@@ -15,6 +15,9 @@ import Replication
 /// nobody asks for it.
 // Confined to its lane, but for `ask`.
 final class SnapshotSource: @unchecked Sendable {
+    typealias Pin =
+        @Sendable (GroupID, @escaping @Sendable ((Snapshot, ShardPosition)?) -> Void) -> Void
+
     private struct Export {
         let id: UInt64
         let node: NodeNumber
@@ -34,10 +37,7 @@ final class SnapshotSource: @unchecked Sendable {
     private let clock: any Clock
     private let lane: any Lane
     /// Pins the state of a shard, on the apply lane, and answers it.
-    private let pin:
-        @Sendable (
-            GroupID, @escaping @Sendable ((Snapshot, ShardPosition)?) -> Void
-        ) -> Void
+    private let pin: Pin
     private let send: @Sendable (PeerFrame, NodeNumber) -> Void
     private let failed: @Sendable (StoreFailure) -> Void
     private var exports: [Export] = []
@@ -48,11 +48,7 @@ final class SnapshotSource: @unchecked Sendable {
 
     init(
         shards: [ShardPlacement], keyspaces: [KeyspaceOptions], clock: any Clock, lane: any Lane,
-        firstExport: UInt64,
-        pin:
-            @escaping @Sendable (
-                GroupID, @escaping @Sendable ((Snapshot, ShardPosition)?) -> Void
-            ) -> Void,
+        firstExport: UInt64, pin: @escaping Pin,
         send: @escaping @Sendable (PeerFrame, NodeNumber) -> Void,
         failed: @escaping @Sendable (StoreFailure) -> Void
     ) {
