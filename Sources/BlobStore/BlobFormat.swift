@@ -120,7 +120,9 @@ struct BlobRecordHeader: Equatable {
         writer.write(fixed: Checksum.xxh3(writer.bytes, seed: seed))
         return writer.bytes
     }
+}
 
+extension BlobRecordHeader {
     /// Reads the 64 bytes at `offset`; nil when they are not a header.
     init?(_ bytes: UnsafeRawBufferPointer, salt: UInt64, offset: UInt64) {
         var reader = ByteReader(bytes)
@@ -142,12 +144,5 @@ struct BlobRecordHeader: Equatable {
         } catch {
             return nil
         }
-    }
-
-    init(kind: Kind, length: UInt64, mark: UInt64, hash: BlobHash) {
-        self.kind = kind
-        self.length = length
-        self.mark = mark
-        self.hash = hash
     }
 }

@@ -31,12 +31,6 @@ struct VolumeScanner {
         return scanner.scan
     }
 
-    private init(file: any File, id: UInt64, size: UInt64) {
-        self.file = file
-        self.id = id
-        self.size = size
-    }
-
     private mutating func run() throws(DiskError) {
         let front = try file.read(Int(BlobFormat.firstRecord), at: 0)
         guard let header = VolumeHeader.decode(front, id: id) else {

@@ -24,7 +24,9 @@ struct SegmentHeader: Equatable {
         writer.write(raw: owner)
         return writer.bytes
     }
+}
 
+extension SegmentHeader {
     /// Reads a payload; nil when it is not one of this version.
     init?(_ payload: UnsafeRawBufferPointer) {
         var reader = ByteReader(payload)
@@ -42,13 +44,6 @@ struct SegmentHeader: Equatable {
         // The id of a chain only falls towards its start, and a segment has a header at least.
         guard segment > previous, first <= segment, (previous == 0) == (previousEnd == 0)
         else { return nil }
-    }
-
-    init(segment: UInt64, previous: UInt64, previousEnd: UInt64, first: UInt64) {
-        self.segment = segment
-        self.previous = previous
-        self.previousEnd = previousEnd
-        self.first = first
     }
 }
 

@@ -31,15 +31,8 @@ package struct LogSpace: Equatable, Sendable {
     /// All of it.
     package var bytes: UInt64 { recordBytes + unwrittenBytes + spareBytes + readyBytes }
 
-    /// No log.
-    package init() {}
-
-    init(recordBytes: UInt64, unwrittenBytes: UInt64, spareBytes: UInt64, readyBytes: UInt64) {
-        self.recordBytes = recordBytes
-        self.unwrittenBytes = unwrittenBytes
-        self.spareBytes = spareBytes
-        self.readyBytes = readyBytes
-    }
+    /// The space of a log that is not open.
+    package static let zero = LogSpace()
 }
 
 /// An append-only log in segment files that are made ahead, filled, released and reused.

@@ -13,8 +13,7 @@ final class LogWriter: @unchecked Sendable {
     private var states: [GroupState]
     private var log: SegmentLog?
     /// How the log stood after the last job; for others to see.
-    private let seen = Mutex<(space: LogSpace, shortage: DiskError.Shortage?)>(
-        (LogSpace(), nil))
+    private let seen = Mutex<(space: LogSpace, shortage: DiskError.Shortage?)>((.zero, nil))
 
     init(states: [GroupState]) {
         self.states = states
@@ -35,7 +34,7 @@ final class LogWriter: @unchecked Sendable {
     var space: (space: LogSpace, shortage: DiskError.Shortage?) { seen.withLock { $0 } }
 
     private func note(shortage: DiskError.Shortage?) {
-        let space = log?.space ?? LogSpace()
+        let space = log?.space ?? .zero
         seen.withLock { $0 = (space, shortage) }
     }
 

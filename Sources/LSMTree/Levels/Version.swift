@@ -115,25 +115,14 @@ final class View: Sendable {
 }
 
 /// A memtable that takes no more writes, with what its cut will make durable.
-final class FrozenMemtable: Sendable {
+struct FrozenMemtable: Sendable {
     let memtable: Memtable
     /// The last sequence in it or in an older one.
     let lastSequence: SequenceNumber
     /// The owner's bytes for the manifest record.
     let state: [UInt8]
     /// Durable tables of an ingest that the record adds as well; then the memtable is empty.
-    let ingested: [TableHandle]
+    var ingested: [TableHandle] = []
     /// Called after that record is durable.
     let installed: @Sendable ([UInt8]) -> Void
-
-    init(
-        memtable: Memtable, lastSequence: SequenceNumber, state: [UInt8],
-        ingested: [TableHandle] = [], installed: @escaping @Sendable ([UInt8]) -> Void
-    ) {
-        self.memtable = memtable
-        self.lastSequence = lastSequence
-        self.state = state
-        self.ingested = ingested
-        self.installed = installed
-    }
 }
