@@ -71,12 +71,8 @@ package final class BlobWriter: Sendable {
 
     /// Takes the next bytes.
     package func append(_ bytes: [UInt8]) throws(BlobError) {
-        let result = bytes.withUnsafeBytes { raw -> Result<Void, BlobError> in
-            do throws(BlobError) {
-                return .success(try append(raw))
-            } catch {
-                return .failure(error)
-            }
+        let result = bytes.withUnsafeBytes { raw in
+            Result { () throws(BlobError) in try append(raw) }
         }
         try result.get()
     }

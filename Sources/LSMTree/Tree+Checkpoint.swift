@@ -33,11 +33,7 @@ extension Tree {
         installLane.submit { [weak self] in
             guard let self else { return }
             if let error = ending { return done(.failure(error)) }
-            do throws(TreeError) {
-                done(.success(try makeCheckpoint(directory)))
-            } catch {
-                done(.failure(error))
-            }
+            done(Result { () throws(TreeError) in try makeCheckpoint(directory) })
         }
     }
 

@@ -109,8 +109,11 @@ extension Tree {
             guard let place = places.find(item.summary.keyspace) else {
                 throw .unknownKeyspace(item.summary.keyspace)
             }
-            let table = try asTreeError { () throws(TableError) in try store.open(item.summary) }
-            added[place].append((item.level, table))
+            do throws(TableError) {
+                added[place].append((item.level, try store.open(item.summary)))
+            } catch {
+                throw TreeError(error)
+            }
         }
         for place in keyspaces.indices {
             if let disorder = keyspaces[place].addChecked(added[place]) {

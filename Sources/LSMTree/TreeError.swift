@@ -38,18 +38,7 @@ package enum TreeError: DiskErrorCarrier, Equatable, Sendable, CustomStringConve
     }
 }
 
-/// Runs `body` and gives table errors as tree errors.
-func asTreeError<Result: ~Copyable>(
-    _ body: () throws(TableError) -> Result
-) throws(TreeError) -> Result {
-    do throws(TableError) {
-        return try body()
-    } catch {
-        throw TreeError(error)
-    }
-}
-
-/// Runs `body` and gives disk errors as tree errors.
+/// Runs `body` and wraps its disk error.
 func asTreeError<Result: ~Copyable>(
     disk body: () throws(DiskError) -> Result
 ) throws(TreeError) -> Result {

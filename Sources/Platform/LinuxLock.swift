@@ -60,11 +60,7 @@ final class LinuxLock: DirectoryLock {
     }
 
     func release() {
-        let held = descriptor.withLock { value in
-            defer { value = nil }
-            return value
-        }
-        guard let held else { return }
+        guard let held = descriptor.withLock({ $0.take() }) else { return }
         _ = ftruncate(held, 0)
         Glibc.close(held)
     }

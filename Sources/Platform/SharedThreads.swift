@@ -102,8 +102,7 @@ final class SharedThreads: @unchecked Sendable {
             state.ending += 1
             state.laneCount -= 1
             guard state.laneCount == 0 else { return .leave(nil) }
-            defer { state.timer = nil }
-            return .leave(state.timer)
+            return .leave(state.timer.take())
         }
         monitor.notifyAll()
         timer?.stop()

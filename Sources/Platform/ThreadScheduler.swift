@@ -70,11 +70,7 @@ final class ThreadLane: Lane {
             state.timed = []
         }
         monitor.notifyAll()
-        let handle = thread.change { value in
-            defer { value = nil }
-            return value
-        }
-        guard let handle else { return }
+        guard let handle = thread.change({ $0.take() }) else { return }
         if pthread_equal(handle, pthread_self()) != 0 {
             pthread_detach(handle)
         } else {

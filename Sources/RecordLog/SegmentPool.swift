@@ -75,8 +75,7 @@ final class SegmentPool: Sendable {
     /// The segment that is ready, if its id is above `id`.
     func take(above id: UInt64) -> PreparedSegment? {
         state.withLock { state in
-            guard let ready = state.ready else { return nil }
-            state.ready = nil
+            guard let ready = state.ready.take() else { return nil }
             if ready.id > id { return ready }
             // What it holds of an earlier life, nobody looked after since.
             state.spares.append(Spare(name: SegmentName.name(ready.id), content: .erased))
@@ -89,12 +88,7 @@ final class SegmentPool: Sendable {
         guard let lane else { return }
         state.withLock { $0.isPreparing = true }
         lane.submit { [self] in
-            let result: Result<PreparedSegment, DiskError>
-            do throws(DiskError) {
-                result = .success(try prepare(id: id))
-            } catch {
-                result = .failure(error)
-            }
+            let result = Result { () throws(DiskError) in try prepare(id: id) }
             state.withLock { state in
                 state.isPreparing = false
                 switch result {

@@ -68,25 +68,20 @@ final class TableStore: Sendable {
     /// Opens a table that the manifest lists.
     func open(_ summary: TableSummary) throws(TableError) -> TableHandle {
         let file: any File
-        do {
+        let size: UInt64
+        do throws(DiskError) {
             file = try fileSystem.open(path(summary.fileID), .read)
-            let size = try file.size()
-            if size != summary.bytes {
-                throw TableError.corrupt(
-                    file: file.path, offset: 0, expected: "\(summary.bytes) bytes",
-                    found: "\(size) bytes")
-            }
-        } catch let error as TableError {
-            throw error
-        } catch let error as DiskError where error.reason == .notFound {
-            // The manifest is older than the files are: its end has rotted, or a file was taken.
+            size = try file.size()
+        } catch {
+            guard error.reason == .notFound else { throw .disk(error) }
             throw .corrupt(
                 file: path(summary.fileID), offset: 0, expected: "a table that the manifest lists",
                 found: "no file")
-        } catch let error as DiskError {
-            throw .disk(error)
-        } catch {
-            preconditionFailure("only disk and table errors are thrown here: \(error)")
+        }
+        if size != summary.bytes {
+            throw .corrupt(
+                file: file.path, offset: 0, expected: "\(summary.bytes) bytes",
+                found: "\(size) bytes")
         }
         let handle = try open(summary, file)
         if handle.reader.properties != summary.properties {
