@@ -198,8 +198,7 @@ struct RangeTombstoneSet: Sendable, Equatable {
         for fragment in fragments {
             let newest = fragment.newest(at: .max)
             if let last = result.last, last.upper == fragment.lower.key, last.sequence == newest {
-                result[result.count - 1] = RangeTombstone(
-                    lower: last.lower, upper: fragment.upper.key, sequence: last.sequence)
+                result[result.count - 1].upper = fragment.upper.key
             } else {
                 result.append(
                     RangeTombstone(
@@ -227,13 +226,17 @@ struct KeyHead: Equatable, Sendable {
         low = Self.word(key, 8)
     }
 
-    private static func word(_ key: UnsafeRawBufferPointer, _ start: Int) -> UInt64 {
-        if key.count >= start + 8 {
+    /// The eight bytes of `key` from `start` on as a big-endian number, padded with zeros.
+    @inline(__always)
+    static func word(_ key: UnsafeRawBufferPointer, _ start: Int) -> UInt64 {
+        if key.count >= start &+ 8 {
             return UInt64(bigEndian: key.loadUnaligned(fromByteOffset: start, as: UInt64.self))
         }
         var word: UInt64 = 0
-        for index in start..<(start + 8) {
-            word = word << 8 | (index < key.count ? UInt64(key[index]) : 0)
+        var place = start
+        while place < start &+ 8 {
+            word = word &<< 8 | (place < key.count ? UInt64(key[place]) : 0)
+            place &+= 1
         }
         return word
     }

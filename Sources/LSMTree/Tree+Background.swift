@@ -11,9 +11,7 @@ extension Tree {
     /// the cut's state.
     func flushOldest() {
         let work = state.withLock { state -> (FrozenMemtable, View)? in
-            guard state.failure == nil, !state.isClosed, let frozen = state.view.frozen.last else {
-                return nil
-            }
+            guard !state.isStopping, let frozen = state.view.frozen.last else { return nil }
             return (frozen, state.view)
         }
         guard let (frozen, view) = work else { return }
@@ -107,9 +105,7 @@ extension Tree {
         remove: [(level: Int, table: TableHandle)], add: [(level: Int, table: TableHandle)],
         frozen: FrozenMemtable? = nil
     ) -> Installation {
-        let (view, isStopped) = state.withLock { state in
-            (state.view, state.failure != nil || state.isClosed)
-        }
+        let (view, isStopped) = state.withLock { ($0.view, $0.isStopping) }
         if isStopped { return .ended }
         var edit = ManifestEdit(
             nextFileID: store.nextFileID,
@@ -184,7 +180,7 @@ extension Tree {
 
     /// True when the tree fails or closes.
     var isStopping: Bool {
-        state.withLock { $0.failure != nil || $0.isClosed }
+        state.withLock { $0.isStopping }
     }
 
     /// A full disk while table data was written, or too many open files, is no failure: nothing
@@ -205,7 +201,7 @@ extension Tree {
     /// Ends background work for good and reports why, once.
     func fail(_ error: TreeError) {
         let isFirst = state.withLock { state in
-            if state.failure != nil || state.isClosed { return false }
+            if state.isStopping { return false }
             state.failure = error
             return true
         }

@@ -19,7 +19,7 @@ extension Tree {
     /// Has the compaction lane look for work.
     func wakeCompaction() {
         let mustSubmit = state.withLock { state in
-            if state.failure != nil || state.isClosed { return false }
+            if state.isStopping { return false }
             if state.isCompacting && !state.isParked {
                 state.mustLook = true
                 return false
@@ -132,7 +132,7 @@ extension Tree {
             }
             dropRequests(requests.count, keeping: [])
             let isDone = state.withLock { state in
-                if state.mustLook && state.failure == nil && !state.isClosed { return false }
+                if state.mustLook && !state.isStopping { return false }
                 state.isCompacting = false
                 state.mustLook = false
                 // What waited for room may not be wanted any more.

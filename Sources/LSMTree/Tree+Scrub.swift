@@ -50,7 +50,7 @@ extension Tree {
     package func scrub(nowMs: UInt64) {
         if options.scrubBytesPerSecond <= 0 { return }
         let mustSubmit = state.withLock { state in
-            if state.failure != nil || state.isClosed || state.isScrubPlanned { return false }
+            if state.isStopping || state.isScrubPlanned { return false }
             state.isScrubPlanned = true
             return true
         }

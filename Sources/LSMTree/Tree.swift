@@ -54,6 +54,8 @@ package final class Tree: Sendable {
         var scrub = ScrubStatistics()
         /// The compaction lane will scrub a little.
         var isScrubPlanned = false
+
+        var isStopping: Bool { failure != nil || isClosed }
     }
 
     let context: TreeContext
@@ -129,10 +131,7 @@ package final class Tree: Sendable {
 
     /// True when a cut is allowed: fewer frozen memtables wait than the limit.
     package var canCut: Bool {
-        state.withLock { state in
-            state.failure == nil && !state.isClosed
-                && state.view.frozen.count < options.frozenMemtablesMax
-        }
+        state.withLock { !$0.isStopping && $0.view.frozen.count < options.frozenMemtablesMax }
     }
 
     /// Tables in the fullest level 0, those of one ingest counted once. Reads visit each of them:
@@ -290,7 +289,7 @@ package final class Tree: Sendable {
     }
 
     static func isQuiet(_ state: State) -> Bool {
-        if state.failure != nil || state.isClosed { return true }
+        if state.isStopping { return true }
         return state.view.frozen.isEmpty && !state.isCompacting && !state.mustLook
     }
 

@@ -407,16 +407,7 @@ extension TableMetadata {
 
     /// True when one of `tombstones` (disjoint, ascending) hides every row of the table.
     func isCovered(_ tombstones: [RangeTombstone]) -> Bool {
-        var low = 0
-        var high = tombstones.count
-        while low < high {
-            let middle = (low + high) / 2
-            if KeyOrder.less(smallest, tombstones[middle].lower) {
-                high = middle
-            } else {
-                low = middle + 1
-            }
-        }
+        let low = tombstones.partitionPoint { !KeyOrder.less(smallest, $0.lower) }
         guard low > 0 else { return false }
         let tombstone = tombstones[low - 1]
         return properties.maxSequence < tombstone.sequence && endsBefore(tombstone.upper)

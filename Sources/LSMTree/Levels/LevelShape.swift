@@ -58,24 +58,13 @@ struct LevelShape: Sendable, Equatable {
 
     /// In a sorted level: the first table that starts at or after `key`.
     func firstIndex(_ level: Int, startingAtOrAfter key: [UInt8]) -> Int {
-        search(level) { KeyOrder.less($0.smallest, key) }
+        levels[level].partitionPoint { KeyOrder.less($0.smallest, key) }
     }
 
     private func range(_ level: Int, overlapping span: KeySpan) -> Range<Int> {
-        let first = search(level) { $0.endsBefore(span.lower) }
-        let end = search(level) { !span.endsBefore($0) }
+        let first = levels[level].partitionPoint { $0.endsBefore(span.lower) }
+        let end = levels[level].partitionPoint { !span.endsBefore($0) }
         return first..<max(first, end)
-    }
-
-    /// The number of tables at the head of a sorted level of which `isBefore` is true.
-    private func search(_ level: Int, _ isBefore: (borrowing TableMetadata) -> Bool) -> Int {
-        var low = 0
-        var high = levels[level].count
-        while low < high {
-            let middle = (low + high) / 2
-            if isBefore(levels[level][middle]) { low = middle + 1 } else { high = middle }
-        }
-        return low
     }
 }
 
@@ -107,5 +96,18 @@ struct LevelTargets: Sendable, Equatable {
         }
         base = level
         bytes = sizes
+    }
+}
+
+extension Array {
+    /// By binary search, the first index at which `isBefore` stops being true.
+    func partitionPoint(_ isBefore: (borrowing Element) -> Bool) -> Int {
+        var low = 0
+        var high = count
+        while low < high {
+            let middle = (low + high) / 2
+            if isBefore(self[middle]) { low = middle + 1 } else { high = middle }
+        }
+        return low
     }
 }

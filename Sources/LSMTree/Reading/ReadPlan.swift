@@ -136,7 +136,7 @@ extension ReadPlan {
     static func firstIndex(
         _ tables: UnsafePointer<Table>, _ count: Int, endingAtOrAfter key: UnsafeRawBufferPointer
     ) -> Int {
-        let head = Run.head(key)
+        let head = KeyHead.word(key, 0)
         var low = 0
         var high = count
         while low < high {
@@ -156,7 +156,7 @@ extension ReadPlan.Run {
         for (place, handle) in handles.enumerated() {
             (tables + place).initialize(
                 to: ReadPlan.Table(
-                    largestHead: Self.head(handle.bounds.largest),
+                    largestHead: KeyHead.word(handle.bounds.largest, 0),
                     smallest: handle.bounds.smallest, largest: handle.bounds.largest,
                     isLargestExclusive: handle.metadata.isLargestExclusive,
                     needsCare: handle.tombstones != nil || handle.health.isBad,
@@ -216,20 +216,6 @@ extension ReadPlan.Run {
             while first < end, try !tables[end - 1].mayContain(prefix) { end -= 1 }
         }
         return UnsafeBufferPointer(start: tables + first, count: end - first)
-    }
-
-    /// The first eight bytes of a key as a number, zeros where it ends. Keys compare as their
-    /// heads where these differ.
-    @inline(__always)
-    fileprivate static func head(_ key: UnsafeRawBufferPointer) -> UInt64 {
-        if key.count >= 8 { return UInt64(bigEndian: key.loadUnaligned(as: UInt64.self)) }
-        var head: UInt64 = 0
-        var place = 0
-        while place < 8 {
-            head = head &<< 8 | (place < key.count ? UInt64(key[place]) : 0)
-            place &+= 1
-        }
-        return head
     }
 }
 
