@@ -64,15 +64,4 @@ package struct ByteWriter: Sendable {
             bytes.append(contentsOf: utf8)
         }
     }
-
-    /// Overwrites a fixed-width integer written earlier at `offset`.
-    ///
-    /// - Precondition: the integer lies wholly inside what was written.
-    package mutating func patch<Value: FixedWidthInteger>(fixed value: Value, at offset: Int) {
-        let size = MemoryLayout<Value>.size
-        precondition(offset >= 0 && offset + size <= bytes.count, "patch outside what was written")
-        withUnsafeBytes(of: value.littleEndian) { source in
-            for index in 0..<size { bytes[offset + index] = source[index] }
-        }
-    }
 }

@@ -2,11 +2,6 @@ private import CLZ4
 
 /// Block compression through the system's liblz4.
 package enum LZ4 {
-    /// The most bytes that compressing `count` bytes can give.
-    package static func bound(_ count: Int) -> Int {
-        precondition(count >= 0 && count <= Int(LZ4_MAX_INPUT_SIZE), "lz4 input too large")
-        return Int(LZ4_compressBound(Int32(count)))
-    }
 
     /// Compresses `source` into `target`; the compressed size, or nil when it does not fit.
     package static func compress(

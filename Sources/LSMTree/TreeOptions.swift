@@ -67,9 +67,4 @@ package struct TreeOptions: Sendable {
     package static let keyBytesMax = InternalKey.userKeyBytesMax
     /// The longest value that a batch takes.
     package static let valueBytesMax = 16 << 20
-
-    /// The place of a keyspace in `keyspaces`, or nil.
-    func index(of keyspace: Keyspace) -> Int? {
-        keyspaces.firstIndex { $0.keyspace == keyspace }
-    }
 }

@@ -6,7 +6,7 @@ import Synchronization
 ///
 /// A reader enters, follows pointers that were published with releasing stores, and leaves; it must
 /// not keep them. Whoever takes something out of sight then calls ``closeEpoch()`` and gives the
-/// memory back once ``isPassed(_:)`` says that everybody who could still see it has left. A reader
+/// memory back once ``oldest()`` says that everybody who could still see it has left. A reader
 /// that stays long holds back memory, never another reader.
 // Sendable: the slots are atomics, the counters of a slot belong to whoever stands in it.
 package final class EpochGate: @unchecked Sendable {
@@ -93,9 +93,6 @@ package final class EpochGate: @unchecked Sendable {
         }
         return oldest
     }
-
-    /// True when everybody who entered in `epoch` or before has left.
-    package func isPassed(_ epoch: UInt64) -> Bool { oldest() > epoch }
 
     /// What all places counted under a number.
     package func total(_ number: Int) -> UInt64 {

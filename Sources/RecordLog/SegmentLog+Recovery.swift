@@ -311,7 +311,7 @@ private struct LogStart {
             SegmentLog.Segment(id: $0.header.segment, file: $0.file, end: $0.end)
         }
         return SegmentLog(
-            directory: directory, options: options, pool: pool, segmentHeader: segmentHeader,
+            options: options, pool: pool, segmentHeader: segmentHeader,
             recovery: report, segments: segments + (fresh.map { [$0] } ?? []),
             floor: floor)
     }

@@ -59,7 +59,6 @@ package final class SegmentLog {
     /// A batch may overrun a segment by this factor while the next one is not ready.
     private static let overrunFactor = 4
 
-    let directory: String
     let options: SegmentLogOptions
     let pool: SegmentPool
     let segmentHeader: () -> [UInt8]
@@ -90,12 +89,11 @@ package final class SegmentLog {
     package let reader: LogReader
 
     init(
-        directory: String, options: SegmentLogOptions, pool: SegmentPool,
+        options: SegmentLogOptions, pool: SegmentPool,
         segmentHeader: @escaping () -> [UInt8], recovery: LogRecovery, segments: [Segment],
         floor: UInt64
     ) {
         guard let last = segments.last else { preconditionFailure("a log has a segment") }
-        self.directory = directory
         self.options = options
         self.pool = pool
         self.segmentHeader = segmentHeader

@@ -53,7 +53,6 @@ package struct LogCompletion: Sendable {
     var placements: [Placement] = []
     /// The segment the job ended in; nil when nothing was written.
     var segment: UInt64?
-    var isMark = false
     /// Set when the job read instead of writing.
     var reading: Reading?
     /// Why the log died; then nothing else counts.

@@ -71,12 +71,10 @@ final class LogWriter: @unchecked Sendable {
     /// that can be waited out leaves everything as it was, and the same job may be tried again.
     func perform(_ job: LogJob) -> LogCompletion {
         var completion = LogCompletion()
-        completion.isMark = job.isMark
         do {
             try write(job, &completion)
         } catch {
-            completion = LogCompletion()
-            completion.failure = error
+            completion = LogCompletion(failure: error)
         }
         note(shortage: completion.failure?.shortage)
         return completion

@@ -39,7 +39,7 @@ package struct ReplicatorOptions: Sendable {
     /// Entry bytes in one turn of the log; what is above waits for the next.
     package var turnBytesMax = 8 << 20
     /// Quiet ticks after which the log says how far it is durable (50 ms in production).
-    package var quietTicks = 1
+    let quietTicks = 1
     /// How many segments a group may hold back: for a peer that lags (then it gets a snapshot), or
     /// because it is idle (then its live entries are copied forward).
     package var pinnedSegmentsMax: UInt64 = 8
@@ -48,13 +48,13 @@ package struct ReplicatorOptions: Sendable {
     /// erasure has: many times what a snapshot takes.
     package var erasureTicksMax: UInt64 = 36_000
     /// Ticks after which a log turn that does not end makes the node hand its leaderships over.
-    package var slowTurnTicks = 20
+    let slowTurnTicks = 20
     /// Ticks between looks at what peers that have caught up no longer need.
     package var releaseTicks = 20
     /// Entries may be asked for again by peers; false for a node that stays alone.
     package var hasPeers = false
     /// The most live entry bytes of a group that are copied forward.
-    package var copyBytesMax = 64 << 20
+    let copyBytesMax = 64 << 20
     /// Seed of the generators that draw election timeouts.
     package var seed: UInt64 = 0
 

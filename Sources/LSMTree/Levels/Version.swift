@@ -17,8 +17,6 @@ struct KeyspaceLevels: Sendable {
         tombstones = Array(repeating: nil, count: TreeOptions.levelCount)
     }
 
-    var isEmpty: Bool { levels.allSatisfy(\.isEmpty) }
-
     /// Removes and adds tables and brings every level into order.
     mutating func apply(remove: Set<UInt64>, add: [(level: Int, table: TableHandle)]) {
         for level in levels.indices {

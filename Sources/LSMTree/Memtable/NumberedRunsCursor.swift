@@ -41,12 +41,6 @@ struct NumberedRunsCursor {
         UnsafeRawBufferPointer(start: key, count: runs.prefixLength &+ NumberedRuns.numberBytes)
     }
 
-    /// The key with its trailer, as tables store it.
-    @inline(__always)
-    var internalKey: UnsafeRawBufferPointer {
-        UnsafeRawBufferPointer(start: key, count: Self.keyBytes(runs))
-    }
-
     @inline(__always)
     var trailer: UInt64 { row.map { NumberedRuns.trailer($0) } ?? 0 }
 

@@ -52,13 +52,6 @@ struct SkipList: @unchecked Sendable {
         return UnsafeRawBufferPointer(start: base + (Self.linksOffset &+ tower), count: count)
     }
 
-    /// The key with its trailer, as tables store it.
-    @inline(__always)
-    func internalKey(_ node: UInt32) -> UnsafeRawBufferPointer {
-        let key = userKey(node)
-        return UnsafeRawBufferPointer(start: key.baseAddress, count: key.count &+ 8)
-    }
-
     @inline(__always)
     func trailer(_ node: UInt32) -> UInt64 {
         let key = userKey(node)

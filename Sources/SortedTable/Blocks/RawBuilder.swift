@@ -79,12 +79,6 @@ struct RawBuilder: ~Copyable {
         (base + count).initializeMemory(as: UInt8.self, repeating: 0, count: extra)
         count += extra
     }
-
-    /// Takes over bytes that were written behind ``count`` into reserved room.
-    mutating func take(_ extra: Int) {
-        precondition(extra >= 0 && extra <= capacity - count, "only reserved room can be taken")
-        count += extra
-    }
 }
 
 /// Bytes that two keys share from their start.

@@ -58,9 +58,6 @@ package struct TableWriter: ~Copyable {
         return Int(clamping: output.offset) + indexes + filters
     }
 
-    /// Rows added so far.
-    package var rows: UInt64 { properties.rows }
-
     /// Adds a row.
     ///
     /// - Precondition: the internal key is above all keys added before and its kind is put or
