@@ -377,13 +377,8 @@ final class ConsensusLoop: @unchecked Sendable {
     /// The log is dead or the node stops: what was proposed may or may not be on disk.
     private func abandon() {
         for shard in pending.keys.sorted() {
-            let entries = pending[shard] ?? [:]
-            for index in entries.keys.sorted() {
-                for waiting in entries[index] ?? [] {
-                    for answer in waiting.waiters.answers {
-                        answer(.failure(.unknownOutcome))
-                    }
-                }
+            for index in (pending[shard] ?? [:]).keys.sorted() {
+                failPending(shard, index, .unknownOutcome) { _ in true }
             }
         }
         pending = [:]
