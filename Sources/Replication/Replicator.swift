@@ -242,17 +242,13 @@ package final class Replicator: @unchecked Sendable {
         for entry in effects.committed {
             output.committed.append(CommittedEntry(group: id, entry: entry))
         }
-        for change in effects.roleChanges {
-            output.roleChanges.append(GroupRoleChange(group: id, change: change))
-        }
+        for change in effects.roleChanges { output.roleChanges.append((id, change)) }
         for message in effects.messages {
             output.messages.append(GroupMessage(group: id, message: message))
         }
-        for grant in effects.reads { output.reads.append(GroupRead(group: id, grant: grant)) }
+        for grant in effects.reads { output.reads.append((id, grant)) }
         if effects.readsLost > 0 { output.readsLost.append((id, effects.readsLost)) }
-        for need in effects.snapshotsNeeded {
-            output.snapshotsNeeded.append(GroupSnapshotNeed(group: id, need: need))
-        }
+        for need in effects.snapshotsNeeded { output.snapshotsNeeded.append((id, need)) }
         for read in effects.logReads { startReading(read, of: position) }
     }
 

@@ -96,29 +96,21 @@ package struct CommittedEntry: Equatable, Sendable {
     package let entry: Entry
 }
 
-/// A group's role on this node changed.
-package struct GroupRoleChange: Equatable, Sendable {
-    /// The group.
-    package let group: GroupID
-    /// Role, term and known leader now.
-    package let change: RoleChange
-}
-
 /// What a turn of the replicator brings its owner.
 package struct ReplicatorOutput: Sendable {
     /// Decided entries; those of one group ascend without a gap.
     package var committed: [CommittedEntry] = []
     /// Changes of role, in order.
-    package var roleChanges: [GroupRoleChange] = []
+    package var roleChanges: [(group: GroupID, change: RoleChange)] = []
     /// What the replicas say to their peers, in order.
     package var messages: [GroupMessage] = []
     /// Reads that are confirmed: rows applied up to the index show everything acknowledged before
     /// the read was asked for.
-    package var reads: [GroupRead] = []
+    package var reads: [(group: GroupID, grant: ReadGrant)] = []
     /// Groups whose reads up to a position are lost, since this replica leads no more.
     package var readsLost: [(group: GroupID, through: UInt64)] = []
     /// Groups whose log here is so far behind that the state itself must be fetched.
-    package var snapshotsNeeded: [GroupSnapshotNeed] = []
+    package var snapshotsNeeded: [(group: GroupID, need: SnapshotNeed)] = []
     /// True when more is to be had at once: drain again after handling this.
     package var hasMore = false
     /// Given once, when the log died: the node must stop.
@@ -143,22 +135,6 @@ package struct GroupMessage: Equatable, Sendable {
         self.group = group
         self.message = message
     }
-}
-
-/// A read of one group that its leader confirmed.
-package struct GroupRead: Equatable, Sendable {
-    /// The group.
-    package let group: GroupID
-    /// The position that was asked for, and the index to wait for.
-    package let grant: ReadGrant
-}
-
-/// A group that needs a snapshot.
-package struct GroupSnapshotNeed: Equatable, Sendable {
-    /// The group.
-    package let group: GroupID
-    /// Who offers one, and how far its log is gone.
-    package let need: SnapshotNeed
 }
 
 /// One group at a glance.

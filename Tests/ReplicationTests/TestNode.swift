@@ -16,10 +16,10 @@ final class TestNode {
     private let mail: Mail
     /// Everything committed since the start.
     private(set) var committed: [CommittedEntry] = []
-    private(set) var roleChanges: [GroupRoleChange] = []
+    private(set) var roleChanges: [(group: GroupID, change: RoleChange)] = []
     private(set) var failures: [LogError] = []
     /// Groups that were told to fetch a snapshot.
-    private(set) var snapshotsNeeded: [GroupSnapshotNeed] = []
+    private(set) var snapshotsNeeded: [(group: GroupID, need: SnapshotNeed)] = []
     private var said: [GroupMessage] = []
     /// True: what comes out is applied at once.
     var appliesAtOnce = true

@@ -307,22 +307,20 @@ final class ConsensusLoop: @unchecked Sendable {
                 outlets.failed(.log(failure))
                 return
             }
-            for change in output.roleChanges { note(change) }
+            for (shard, change) in output.roleChanges {
+                let isLed = change.role == .leader
+                if leadership.note(shard, isLed: isLed) { events.led(shard, isLed) }
+            }
             let entries = output.committed.map(decide)
             if !entries.isEmpty { outlets.decided(entries) }
-            for need in output.snapshotsNeeded {
-                outlets.fetch(need.group, ReplicaName.node(of: need.need.from), need.need.index)
+            for (shard, need) in output.snapshotsNeeded {
+                outlets.fetch(shard, ReplicaName.node(of: need.from), need.index)
             }
             takeReads(output)
             for item in output.messages { say(item) }
             if !output.hasMore, !didAsk { break }
         }
         sendOutgoing()
-    }
-
-    private func note(_ change: GroupRoleChange) {
-        let isLed = change.change.role == .leader
-        if leadership.note(change.group, isLed: isLed) { events.led(change.group, isLed) }
     }
 
     private func decide(_ committed: CommittedEntry) -> DecidedEntry {
