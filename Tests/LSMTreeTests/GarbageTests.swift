@@ -14,13 +14,7 @@ import Testing
         let tree: Tree
 
         init() throws {
-            var options = TreeOptions(keyspaces: Harness.keyspaces)
-            options.memtableBytes = 1 << 20
-            options.blockBytes = 256
-            // Nothing is compacted unless it is asked for.
-            options.levelZeroTables = 100
-            options.levelBaseBytes = 1 << 30
-            tree = try Harness.open(files, options, scheduler)
+            tree = try Harness.open(files, Harness.manualOptions, scheduler)
         }
 
         func cut(_ fill: (inout WriteBatch) -> Void) {

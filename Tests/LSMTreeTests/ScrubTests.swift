@@ -15,11 +15,7 @@ import Testing
 
         init(rows: Int = 300, _ change: (inout TreeOptions) -> Void = { _ in }) throws {
             files = SimulatedFileSystem(seed: 4)
-            var options = TreeOptions(keyspaces: Harness.keyspaces)
-            options.memtableBytes = 1 << 20
-            options.blockBytes = 256
-            options.levelZeroTables = 100
-            options.levelBaseBytes = 1 << 30
+            var options = Harness.manualOptions
             options.scrubBytesPerSecond = 1 << 30
             options.scrubIntervalMs = 0
             change(&options)

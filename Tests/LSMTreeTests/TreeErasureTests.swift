@@ -33,12 +33,7 @@ import Testing
     func tables(way: Way, level: Int) throws {
         let files = SimulatedFileSystem(seed: 5)
         let scheduler = SimulatedScheduler(seed: 5)
-        var options = TreeOptions(keyspaces: Harness.keyspaces)
-        options.memtableBytes = 1 << 20
-        options.blockBytes = 256
-        options.levelZeroTables = 100
-        options.levelBaseBytes = 1 << 30
-        let tree = try Harness.open(files, options, scheduler)
+        let tree = try Harness.open(files, Harness.manualOptions, scheduler)
         defer { tree.close() }
         func cut(_ fill: (inout WriteBatch) -> Void) {
             var batch = WriteBatch()

@@ -177,6 +177,16 @@ enum Harness {
         }
     }
 
+    /// Nothing is compacted unless it is asked for.
+    static var manualOptions: TreeOptions {
+        var options = TreeOptions(keyspaces: keyspaces)
+        options.memtableBytes = 1 << 20
+        options.blockBytes = 256
+        options.levelZeroTables = 100
+        options.levelBaseBytes = 1 << 30
+        return options
+    }
+
     /// All rows as an iterator gives them, forward.
     static func rows(
         _ snapshot: Snapshot, _ keyspace: Keyspace, lower: [UInt8] = [], upper: [UInt8]? = nil,

@@ -62,7 +62,8 @@ import Testing
         var appended = world.next
         do {
             let seen = try second.recover()
-            check(seen, synced, appended, world.released, comment)
+            SegmentLogTests.check(
+                seen, synced: synced, appended: appended, released: world.released, comment)
             synced = second.next
             appended = second.next
             second.released = world.released
@@ -76,23 +77,14 @@ import Testing
         disk.crash(seed: seed)
         disk.restart()
         let third = LogWorld(disk: disk)
-        check(try third.recover(), synced, appended, world.released, comment + ", again")
+        SegmentLogTests.check(
+            try third.recover(), synced: synced, appended: appended, released: world.released,
+            comment + ", again")
         try third.append(3)
         try third.sync()
         let fourth = LogWorld(disk: disk)
         let seen = try fourth.recover()
         #expect(fourth.next == third.next && seen.problems.isEmpty, "\(comment)")
-    }
-
-    private static func check(
-        _ seen: LogWorld.Seen, _ synced: UInt64, _ appended: UInt64, _ released: UInt64,
-        _ comment: String
-    ) {
-        #expect(seen.problems.isEmpty, "\(seen.problems) \(comment)")
-        if let first = seen.numbers.first { #expect(first <= released, "\(comment)") }
-        let end = max(seen.numbers.last.map { $0 + 1 } ?? 0, seen.headers.max() ?? 0)
-        #expect(end >= synced && end <= appended, "\(end) of \(synced)…\(appended) \(comment)")
-        if released < synced { #expect(!seen.numbers.isEmpty, "\(comment)") }
     }
 
     @Test("Ids of segments rise for ever, whatever is lost")

@@ -7,7 +7,7 @@ import Testing
 
 @Suite struct SegmentLogTests {
     /// What must hold of a recovery after a crash of `world`.
-    private static func check(
+    static func check(
         _ seen: LogWorld.Seen, synced: UInt64, appended: UInt64, released: UInt64, _ comment: String
     ) {
         #expect(seen.problems.isEmpty, "\(seen.problems) \(comment)")
