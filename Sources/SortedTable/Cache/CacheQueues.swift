@@ -30,28 +30,28 @@ struct CacheQueues {
     /// Memory that is out of sight, until the last one who may still look has left.
     private enum Limbo {
         case segment(CacheSegment)
-        case table(BlockTable, epoch: UInt64)
+        case index(CacheIndex, epoch: UInt64)
     }
 
     /// Counters without `blocks`, `bytes`, `hits` and `misses`.
     private(set) var counters = BlockCache.Statistics()
     /// Blocks held.
     private(set) var count = 0
-    private(set) var table: BlockTable
+    private(set) var index: CacheIndex
     private let gate: EpochGate
     private let segmentBytes: Int
     private var small = Queue()
     private var main = Queue()
     private var limbo: [Limbo] = []
     /// A table that was outgrown and may still be in sight.
-    private var outgrown: BlockTable?
+    private var outgrown: CacheIndex?
     private var spare: CacheSegment?
     /// High half: some bits of the hash; low half: `ghostClock` when it was dropped.
     private var ghosts: [UInt64]
     private var ghostClock: UInt32 = 0
 
-    init(budgetBytes: Int, table: BlockTable, gate: EpochGate) {
-        self.table = table
+    init(budgetBytes: Int, index: CacheIndex, gate: EpochGate) {
+        self.index = index
         self.gate = gate
         segmentBytes = min(256 << 10, max(4 << 10, budgetBytes / 64 & ~4095))
         var capacity = 64
@@ -65,11 +65,11 @@ struct CacheQueues {
         for item in limbo {
             switch item {
             case .segment(let segment): segment.deallocate()
-            case .table(let old, _): old.deallocate()
+            case .index(let old, _): old.deallocate()
             }
         }
         spare?.deallocate()
-        table.deallocate()
+        index.deallocate()
     }
 
     /// Bytes of the segments in the queues.
@@ -81,7 +81,7 @@ struct CacheQueues {
         _ block: TableBlock, hash: UInt64, fileID: UInt64, offset: UInt64, budgetBytes: Int
     ) -> TableBlock {
         sweep()
-        if let kept = table.find(hash: hash, fileID: fileID, offset: offset) { return kept }
+        if let kept = index.find(hash: hash, fileID: fileID, offset: offset) { return kept }
         let bytes = CacheSegment.headerBytes + CacheSegment.roomBytes(block)
         // One segment is left over for blocks that move on.
         let budget = budgetBytes - segmentBytes
@@ -95,8 +95,8 @@ struct CacheQueues {
             makeRoom(holding: budget - max(segmentBytes, bytes), budget)
         }
         let kept = append(block, fileID: fileID, offset: offset, isMain: isMain)
-        if (count + 1) * 2 > table.capacity { growTable() }
-        table.insert(kept, hash: hash)
+        if (count + 1) * 2 > index.capacity { growIndex() }
+        index.insert(kept, hash: hash)
         count += 1
         counters.insertions &+= 1
         return kept
@@ -190,7 +190,7 @@ struct CacheQueues {
                 } else {
                     segment.deallocate()
                 }
-            case .table(let old, let epoch):
+            case .index(let old, let epoch):
                 if epoch >= oldest { left.append(item) } else { old.deallocate() }
             }
         }
@@ -225,7 +225,7 @@ struct CacheQueues {
             if limit.admits(lookups, CacheSegment.roomBytes(block)) {
                 let moved = append(block, fileID: fileID, offset: offset, isMain: true)
                 if isFromMain { moved.lookups.pointee.store(lookups - 1, ordering: .relaxed) }
-                table.insert(moved, hash: hash)
+                index.insert(moved, hash: hash)
                 count += 1
             } else {
                 if !isFromMain { addGhost(hash) }
@@ -271,21 +271,21 @@ struct CacheQueues {
 
     /// Takes a block out of the table.
     private mutating func drop(_ block: TableBlock) {
-        table.remove(block, hash: CacheShard.hash(of: block))
+        index.remove(block, hash: CacheShard.hash(of: block))
         block.header.pointee.isKept = false
         CacheSegment(address: block.header.pointee.segment).header.pointee.keptBlocks -= 1
         count -= 1
     }
 
-    private mutating func growTable() {
-        outgrown = table
-        table = table.grown()
+    private mutating func growIndex() {
+        outgrown = index
+        index = index.grown()
     }
 
     /// Lets go of a table that was outgrown, once ``table`` is what readers see.
     mutating func retireOutgrown() {
         guard let old = outgrown.take() else { return }
-        limbo.append(.table(old, epoch: gate.closeEpoch()))
+        limbo.append(.index(old, epoch: gate.closeEpoch()))
     }
 
     // MARK: Ghosts

@@ -14,12 +14,12 @@ internal import Synchronization
 struct CacheShard: ~Copyable, Sendable {
     private let state: Mutex<CacheQueues>
     /// The address of the table that readers search.
-    private let table: Atomic<UInt>
+    private let index: Atomic<UInt>
 
     init(budgetBytes: Int, gate: EpochGate) {
-        let first = BlockTable(capacity: 64)
-        table = Atomic(first.address)
-        state = Mutex(CacheQueues(budgetBytes: budgetBytes, table: first, gate: gate))
+        let first = CacheIndex(capacity: 64)
+        index = Atomic(first.address)
+        state = Mutex(CacheQueues(budgetBytes: budgetBytes, index: first, gate: gate))
     }
 
     deinit { state.withLock { $0.deallocate() } }
@@ -37,8 +37,8 @@ struct CacheShard: ~Copyable, Sendable {
     /// The caller stands in the gate.
     @inline(__always)
     func find(hash: UInt64, fileID: UInt64, offset: UInt64) -> TableBlock? {
-        let table = BlockTable(address: table.load(ordering: .acquiring))
-        guard let block = table.find(hash: hash, fileID: fileID, offset: offset) else { return nil }
+        let index = CacheIndex(address: index.load(ordering: .acquiring))
+        guard let block = index.find(hash: hash, fileID: fileID, offset: offset) else { return nil }
         let lookups = block.lookups.pointee.load(ordering: .relaxed)
         if lookups < CacheQueues.lookupsMax {
             block.lookups.pointee.store(lookups &+ 1, ordering: .relaxed)
@@ -54,7 +54,7 @@ struct CacheShard: ~Copyable, Sendable {
         state.withLock { state in
             let kept = state.insert(
                 block.block, hash: hash, fileID: fileID, offset: offset, budgetBytes: budgetBytes)
-            table.store(state.table.address, ordering: .sequentiallyConsistent)
+            index.store(state.index.address, ordering: .sequentiallyConsistent)
             state.retireOutgrown()
             return kept
         }

@@ -8,7 +8,7 @@ import Synchronization
 /// A word is 0, or a block's address with sixteen bits of the place's hash above it. While the
 /// writer closes the gap of a removed block, a reader may miss a block that is there: it then reads
 /// the disk and meets the block when it wants to insert its own.
-struct BlockTable {
+struct CacheIndex {
     private static let headerBytes = 16
     private static let addressBits: UInt64 = 48
 
@@ -96,8 +96,8 @@ struct BlockTable {
     }
 
     /// A table of twice the capacity with the same blocks.
-    func grown() -> BlockTable {
-        let larger = BlockTable(capacity: capacity * 2)
+    func grown() -> CacheIndex {
+        let larger = CacheIndex(capacity: capacity * 2)
         for place in 0..<capacity {
             if let block = Self.block(word(place).pointee.load(ordering: .relaxed)) {
                 larger.insert(block, hash: CacheShard.hash(of: block))
