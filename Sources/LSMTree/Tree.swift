@@ -182,12 +182,12 @@ package final class Tree: Sendable {
 
     /// The tree as it is now. Cheap; any thread. For a look-up or two see ``reader()``.
     package func snapshot() -> Snapshot {
-        let stay = store.cache.gate.enter()
+        let epochGuard = store.cache.gate.enter()
         let (view, sequence) = current()
         let snapshot = Snapshot(
             view: view.takeUnretainedValue(), sequence: sequence,
             expiryHorizon: horizon.load(ordering: .relaxed), tree: context)
-        store.cache.gate.leave(stay)
+        store.cache.gate.leave(epochGuard)
         return snapshot
     }
 

@@ -11,7 +11,7 @@ import Synchronization
 // Sendable: the slots are atomics, the counters of a slot belong to whoever stands in it.
 package final class EpochGate: @unchecked Sendable {
     /// One reader's place in the gate, from ``EpochGate/enter()`` until ``EpochGate/leave(_:)``.
-    package struct Stay {
+    package struct Guard {
         fileprivate let slot: UnsafeMutableRawPointer
 
         /// Counts in the place itself, so that readers share no counter; `number` is 0 or 1.
@@ -24,7 +24,7 @@ package final class EpochGate: @unchecked Sendable {
     }
 
     /// Readers that may stand in the gate at once; more of them wait, yielding the processor.
-    package static let staysMax = 64
+    package static let guardsMax = 64
     /// Two cache lines, since processors fetch them in pairs.
     private static let slotBytes = 128
 
@@ -33,7 +33,7 @@ package final class EpochGate: @unchecked Sendable {
 
     /// An empty gate.
     package init() {
-        let bytes = Self.staysMax * Self.slotBytes
+        let bytes = Self.guardsMax * Self.slotBytes
         slots = .allocate(byteCount: bytes, alignment: Self.slotBytes)
         slots.initializeMemory(as: UInt8.self, repeating: 0, count: bytes)
     }
@@ -42,7 +42,7 @@ package final class EpochGate: @unchecked Sendable {
 
     /// Enters. Everything that is in sight from now on stays until the place is left.
     @inline(__always)
-    package func enter() -> Stay {
+    package func enter() -> Guard {
         let now = epoch.load(ordering: .relaxed)
         // Threads have different addresses for themselves, so each mostly finds its own place free.
         let home = Int(truncatingIfNeeded: (UInt64(pthread_self()) &* 0x9E37_79B9_7F4A_7C15) &>> 58)
@@ -51,28 +51,28 @@ package final class EpochGate: @unchecked Sendable {
         let isTaken = word.pointee.compareExchange(
             expected: 0, desired: now, ordering: .sequentiallyConsistent
         ).exchanged
-        return isTaken ? Stay(slot: slot) : enterElsewhere(home)
+        return isTaken ? Guard(slot: slot) : enterElsewhere(home)
     }
 
     /// Leaves.
     @inline(__always)
-    package func leave(_ stay: Stay) {
-        let word = stay.slot.assumingMemoryBound(to: Atomic<UInt64>.self)
+    package func leave(_ epochGuard: Guard) {
+        let word = epochGuard.slot.assumingMemoryBound(to: Atomic<UInt64>.self)
         word.pointee.store(0, ordering: .releasing)
     }
 
     @inline(never)
-    private func enterElsewhere(_ home: Int) -> Stay {
+    private func enterElsewhere(_ home: Int) -> Guard {
         var place = home
         while true {
-            place = (place &+ 1) % Self.staysMax
+            place = (place &+ 1) % Self.guardsMax
             let slot = slots + place &* Self.slotBytes
             let now = epoch.load(ordering: .relaxed)
             let word = slot.assumingMemoryBound(to: Atomic<UInt64>.self)
             let isTaken = word.pointee.compareExchange(
                 expected: 0, desired: now, ordering: .sequentiallyConsistent
             ).exchanged
-            if isTaken { return Stay(slot: slot) }
+            if isTaken { return Guard(slot: slot) }
             if place == home { sched_yield() }
         }
     }
@@ -85,7 +85,7 @@ package final class EpochGate: @unchecked Sendable {
     /// The oldest epoch in which somebody entered who has not left; `UInt64.max` when nobody is in.
     package func oldest() -> UInt64 {
         var oldest = UInt64.max
-        for place in 0..<Self.staysMax {
+        for place in 0..<Self.guardsMax {
             let word = (slots + place &* Self.slotBytes).assumingMemoryBound(
                 to: Atomic<UInt64>.self)
             let entered = word.pointee.load(ordering: .sequentiallyConsistent)
@@ -96,7 +96,7 @@ package final class EpochGate: @unchecked Sendable {
 
     /// What all places counted under a number.
     package func total(_ number: Int) -> UInt64 {
-        (0..<Self.staysMax).reduce(0) { sum, place in
+        (0..<Self.guardsMax).reduce(0) { sum, place in
             let counter = (slots + (place * Self.slotBytes + 8 + number * 8))
                 .assumingMemoryBound(to: Atomic<UInt64>.self)
             return sum &+ counter.pointee.load(ordering: .relaxed)

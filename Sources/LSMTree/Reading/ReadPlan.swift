@@ -61,7 +61,7 @@ struct ReadPlan {
     /// or range tombstone, since everything older is hidden by it. The caller stands in the gate.
     @inline(__always)
     func find(
-        _ key: UnsafeRawBufferPointer, at sequence: SequenceNumber, _ stay: EpochGate.Stay
+        _ key: UnsafeRawBufferPointer, at sequence: SequenceNumber, _ epochGuard: EpochGate.Guard
     ) throws(TableError) -> UnsafeRawBufferPointer? {
         var place = 0
         while place < memories.count {
@@ -84,7 +84,7 @@ struct ReadPlan {
             guard let table = run.table(for: key) else { continue }
             let cover = table.pointee.needsCare ? try Self.cover(table, key, sequence) : 0
             let hit = try table.pointee.reader.takeUnretainedValue()
-                .find(userKey: key, hash: hash, at: sequence, stay)
+                .find(userKey: key, hash: hash, at: sequence, epochGuard)
             if let hit { return hit.kind == .put && hit.sequence > cover ? hit.value : nil }
             if cover > 0 { return nil }
         }

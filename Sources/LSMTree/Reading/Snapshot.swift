@@ -24,18 +24,18 @@ package final class Snapshot: Sendable {
     /// A copy of the value of `key`, or nil.
     package func get(_ keyspace: Keyspace, key: [UInt8]) throws(TreeError) -> [UInt8]? {
         try key.withRaw { key throws(TreeError) in
-            let stay = tree.gate.enter()
-            defer { tree.gate.leave(stay) }
-            return try find(keyspace, key, stay).map { [UInt8]($0) }
+            let epochGuard = tree.gate.enter()
+            defer { tree.gate.leave(epochGuard) }
+            return try find(keyspace, key, epochGuard).map { [UInt8]($0) }
         }
     }
 
     /// True when `key` has a value.
     package func contains(_ keyspace: Keyspace, key: [UInt8]) throws(TreeError) -> Bool {
         try key.withRaw { key throws(TreeError) in
-            let stay = tree.gate.enter()
-            defer { tree.gate.leave(stay) }
-            return try find(keyspace, key, stay) != nil
+            let epochGuard = tree.gate.enter()
+            defer { tree.gate.leave(epochGuard) }
+            return try find(keyspace, key, epochGuard) != nil
         }
     }
 
@@ -45,17 +45,17 @@ package final class Snapshot: Sendable {
         _ keyspace: Keyspace, key: UnsafeRawBufferPointer,
         _ body: (UnsafeRawBufferPointer) throws -> Result
     ) throws -> Result? {
-        let stay = tree.gate.enter()
-        defer { tree.gate.leave(stay) }
-        guard let value = try find(keyspace, key, stay) else { return nil }
+        let epochGuard = tree.gate.enter()
+        defer { tree.gate.leave(epochGuard) }
+        guard let value = try find(keyspace, key, epochGuard) else { return nil }
         return try body(value)
     }
 
     private func find(
-        _ keyspace: Keyspace, _ key: UnsafeRawBufferPointer, _ stay: EpochGate.Stay
+        _ keyspace: Keyspace, _ key: UnsafeRawBufferPointer, _ epochGuard: EpochGate.Guard
     ) throws(TreeError) -> UnsafeRawBufferPointer? {
         do throws(TableError) {
-            return try view.plans[tree.places[keyspace]].find(key, at: sequence, stay)
+            return try view.plans[tree.places[keyspace]].find(key, at: sequence, epochGuard)
         } catch {
             throw TreeError(error)
         }

@@ -9,7 +9,7 @@ import Synchronization
 /// memory of everything that is evicted or replaced meanwhile. So it is for a few look-ups, which
 /// may block on the disk; a ``Snapshot`` is for longer. For one thread.
 package struct TreeReader: ~Copyable {
-    private let stay: EpochGate.Stay
+    private let epochGuard: EpochGate.Guard
     private let gate: Unmanaged<EpochGate>
     private let view: Unmanaged<View>
     private let places: Unmanaged<KeyspacePlaces>
@@ -18,17 +18,17 @@ package struct TreeReader: ~Copyable {
 
     @inline(__always)
     init(
-        stay: EpochGate.Stay, gate: EpochGate, view: Unmanaged<View>, places: KeyspacePlaces,
+        epochGuard: EpochGate.Guard, gate: EpochGate, view: Unmanaged<View>, places: KeyspacePlaces,
         sequence: SequenceNumber
     ) {
-        self.stay = stay
+        self.epochGuard = epochGuard
         self.gate = .passUnretained(gate)
         self.view = view
         self.places = .passUnretained(places)
         self.sequence = sequence
     }
 
-    deinit { gate._withUnsafeGuaranteedRef { $0.leave(stay) } }
+    deinit { gate._withUnsafeGuaranteedRef { $0.leave(epochGuard) } }
 
     /// The value of `key`, or nil; the bytes are there until the reader goes.
     @inline(__always)
@@ -38,7 +38,7 @@ package struct TreeReader: ~Copyable {
         let place = places._withUnsafeGuaranteedRef { $0[keyspace] }
         let plan = view._withUnsafeGuaranteedRef { $0.plans + place }
         do throws(TableError) {
-            return try plan.pointee.find(key, at: sequence, stay)
+            return try plan.pointee.find(key, at: sequence, epochGuard)
         } catch {
             throw TreeError(error)
         }
@@ -49,10 +49,11 @@ extension Tree {
     /// A reader of the tree as it is now. The tree must outlive it.
     @inline(__always)
     package func reader() -> TreeReader {
-        let stay = store.cache.gate.enter()
+        let epochGuard = store.cache.gate.enter()
         let (view, sequence) = current()
         return TreeReader(
-            stay: stay, gate: store.cache.gate, view: view, places: places, sequence: sequence)
+            epochGuard: epochGuard, gate: store.cache.gate, view: view, places: places,
+            sequence: sequence)
     }
 
     /// The view that is current and the newest sequence that it shows whole. The caller stands in

@@ -97,20 +97,21 @@ package final class BlockCache: Sendable {
 
     /// The block at `offset` of a file, or nil. The caller stands in ``gate``.
     @inline(__always)
-    func find(fileID: UInt64, offset: UInt64, _ stay: EpochGate.Stay) -> TableBlock? {
+    func find(fileID: UInt64, offset: UInt64, _ epochGuard: EpochGate.Guard) -> TableBlock? {
         let hash = CacheShard.hash(fileID: fileID, offset: offset)
         guard let block = shards[shard(hash)].find(hash: hash, fileID: fileID, offset: offset)
         else { return nil }
-        stay.count(Self.hitCounter)
+        epochGuard.count(Self.hitCounter)
         return block
     }
 
     /// Takes a copy of a block in; the answer is the block that is now kept for this place: another
     /// thread may have been faster. The caller stands in ``gate``.
     func insert(
-        _ block: borrowing LoadedBlock, fileID: UInt64, offset: UInt64, _ stay: EpochGate.Stay
+        _ block: borrowing LoadedBlock, fileID: UInt64, offset: UInt64,
+        _ epochGuard: EpochGate.Guard
     ) -> TableBlock {
-        stay.count(Self.missCounter)
+        epochGuard.count(Self.missCounter)
         let hash = CacheShard.hash(fileID: fileID, offset: offset)
         let share = max(0, budgetBytes - fixed.load(ordering: .relaxed)) / shardCount
         return shards[shard(hash)].insert(

@@ -81,7 +81,7 @@ struct CacheSegment: Equatable {
 }
 
 extension TableBlock {
-    /// Keeps the block's memory beyond the stay in the cache's gate, until ``unpin()``.
+    /// Keeps the block's memory beyond the guard of the cache's gate, until ``unpin()``.
     @inline(__always)
     func pin() {
         CacheSegment(address: header.pointee.segment).pins.pointee.add(1, ordering: .relaxed)

@@ -1,7 +1,7 @@
 internal import Bytes
 package import Platform
 
-/// A row found in a table. The value is there until the stay in the cache's gate ends.
+/// A row found in a table. The value is there until the guard of the cache's gate ends.
 package struct TableHit {
     /// Put or delete.
     package let kind: RowKind
@@ -24,7 +24,7 @@ extension TableReader {
     /// reference count when they are cached. The caller stands in the cache's gate.
     package func find(
         userKey: UnsafeRawBufferPointer, hash: UInt64, at sequence: SequenceNumber,
-        _ stay: EpochGate.Stay
+        _ epochGuard: EpochGate.Guard
     ) throws(TableError) -> TableHit? {
         let trailer = InternalKey.seekTrailer(sequence)
         let root = root
@@ -32,13 +32,13 @@ extension TableReader {
         guard partition < root.rowCount else { return nil }
         let filter = root.handle(partition, part: 1)
         if filter.bytes > 0 {
-            let block = try block(filter, .filter, stay)
+            let block = try block(filter, .filter, epochGuard)
             if !BloomFilter.mayContain(block, hash) { return nil }
         }
-        let index = try block(root.handle(partition), .index, stay)
+        let index = try block(root.handle(partition), .index, epochGuard)
         let entry = index.lowerBound(userKey, trailer)
         guard entry < index.rowCount else { throw wrongSeparator(partition) }
-        let data = try block(index.handle(entry), .data, stay)
+        let data = try block(index.handle(entry), .data, epochGuard)
         // A row at or above the search key with this user key can only be in this block: see the
         // rule of separators in `TableFormat`.
         guard let found = data.find(userKey, trailer, hash: hash) else { return nil }
@@ -62,10 +62,10 @@ extension TableReader {
         userKey: UnsafeRawBufferPointer, at sequence: SequenceNumber,
         _ body: (RowKind, SequenceNumber, UnsafeRawBufferPointer) throws -> R
     ) throws -> R? {
-        let stay = cache.gate.enter()
-        defer { cache.gate.leave(stay) }
+        let epochGuard = cache.gate.enter()
+        defer { cache.gate.leave(epochGuard) }
         let hash = Self.filterHash(userKey)
-        guard let hit = try find(userKey: userKey, hash: hash, at: sequence, stay) else {
+        guard let hit = try find(userKey: userKey, hash: hash, at: sequence, epochGuard) else {
             return nil
         }
         return try body(hit.kind, hit.sequence, hit.value)
@@ -80,15 +80,15 @@ extension TableReader {
         }
         let start = UnsafeRawBufferPointer(rebasing: prefix[..<length])
         let hash = BloomFilter.hash(start)
-        let stay = cache.gate.enter()
-        defer { cache.gate.leave(stay) }
+        let epochGuard = cache.gate.enter()
+        defer { cache.gate.leave(epochGuard) }
         var partition = root.lowerBound(start, .max)
         // The separator of a partition may itself start with the prefix though only the next
         // partition has such rows; one step behind such separators is enough.
         while partition < root.rowCount {
             let filter = root.handle(partition, part: 2)
             if filter.bytes > 0 {
-                let block = try block(filter, .prefixFilter, stay)
+                let block = try block(filter, .prefixFilter, epochGuard)
                 if BloomFilter.mayContain(block, hash) { return true }
             }
             guard root.startsWith(start, row: partition) else { return false }

@@ -98,27 +98,27 @@ package final class TableReader: Sendable {
         }
     }
 
-    /// The block at `handle`, from the cache or the disk; it is there until the stay in the cache's
-    /// gate ends. No lock is held during the read; two threads that miss at once both read, and one
-    /// result is kept.
+    /// The block at `handle`, from the cache or the disk; it is there until the guard of the
+    /// cache's gate ends. No lock is held during the read; two threads that miss at once both read,
+    /// and one result is kept.
     @inline(__always)
     func block(
-        _ handle: BlockHandle, _ role: TableFormat.Role, _ stay: EpochGate.Stay
+        _ handle: BlockHandle, _ role: TableFormat.Role, _ epochGuard: EpochGate.Guard
     ) throws(TableError) -> TableBlock {
         let found = lentCache._withUnsafeGuaranteedRef {
-            $0.find(fileID: fileID, offset: handle.offset, stay)
+            $0.find(fileID: fileID, offset: handle.offset, epochGuard)
         }
         if let found { return found }
-        return try load(handle, role, stay)
+        return try load(handle, role, epochGuard)
     }
 
     @inline(never)
     private func load(
-        _ handle: BlockHandle, _ role: TableFormat.Role, _ stay: EpochGate.Stay
+        _ handle: BlockHandle, _ role: TableFormat.Role, _ epochGuard: EpochGate.Guard
     ) throws(TableError) -> TableBlock {
         do throws(TableError) {
             let loaded = try loader.load(handle, role)
-            return cache.insert(loaded, fileID: fileID, offset: handle.offset, stay)
+            return cache.insert(loaded, fileID: fileID, offset: handle.offset, epochGuard)
         } catch {
             throw told(error)
         }
@@ -134,9 +134,9 @@ package final class TableReader: Sendable {
     func pinnedBlock(
         _ handle: BlockHandle, _ role: TableFormat.Role
     ) throws(TableError) -> TableBlock {
-        let stay = lentGate._withUnsafeGuaranteedRef { $0.enter() }
-        defer { lentGate._withUnsafeGuaranteedRef { $0.leave(stay) } }
-        let block = try block(handle, role, stay)
+        let epochGuard = lentGate._withUnsafeGuaranteedRef { $0.enter() }
+        defer { lentGate._withUnsafeGuaranteedRef { $0.leave(epochGuard) } }
+        let block = try block(handle, role, epochGuard)
         block.pin()
         return block
     }
