@@ -145,8 +145,8 @@ struct ForwardingTests {
         #expect(again.allSatisfy { $0.node == 3 } && again.flatMap(\.texts) == ["m1", "m2"])
     }
 
-    @Test("Nothing comes between two refused batches of one flight, or goes before all are back")
-    func flight() throws {
+    @Test("Nothing comes between two refused batches of one window, or goes before all are back")
+    func window() throws {
         let bench = try Bench()
         bench.lead(3, term: 1)
         bench.propose("n1")
@@ -162,8 +162,8 @@ struct ForwardingTests {
         #expect(bench.sent().flatMap(\.texts) == ["n1", "n2", "n3"])
     }
 
-    @Test("A flight that was refused in part is refused whole; the next one is taken")
-    func refusedFlight() throws {
+    @Test("A window that was refused in part is refused whole; the next one is taken")
+    func refusedWindow() throws {
         let bench = try Bench(votes: [1])
         #expect(bench.store.replicator.isLeading(Bench.shard))
         func outcome(request: UInt64, flight: UInt64, epoch: UInt64) -> PeerFrame? {
@@ -179,7 +179,7 @@ struct ForwardingTests {
         #expect(outcome(request: 2, flight: 1, epoch: 1) == .proposed(request: 2, .notLeader))
         guard case .proposed(request: 3, .accepted) = outcome(request: 3, flight: 3, epoch: 1)
         else {
-            Issue.record("a new flight is refused")
+            Issue.record("a new window is refused")
             return
         }
     }

@@ -6,8 +6,8 @@ import Replication
 /// Commands on their way to other nodes, and those that wait until somebody leads their shard.
 ///
 /// One user's commands stay in order while leaders change. Batches of a shard go to one node at a
-/// time: those under way together are a *flight*. When one of a flight is refused, the leader
-/// refuses the rest, and nothing goes anywhere before the whole flight has come back: a later batch
+/// time: those under way together are a *window*. When one of a window is refused, the leader
+/// refuses the rest, and nothing goes anywhere before the whole window has come back: a later batch
 /// must not be taken by a node that refused an earlier one a moment before it came to lead.
 struct Forwarding {
     /// Sent to a leader that has not said yet what became of it.
@@ -37,7 +37,7 @@ struct Forwarding {
     }
 
     /// A shard's batches under way.
-    struct Flight {
+    struct Window {
         /// The first one's request.
         let name: UInt64
         let node: NodeNumber
@@ -46,34 +46,34 @@ struct Forwarding {
         var strayTicks: UInt64 = 0
     }
 
-    /// A node's flight of which a batch was refused here.
-    struct RefusedFlight: Hashable {
+    /// A node's window of which a batch was refused here.
+    struct RefusedWindow: Hashable {
         let node: NodeNumber
         let shard: GroupID
     }
 
     var sent: [UInt64: Sent] = [:]
     /// Where each shard's batches under way were sent.
-    var flights: [GroupID: Flight] = [:]
+    var windows: [GroupID: Window] = [:]
     /// What waits, the oldest first.
     var parked: [GroupID: [Batch]] = [:]
     var parkedBytes = 0
     var nextRequest: UInt64 = 0
     private var nextAge: UInt64 = 0
-    /// The newest flight of each node and shard that was refused here.
-    var refused: [RefusedFlight: UInt64] = [:]
+    /// The newest window of each node and shard that was refused here.
+    var refused: [RefusedWindow: UInt64] = [:]
 
     /// True when a shard's commands must wait behind earlier ones, which wait themselves or are
     /// under way to another node.
     func mustQueue(_ shard: GroupID, for node: NodeNumber) -> Bool {
-        if let flight = flights[shard], flight.node != node { return true }
+        if let window = windows[shard], window.node != node { return true }
         return parked[shard] != nil
     }
 
     mutating func take(_ request: UInt64) -> Sent? {
         guard let item = sent.removeValue(forKey: request) else { return nil }
-        flights[item.shard]?.count -= 1
-        if flights[item.shard]?.count == 0 { flights[item.shard] = nil }
+        windows[item.shard]?.count -= 1
+        if windows[item.shard]?.count == 0 { windows[item.shard] = nil }
         return item
     }
 
@@ -114,12 +114,12 @@ extension ConsensusLoop {
         return cluster.isConnected(node) ? node : nil
     }
 
-    /// Sends units where their shard is led; parks them while nobody knows where. Units of other
-    /// nodes go back: a command makes one hop.
-    func forward(_ units: [Unit], of shard: GroupID) {
+    /// Sends command groups where their shard is led; parks them while nobody knows where. Those of
+    /// other nodes go back: a command makes one hop.
+    func forward(_ commandGroups: [CommandGroup], of shard: GroupID) {
         var mine: [Forwarding.Batch] = []
-        for unit in units {
-            switch unit.source {
+        for commandGroup in commandGroups {
+            switch commandGroup.source {
             case .node(let origin): refuse(origin, of: shard, .notLeader)
             case .here(let batch): mine.append(batch)
             }
@@ -152,14 +152,14 @@ extension ConsensusLoop {
     ) -> Bool {
         forwarding.nextRequest += 1
         let request = forwarding.nextRequest
-        let flight = forwarding.flights[shard] ?? .init(name: request, node: node)
+        let window = forwarding.windows[shard] ?? .init(name: request, node: node)
         let frame = PeerFrame.ForwardedBatch(
-            request: request, flight: flight.name, shard: shard, epoch: cluster.epoch,
+            request: request, flight: window.name, shard: shard, epoch: cluster.epoch,
             commands: part.proposals.map(\.command))
         guard cluster.send(.propose(frame), to: node) else { return false }
         forwarding.sent[request] = Forwarding.Sent(shard: shard, node: node, batch: part)
-        forwarding.flights[shard] = flight
-        forwarding.flights[shard]?.count += 1
+        forwarding.windows[shard] = window
+        forwarding.windows[shard]?.count += 1
         return true
     }
 
@@ -170,7 +170,7 @@ extension ConsensusLoop {
     }
 
     /// Takes what another node's leader said of a forwarded batch.
-    func takeOutcome(_ outcome: PeerFrame.ForwardOutcome, of request: UInt64) {
+    func handleOutcome(_ outcome: PeerFrame.ForwardOutcome, of request: UInt64) {
         guard let sent = forwarding.take(request) else { return }
         switch outcome {
         case .accepted(let index, let term, let offset):
@@ -187,8 +187,9 @@ extension ConsensusLoop {
     }
 
     /// Takes a batch that a node sent, to be proposed here; nil when it is refused.
-    func takeForwarded(_ batch: PeerFrame.ForwardedBatch, from node: NodeNumber) -> Unit? {
-        let origin = Unit.Origin(node: node, request: batch.request, flight: batch.flight)
+    func handleForwarded(_ batch: PeerFrame.ForwardedBatch, from node: NodeNumber) -> CommandGroup?
+    {
+        let origin = CommandGroup.Origin(node: node, request: batch.request, window: batch.flight)
         // Nothing is remembered of shards that there are not: any number may come.
         guard replicator.groupIDs.contains(batch.shard) else {
             reply(batch.request, .notLeader, to: node)
@@ -210,17 +211,19 @@ extension ConsensusLoop {
             return nil
         }
         let bytes = batch.commands.reduce(0) { $0 + $1.count }
-        return Unit(commands: batch.commands, source: .node(origin), bytes: bytes)
+        return CommandGroup(commands: batch.commands, source: .node(origin), bytes: bytes)
     }
 
-    /// Sends a node's batch back, and what follows it in its flight.
-    func refuse(_ origin: Unit.Origin, of shard: GroupID, _ outcome: PeerFrame.ForwardOutcome) {
-        forwarding.refused[.init(node: origin.node, shard: shard)] = origin.flight
+    /// Sends a node's batch back, and what follows it in its window.
+    func refuse(
+        _ origin: CommandGroup.Origin, of shard: GroupID, _ outcome: PeerFrame.ForwardOutcome
+    ) {
+        forwarding.refused[.init(node: origin.node, shard: shard)] = origin.window
         reply(origin.request, outcome, to: origin.node)
     }
 
-    /// A node's connection is new: so are its flights.
-    func forgetFlights(of node: NodeNumber) {
+    /// A node's connection is new: so are its windows.
+    func forgetWindows(of node: NodeNumber) {
         forwarding.refused = forwarding.refused.filter { $0.key.node != node }
     }
 
@@ -238,16 +241,16 @@ extension ConsensusLoop {
     /// node is paused or cut off: it must not hold up what comes after it. A moment is left for
     /// answers on their way, as after a leadership that was handed over.
     private func giveUpStrays() {
-        for shard in forwarding.flights.keys.sorted() {
-            guard let flight = forwarding.flights[shard] else { continue }
+        for shard in forwarding.windows.keys.sorted() {
+            guard let window = forwarding.windows[shard] else { continue }
             let isLed = replicator.isLeading(shard)
             let leader = isLed ? cluster.node : leaderNode(of: shard)
-            guard let leader, leader != flight.node else {
-                forwarding.flights[shard]?.strayTicks = 0
+            guard let leader, leader != window.node else {
+                forwarding.windows[shard]?.strayTicks = 0
                 continue
             }
-            forwarding.flights[shard]?.strayTicks += 1
-            guard flight.strayTicks >= StoreLimits.strayTicks else { continue }
+            forwarding.windows[shard]?.strayTicks += 1
+            guard window.strayTicks >= StoreLimits.strayTicks else { continue }
             giveUpSent { $0.shard == shard }
         }
     }
@@ -264,12 +267,12 @@ extension ConsensusLoop {
         let waiting = forwarding.takeParked(shard)
         for batch in waiting where batch.deadline <= tickCount { batch.fail(.unknownOutcome) }
         let batches = waiting.filter { $0.deadline > tickCount }
-        guard forwarding.flights[shard] == nil else {
+        guard forwarding.windows[shard] == nil else {
             for batch in batches { park(batch, of: shard) }
             return
         }
-        if replicator.isLeading(shard), !keeper.isClockOff {
-            if !batches.isEmpty { propose(batches.map(Self.unit), to: shard) }
+        if replicator.isLeading(shard), !membership.isClockOff {
+            if !batches.isEmpty { propose(batches.map(Self.commandGroup), to: shard) }
             return
         }
         let node = leaderNode(of: shard)

@@ -3,7 +3,7 @@ import RaftCore
 import Replication
 
 /// When leaders look after who is in their groups and who leads them.
-struct MembershipKeeper {
+struct MembershipState {
     /// Shards whose leadership was handed over lately, with the tick: not again at once.
     var moved: [GroupID: UInt64] = [:]
     /// The own clock is far from the others'.
@@ -13,7 +13,7 @@ struct MembershipKeeper {
 }
 
 /// Whether leaders of all shards are within reach.
-struct Contact {
+struct Reachability {
     /// Ticks in a row in which one was not.
     var ticksWithout: UInt64 = 0
     var isInTouch = true
@@ -34,8 +34,8 @@ extension ConsensusLoop {
         tickHandOver()
         guard tickCount % StoreLimits.membershipTicks == 0, handOver == nil else { return }
         let isClockOff = cluster.isClockOff
-        if isClockOff != keeper.isClockOff {
-            keeper.isClockOff = isClockOff
+        if isClockOff != membership.isClockOff {
+            membership.isClockOff = isClockOff
             events.notice(
                 isClockOff
                     ? "the clock of this node is more than "
@@ -79,15 +79,15 @@ extension ConsensusLoop {
     private func noteLeaving() {
         var leaving: [NodeNumber: UInt64] = [:]
         for node in cluster.map.nodes where node.isLeaving {
-            let end = keeper.leaving[node.number] ?? tickCount + StoreLimits.leavingTicksMax
+            let end = membership.leaving[node.number] ?? tickCount + StoreLimits.leavingTicksMax
             leaving[node.number] = end
         }
-        keeper.leaving = leaving
+        membership.leaving = leaving
     }
 
     /// True while a node that leaves has clients: what they ask needs its replicas.
     private func isStillServing(_ node: NodeNumber) -> Bool {
-        guard let end = keeper.leaving[node], tickCount < end, let peer = cluster.peer(node),
+        guard let end = membership.leaving[node], tickCount < end, let peer = cluster.peer(node),
             peer.isConnected
         else { return false }
         return peer.gossip.map { $0.isReady || $0.load > 0 } ?? true
@@ -146,7 +146,7 @@ extension ConsensusLoop {
         guard let preferred = cluster.placement(of: Int(shard)).first,
             preferred != cluster.node,
             cluster.shouldLead(preferred),
-            tickCount >= keeper.moved[shard, default: 0]
+            tickCount >= membership.moved[shard, default: 0]
         else { return false }
         let target = replica.configuration.voters.first { ReplicaName.node(of: $0) == preferred }
         guard let target, isUpToDate(target, replica) else { return false }
@@ -168,7 +168,7 @@ extension ConsensusLoop {
 
     func transfer(_ shard: GroupID, to target: ReplicaID) -> Bool {
         // If it fails, not again for some seconds.
-        keeper.moved[shard] = tickCount + 10 * StoreLimits.membershipTicks
+        membership.moved[shard] = tickCount + 10 * StoreLimits.membershipTicks
         return replicator.transferLeadership(shard, to: target) == .started
     }
 
@@ -179,16 +179,17 @@ extension ConsensusLoop {
     }
 
     /// A node that is cut off is no place for clients. One that does not belong is none anyway.
-    func tickContact() {
+    func tickReachability() {
         guard !cluster.isAlone, cluster.isMember, tickCount % StoreLimits.reportTicks == 0
         else { return }
         let reachesAll = replicator.groupIDs.allSatisfy {
             replicator.isLeading($0) || leaderNode(of: $0) != nil
         }
-        contact.ticksWithout = reachesAll ? 0 : contact.ticksWithout + StoreLimits.reportTicks
-        let isInTouch = contact.ticksWithout < StoreLimits.outOfTouchTicks
-        guard isInTouch != contact.isInTouch else { return }
-        contact.isInTouch = isInTouch
+        reachability.ticksWithout =
+            reachesAll ? 0 : reachability.ticksWithout + StoreLimits.reportTicks
+        let isInTouch = reachability.ticksWithout < StoreLimits.outOfTouchTicks
+        guard isInTouch != reachability.isInTouch else { return }
+        reachability.isInTouch = isInTouch
         events.inTouch(isInTouch)
     }
 

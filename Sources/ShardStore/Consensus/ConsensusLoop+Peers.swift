@@ -7,11 +7,11 @@ import Replication
 extension ConsensusLoop {
     /// Takes what the transport tells. A batch of commands from another node is given back, to be
     /// proposed with this drain's others.
-    func take(_ event: PeerEvent) -> (GroupID, Unit)? {
+    func take(_ event: PeerEvent) -> (GroupID, CommandGroup)? {
         cluster.note(event)
         switch event {
         case .connected(let hello):
-            forgetFlights(of: hello.node)
+            forgetWindows(of: hello.node)
             if !cluster.isUpToDate(hello.node) {
                 events.notice(
                     "node \(hello.node) runs an older release, which cannot read this cluster's "
@@ -27,12 +27,12 @@ extension ConsensusLoop {
         case .refused(_, let reason): events.notice(reason)
         case .frame(let hello, let bytes):
             meters.tookPeerFrame(bytes: bytes.count)
-            return takeFrame(bytes, from: hello)
+            return handleFrame(bytes, from: hello)
         }
         return nil
     }
 
-    private func takeFrame(_ bytes: [UInt8], from hello: PeerHello) -> (GroupID, Unit)? {
+    private func handleFrame(_ bytes: [UInt8], from hello: PeerHello) -> (GroupID, CommandGroup)? {
         let node = hello.node
         guard PeerFrame.isOwn(bytes) else {
             events.frame(node, bytes)
@@ -49,10 +49,10 @@ extension ConsensusLoop {
         case .raft(let messages):
             for item in messages { replicator.receive(item.group, item.message) }
         case .propose(let batch):
-            return takeForwarded(batch, from: node).map { (batch.shard, $0) }
-        case .proposed(let request, let outcome): takeOutcome(outcome, of: request)
-        case .readAsk(let request, let shards): takeAsk(request, shards, from: node)
-        case .readAnswer(let request, let answers): takeAnswers(answers, of: request)
+            return handleForwarded(batch, from: node).map { (batch.shard, $0) }
+        case .proposed(let request, let outcome): handleOutcome(outcome, of: request)
+        case .readAsk(let request, let shards): handleAsk(request, shards, from: node)
+        case .readAnswer(let request, let answers): handleAnswers(answers, of: request)
         case .gossip(let gossip):
             cluster.note(gossip, of: node, wallMs: clock.wallMilliseconds())
             if gossip.mapEpoch < cluster.epoch { _ = cluster.send(.map(cluster.map), to: node) }
@@ -64,7 +64,7 @@ extension ConsensusLoop {
     }
 
     /// Puts a message into the frame of this drain for the node it goes to.
-    func say(_ item: GroupMessage) {
+    func enqueue(_ item: GroupMessage) {
         let node = ReplicaName.node(of: item.message.to)
         guard cluster.isConnected(node) else { return }
         if outgoing[node] == nil {

@@ -16,7 +16,7 @@ struct ReadBarrier: Sendable {
 
 /// Reads that wait. Those of one shard are asked for together, one question at a time: while one is
 /// under way the next gathers.
-struct ReadDesk {
+struct PendingReads {
     struct Waiting {
         var shardsLeft: Int
         let deadline: UInt64
@@ -87,7 +87,7 @@ extension ConsensusLoop {
         reads.nextRead += 1
         let read = reads.nextRead
         let deadline = tickCount + StoreLimits.readTicks
-        reads.waiting[read] = ReadDesk.Waiting(
+        reads.waiting[read] = PendingReads.Waiting(
             shardsLeft: barrier.shards.count, deadline: deadline, done: barrier.done)
         reads.deadlines.append((deadline, read))
         for shard in barrier.shards { queue(read, shard) }
@@ -159,7 +159,7 @@ extension ConsensusLoop {
     }
 
     /// Takes what the groups led here confirmed or lost.
-    func takeReads(_ output: ReplicatorOutput) {
+    func handleReads(_ output: ReplicatorOutput) {
         for read in output.reads {
             if let position = reads.shards[read.group]?.position, position <= read.grant.position {
                 confirm(read.group, read.grant.index)
@@ -182,9 +182,9 @@ extension ConsensusLoop {
 
     /// Answers other nodes' questions for which `body` knows an answer: an index, or that it is
     /// lost.
-    private func answerAsked(_ body: (ReadDesk.Asked) -> LogIndex??) {
+    private func answerAsked(_ body: (PendingReads.Asked) -> LogIndex??) {
         if reads.asked.isEmpty { return }
-        var left: [ReadDesk.Asked] = []
+        var left: [PendingReads.Asked] = []
         for asked in reads.asked {
             guard let index = body(asked) else {
                 left.append(asked)
@@ -197,14 +197,15 @@ extension ConsensusLoop {
     }
 
     /// Takes another node's question.
-    func takeAsk(_ request: UInt64, _ shards: [GroupID], from node: NodeNumber) {
+    func handleAsk(_ request: UInt64, _ shards: [GroupID], from node: NodeNumber) {
         var lost: [PeerFrame.ReadAnswer] = []
         for shard in shards {
             if reads.asked.count < StoreLimits.readsMax,
                 case .waiting(let position) = replicator.requestRead(shard)
             {
                 reads.asked.append(
-                    ReadDesk.Asked(node: node, request: request, shard: shard, position: position))
+                    PendingReads.Asked(
+                        node: node, request: request, shard: shard, position: position))
             } else {
                 lost.append(PeerFrame.ReadAnswer(shard: shard, index: nil))
             }
@@ -213,7 +214,7 @@ extension ConsensusLoop {
     }
 
     /// Takes another node's answer, or a part of it.
-    func takeAnswers(_ answers: [PeerFrame.ReadAnswer], of request: UInt64) {
+    func handleAnswers(_ answers: [PeerFrame.ReadAnswer], of request: UInt64) {
         for answer in answers {
             guard let place = reads.requests[request]?.firstIndex(of: answer.shard) else {
                 continue
@@ -237,17 +238,17 @@ extension ConsensusLoop {
         let isApplied = index <= replicator.appliedIndex(shard)
         if !isApplied { state.confirm(index, confirmed) }
         reads.shards[shard] = state
-        if isApplied { for read in confirmed { count(read) } }
+        if isApplied { for read in confirmed { finishShard(of: read) } }
     }
 
     /// Rows of a shard were applied.
     func finishReads(of shard: GroupID, appliedThrough index: LogIndex) {
         guard let done = reads.shards[shard]?.takeConfirmed(through: index) else { return }
-        for read in done { count(read) }
+        for read in done { finishShard(of: read) }
     }
 
     /// One more shard of a read is done.
-    private func count(_ read: UInt64) {
+    private func finishShard(of read: UInt64) {
         guard var waiting = reads.waiting[read] else { return }
         waiting.shardsLeft -= 1
         if waiting.shardsLeft > 0 {
@@ -302,7 +303,7 @@ extension ConsensusLoop {
 
     func abandonReads() {
         let waiting = reads.waiting
-        reads = ReadDesk()
+        reads = PendingReads()
         for read in waiting.keys.sorted() { waiting[read]?.done(.stopping) }
     }
 }

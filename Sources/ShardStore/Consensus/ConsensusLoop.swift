@@ -56,7 +56,7 @@ final class ConsensusLoop: @unchecked Sendable {
     }
 
     /// Commands of one shard that stay together in one entry.
-    struct Unit {
+    struct CommandGroup {
         /// Who is told what became of it.
         enum Source {
             case here(Forwarding.Batch)
@@ -67,7 +67,7 @@ final class ConsensusLoop: @unchecked Sendable {
         struct Origin {
             let node: NodeNumber
             let request: UInt64
-            let flight: UInt64
+            let window: UInt64
         }
 
         let commands: [[UInt8]]
@@ -101,9 +101,9 @@ final class ConsensusLoop: @unchecked Sendable {
     /// When the log's turn under way began.
     private var turnStart: UInt64?
     var forwarding = Forwarding()
-    var reads = ReadDesk()
-    var keeper = MembershipKeeper()
-    var contact = Contact()
+    var reads = PendingReads()
+    var membership = MembershipState()
+    var reachability = Reachability()
     var handOver: HandOver?
     var encoder = RaftMessageEncoder()
     /// Messages of this drain, by the node they go to.
@@ -127,22 +127,24 @@ final class ConsensusLoop: @unchecked Sendable {
 
     /// Takes a batch of inputs, in order.
     func take(_ inputs: [Input]) {
-        var units: [GroupID: [Unit]] = [:]
+        var commandGroups: [GroupID: [CommandGroup]] = [:]
         var order: [GroupID] = []
         var bytes = 0
-        func add(_ unit: Unit, _ shard: GroupID) {
-            if units[shard] == nil { order.append(shard) }
-            units[shard, default: []].append(unit)
+        func add(_ commandGroup: CommandGroup, _ shard: GroupID) {
+            if commandGroups[shard] == nil { order.append(shard) }
+            commandGroups[shard, default: []].append(commandGroup)
         }
         for input in inputs {
             switch input {
             case .proposal(let proposal):
                 bytes += proposal.command.count
                 let deadline = tickCount + StoreLimits.commandTicks
-                add(Self.unit(forwarding.batch([proposal], deadline: deadline)), proposal.shard)
+                add(
+                    Self.commandGroup(forwarding.batch([proposal], deadline: deadline)),
+                    proposal.shard)
             case .read(let barrier): open(barrier)
             case .peer(let event):
-                if let (shard, unit) = take(event) { add(unit, shard) }
+                if let (shard, commandGroup) = take(event) { add(commandGroup, shard) }
             case .logTurn(let completion):
                 replicator.completed(completion)
                 endTurn()
@@ -157,7 +159,7 @@ final class ConsensusLoop: @unchecked Sendable {
             }
         }
         if bytes > 0 { meters.tookCommands(bytes: bytes) }
-        for shard in order { propose(units[shard] ?? [], to: shard) }
+        for shard in order { propose(commandGroups[shard] ?? [], to: shard) }
         drain()
         if replicator.isWriting, turnStart == nil { turnStart = clock.monotonicNanoseconds() }
         if isStopped { abandon() }
@@ -170,15 +172,15 @@ final class ConsensusLoop: @unchecked Sendable {
         meters.logTurn(microseconds: (clock.monotonicNanoseconds() &- start) / 1_000)
     }
 
-    static func unit(_ batch: Forwarding.Batch) -> Unit {
-        Unit(
+    static func commandGroup(_ batch: Forwarding.Batch) -> CommandGroup {
+        CommandGroup(
             commands: batch.proposals.map(\.command), source: .here(batch),
             bytes: Forwarding.bytes(batch.proposals))
     }
 
     private func beat(_ shard: GroupID) {
         guard replicator.isLeading(shard) else { return }
-        propose([Self.unit(forwarding.batch([], deadline: tickCount))], to: shard)
+        propose([Self.commandGroup(forwarding.batch([], deadline: tickCount))], to: shard)
     }
 
     private func tick() {
@@ -188,7 +190,7 @@ final class ConsensusLoop: @unchecked Sendable {
         expireForwarded()
         tickReads()
         tickMembership()
-        tickContact()
+        tickReachability()
         if tickCount % StoreLimits.reportTicks == 0 { reports.set(shardReports) }
     }
 
@@ -208,35 +210,39 @@ final class ConsensusLoop: @unchecked Sendable {
 
     // MARK: Proposing
 
-    /// Cuts a shard's units into entries, or sends them where the shard is led.
-    func propose(_ units: [Unit], to shard: GroupID) {
+    /// Cuts a shard's command groups into entries, or sends them where the shard is led.
+    func propose(_ commandGroups: [CommandGroup], to shard: GroupID) {
         // A leader whose clock is off stamps nothing: what comes waits until another leads.
-        guard replicator.isLeading(shard), !keeper.isClockOff else {
-            return forward(units, of: shard)
+        guard replicator.isLeading(shard), !membership.isClockOff else {
+            return forward(commandGroups, of: shard)
         }
-        var units = units
+        var commandGroups = commandGroups
         if forwarding.mustQueue(shard, for: cluster.node) {
             // Own commands wait behind earlier ones; those of other nodes need not.
-            for unit in units { if case .here(let batch) = unit.source { park(batch, of: shard) } }
-            units.removeAll { if case .here = $0.source { true } else { false } }
+            for commandGroup in commandGroups {
+                if case .here(let batch) = commandGroup.source { park(batch, of: shard) }
+            }
+            commandGroups.removeAll { if case .here = $0.source { true } else { false } }
         }
         let stampMs = clock.wallMilliseconds()
         var first = 0
-        while first < units.count {
-            let next = units.endOfEntry(from: first) { $0.bytes }
-            append(units[first..<next], to: shard, stampMs: stampMs)
+        while first < commandGroups.count {
+            let next = commandGroups.endOfEntry(from: first) { $0.bytes }
+            append(commandGroups[first..<next], to: shard, stampMs: stampMs)
             first = next
         }
     }
 
-    private func append(_ units: ArraySlice<Unit>, to shard: GroupID, stampMs: Milliseconds) {
+    private func append(
+        _ commandGroups: ArraySlice<CommandGroup>, to shard: GroupID, stampMs: Milliseconds
+    ) {
         let batch = CommandBatch(
-            stampMs: stampMs, level: cluster.level, commands: units.flatMap(\.commands))
+            stampMs: stampMs, level: cluster.level, commands: commandGroups.flatMap(\.commands))
         switch replicator.propose(group: shard, payload: batch.encoded()) {
         case .accepted(let index, let term):
             var offset = 0
-            for unit in units {
-                switch unit.source {
+            for commandGroup in commandGroups {
+                switch commandGroup.source {
                 case .here(let batch):
                     let answers = batch.proposals.map(\.answer)
                     wait(answers, for: (shard, index, term), offset: offset)
@@ -245,9 +251,10 @@ final class ConsensusLoop: @unchecked Sendable {
                         origin.request, .accepted(index: index, term: term, offset: offset),
                         to: origin.node)
                 }
-                offset += unit.commands.count
+                offset += commandGroup.commands.count
             }
-        case .rejected(let reason): for unit in units { refuse(unit, of: shard, reason) }
+        case .rejected(let reason):
+            for commandGroup in commandGroups { refuse(commandGroup, of: shard, reason) }
         }
     }
 
@@ -265,17 +272,18 @@ final class ConsensusLoop: @unchecked Sendable {
         deadlines.append((deadline, entry.shard, entry.index))
     }
 
-    private func refuse(_ unit: Unit, of shard: GroupID, _ reason: ProposeRejection) {
+    private func refuse(_ commandGroup: CommandGroup, of shard: GroupID, _ reason: ProposeRejection)
+    {
         let outcome: PeerFrame.ForwardOutcome
         switch reason {
         case .unknownGroup, .notLeader, .transferring:
-            if case .here(let batch) = unit.source { return park(batch, of: shard) }
+            if case .here(let batch) = commandGroup.source { return park(batch, of: shard) }
             outcome = .notLeader
         case .tooLarge: outcome = .tooLarge
         case .overloaded: outcome = .overloaded
         case .stopped: outcome = .notLeader
         }
-        switch unit.source {
+        switch commandGroup.source {
         case .node(let origin): refuse(origin, of: shard, outcome)
         case .here(let batch):
             batch.fail(reason == .stopped ? .stopping : Self.error(outcome))
@@ -316,8 +324,8 @@ final class ConsensusLoop: @unchecked Sendable {
             for (shard, need) in output.snapshotsNeeded {
                 outlets.fetch(shard, ReplicaName.node(of: need.from), need.index)
             }
-            takeReads(output)
-            for item in output.messages { say(item) }
+            handleReads(output)
+            for item in output.messages { enqueue(item) }
             if !output.hasMore, !didAsk { break }
         }
         sendOutgoing()

@@ -34,7 +34,7 @@ enum PeerFrame: Equatable, Sendable {
     /// Commands of one shard that a node sends to the shard's leader.
     struct ForwardedBatch: Equatable, Sendable {
         let request: UInt64
-        /// Batches under way together: once one of a flight is refused, the rest are.
+        /// Names the forwarding window: once one of its batches is refused, the rest are.
         let flight: UInt64
         let shard: GroupID
         let epoch: UInt64
