@@ -5,7 +5,7 @@ import Synchronization
 extension BlobStore {
     /// Calls `visit` with the bytes of `range`, in order, in pieces of at most 64 KiB, each checked
     /// before. A piece lives as long as the call. Nothing wrong is ever shown: damage
-    /// throws ``BlobError/rot(_:)``, after whole good pieces may have been visited.
+    /// throws ``BlobError/corrupt(_:)``, after whole good pieces may have been visited.
     ///
     /// - Parameter range: bytes of the blob; nil: all.
     package func read(

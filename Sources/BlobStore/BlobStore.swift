@@ -123,8 +123,8 @@ package final class BlobStore: Sendable {
         return BlobWriter(store: self)
     }
 
-    /// Writes down how far the shared volume is durable, unless that is on record: rot is then told
-    /// from a torn tail. For the owner to call when uploads pause.
+    /// Writes down how far the shared volume is durable, unless that is on record: corruption is
+    /// then told from a torn tail. For the owner to call when uploads pause.
     package func mark() throws(BlobError) {
         try inSync { () throws(BlobError) in
             try syncShared()

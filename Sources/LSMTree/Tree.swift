@@ -18,7 +18,7 @@ import Synchronization
 ///
 /// Order of durability: table data → table sync → directory sync → manifest record → manifest
 /// sync → visible → inputs removed, when no snapshot needs them. A failed sync ends background work
-/// for good and is reported once; a full disk is waited out; a table with rot goes into quarantine,
+/// for good and is reported once; a full disk is waited out; a corrupt table goes into quarantine,
 /// see `Tree+Quarantine.swift`.
 package final class Tree: Sendable {
     struct State {

@@ -5,7 +5,7 @@ import SortedTable
 package enum TreeError: DiskErrorCarrier, Equatable, Sendable, CustomStringConvertible {
     /// The disk failed.
     case disk(DiskError)
-    /// Bytes are not what the format says: rot, or a foreign file.
+    /// Bytes are not what the format says: corruption, or a foreign file.
     case corrupt(file: String, offset: UInt64, expected: String, found: String)
     /// The tables on disk name a keyspace that the options do not.
     case unknownKeyspace(UInt8)

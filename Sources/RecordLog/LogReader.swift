@@ -42,7 +42,7 @@ package final class LogReader: Sendable {
     private static func read(
         _ position: LogPosition, _ file: any File
     ) throws(LogError) -> LogRecord {
-        func rot(_ expected: String, _ found: String) -> LogError {
+        func corruption(_ expected: String, _ found: String) -> LogError {
             .corrupt(file: file.path, offset: position.offset, expected: expected, found: found)
         }
         var raw = try onDisk { () throws(DiskError) in
@@ -53,17 +53,17 @@ package final class LogReader: Sendable {
             bytes.count < RecordFormat.headerBytes ? nil : RecordHeader(bytes)
         }
         guard let header, header.isPlausible(seed: seed) else {
-            throw rot("a record header", "other bytes")
+            throw corruption("a record header", "other bytes")
         }
         let total = RecordFormat.size(payload: header.length)
         if total > raw.count {
             raw = try onDisk { () throws(DiskError) in try file.read(total, at: position.offset) }
         }
-        if raw.count < total { throw rot("\(total) bytes", "\(raw.count)") }
+        if raw.count < total { throw corruption("\(total) bytes", "\(raw.count)") }
         if let (expected, found) = raw.withUnsafeBytes({
             RecordScanner.damage(in: $0, header, seed: seed)
         }) {
-            throw rot(expected, found)
+            throw corruption(expected, found)
         }
         let start = RecordFormat.headerBytes
         return LogRecord(type: header.type, payload: Array(raw[start..<(start + header.length)]))

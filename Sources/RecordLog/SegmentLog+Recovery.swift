@@ -16,12 +16,12 @@ package struct LogRecovery: Equatable, Sendable {
 /// Starting a log.
 ///
 /// 1. The last segment is the one with the highest id whose header is valid. Files above it never
-///    came to life, unless a record in them proves otherwise: rot. That there is no last segment is
-///    rot where the owner knows that there was a log.
+///    came to life, unless a record in them proves otherwise: corruption. That there is no last
+///    segment is corruption where the owner knows that there was a log.
 /// 2. Its records are read up to the first place that does not parse. A mark beyond that place is
-///    rot. Otherwise the tail is torn there.
+///    corruption. Otherwise the tail is torn there.
 /// 3. The segments before it are found through the headers' links, down to the lowest that was not
-///    released. Each must be readable up to the end that its successor states: less is rot.
+///    released. Each must be readable up to the end that its successor states: less is corruption.
 /// 4. The owner sees every record below the last mark, and the last segment's header in any case.
 /// 5. What lies past the last mark may have been read from memory that never reached the platter.
 ///    It is copied to a fresh segment; copies first, sync, then the header that makes them count
@@ -42,7 +42,7 @@ extension SegmentLog {
     ///     about to write. The log keeps it: it must not keep the owner of the log alive.
     ///   - visit: sees every record in order. A segment header comes as type
     ///     ``RecordFormat/segmentHeaderType`` with the owner's bytes.
-    /// - Throws: ``LogError/rot(file:offset:expected:found:)`` when something durable can't be
+    /// - Throws: ``LogError/corrupt(file:offset:expected:found:)`` when something durable can't be
     ///   read.
     package static func recover(
         fileSystem: any FileSystem, directory: String,
@@ -200,7 +200,7 @@ private struct LogStart {
             repeat {
                 guard case .record(let record, let payload, let end) = try scanner.scan(at: offset),
                     end <= found.end || found.end == 0
-                else { throw try rot(&scanner, offset, end: found.end) }
+                else { throw try corruption(&scanner, offset, end: found.end) }
                 let position = LogPosition(segment: id, offset: offset)
                 if offset == 0 {
                     let owner = payload[SegmentHeader.fixedBytes...]
@@ -214,7 +214,7 @@ private struct LogStart {
         }
     }
 
-    private func rot(
+    private func corruption(
         _ scanner: inout RecordScanner, _ offset: UInt64, end: UInt64
     ) throws(LogError) -> LogError {
         switch try scanner.scan(at: offset) {
@@ -238,7 +238,7 @@ private struct LogStart {
         var offset = last.end
         while offset < readableEnd {
             guard case .record(let record, let payload, let end) = try scanner.scan(at: offset)
-            else { throw try rot(&scanner, offset, end: readableEnd) }
+            else { throw try corruption(&scanner, offset, end: readableEnd) }
             if record.type <= RecordFormat.ownerTypeMax { try body(record.type, payload) }
             offset = end
         }

@@ -6,7 +6,8 @@ package struct SegmentLogOptions: Sendable {
     package var segmentBytes: Int
     /// Released files kept for reuse.
     package var recycledMax: Int
-    /// False for a log that was there before: finding no segment that ever lived is rot then.
+    /// False for a log that was there before: finding no segment that ever lived is corruption
+    /// then.
     package var mayBeNew = true
 
     /// Sizes of a log.
@@ -181,8 +182,8 @@ package final class SegmentLog {
     }
 
     /// Writes down how far the log is durable, durably, unless that is on record already. The owner
-    /// calls it after 50 ms without an append: rot in what was synced is then told from a torn
-    /// tail. A segment that is to end does so here, if nothing was appended since.
+    /// calls it after 50 ms without an append: corruption in what was synced is then told from a
+    /// torn tail. A segment that is to end does so here, if nothing was appended since.
     package func mark() throws(LogError) {
         try sync()
         if isEnding, ownerEnd > 0, let next = pool.take(above: last.id) { startSegment(next) }

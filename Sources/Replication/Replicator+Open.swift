@@ -21,7 +21,7 @@ extension Replicator {
     ///   - complete: called on `lane` or `readLane` with what a turn came to; must hand it to
     ///     ``completed(_:)``
     ///     on the owner's lane.
-    /// - Throws: rot, a disk error, or records that make no sense. The node must not start.
+    /// - Throws: corruption, a disk error, or records that make no sense. The node must not start.
     package static func open(
         _ fileSystem: any FileSystem, _ directory: String, groups starts: [GroupStart],
         options: ReplicatorOptions = ReplicatorOptions(), lane: any Lane,

@@ -5,7 +5,7 @@ import Testing
 
 @testable import BlobStore
 
-/// Crashes and rot: exact bytes or an error, never wrong bytes; what was finished stays.
+/// Crashes and corruption: exact bytes or an error, never wrong bytes; what was finished stays.
 @Suite struct BlobStoreCrashTests {
     private static let seedsMax: UInt64 = ProcessEnvironment.value("MAGPIE_LONG") == nil ? 1 : 8
 
@@ -93,15 +93,15 @@ import Testing
             for offset in stride(from: 0, to: size, by: size > 5000 ? 13 : 1) {
                 let copy = disk.copy()
                 copy.flipBit(path, offset: offset, bit: offset % 8)
-                let rotten = try BlobWorld.open(copy, options: Self.options)
+                let corrupt = try BlobWorld.open(copy, options: Self.options)
                 for number in numbers {
                     let hash = BlobWorld.hash(number)
-                    guard rotten.contains(hash) else {
-                        #expect(rotten.damage.contains { $0.file == path }, "\(path) \(offset)")
+                    guard corrupt.contains(hash) else {
+                        #expect(corrupt.damage.contains { $0.file == path }, "\(path) \(offset)")
                         continue
                     }
                     do {
-                        let bytes = try rotten.bytes(hash)
+                        let bytes = try corrupt.bytes(hash)
                         #expect(
                             bytes == BlobWorld.bytes(number, Self.length(number)),
                             "\(path) \(offset)")
@@ -145,7 +145,8 @@ import Testing
         try writer.append(forged)
         _ = try writer.finish(as: BlobWorld.hash(2))
         try store.mark()
-        // The header of the second blob rots: the search for the next record crosses the forgery.
+        // The header of the second blob is corrupted: the search for the next record crosses the
+        // forgery.
         let location = try #require(store.location(BlobWorld.hash(2)))
         disk.flipBit(path, offset: Int(location.offset) + 8, bit: 0)
         let again = try BlobWorld.open(disk, options: Self.options)

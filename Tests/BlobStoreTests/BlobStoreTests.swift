@@ -44,7 +44,7 @@ import Testing
         let store = try BlobWorld.open(disk)
         let location = try BlobWorld.put(store, 1, count: 400_000)
         let path = store.files.path(location.volume)
-        // Rot in page 0 must not be met by a read of page 3.
+        // Corruption in page 0 must not be met by a read of page 3.
         disk.flipBit(
             path, offset: Int(BlobFormat.pageOffset(record: location.offset, index: 0)), bit: 0)
         let range = 200_000..<200_010 as Range<UInt64>
@@ -141,7 +141,7 @@ import Testing
             disk.flipBit(path, offset: Int(location.offset) + 80, bit: 2)
             do {
                 try store.verify(hash)
-                Issue.record("rot was not seen")
+                Issue.record("corruption was not seen")
             } catch {
                 guard case BlobError.corrupt(let damage) = error else { throw error }
                 #expect(damage.file == path && damage.offset == location.offset + 64)

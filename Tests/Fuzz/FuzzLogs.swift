@@ -56,7 +56,7 @@ enum FuzzLogs {
         }
     }
 
-    /// Sealed records: those with possible marks come back as they are; others are rot.
+    /// Sealed records: those with possible marks come back as they are; others are corruption.
     static func records(_ input: [UInt8]) -> FuzzTarget.Outcome {
         var input = FuzzInput(input)
         let isBound = input.byte() % 4 != 0

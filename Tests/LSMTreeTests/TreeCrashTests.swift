@@ -103,8 +103,8 @@ import Testing
         #expect(try Harness.difference(tree.snapshot(), model) == nil)
     }
 
-    @Test("rot in a table is reported by reads, never served")
-    func rot() throws {
+    @Test("corruption in a table is reported by reads, never served")
+    func corruption() throws {
         let fileSystem = SimulatedFileSystem(seed: 3)
         let scheduler = SimulatedScheduler(seed: 3)
         var generator = SplitMix64(seed: 9)

@@ -114,7 +114,8 @@ import Testing
 
     // https://github.com/facebook/rocksdb/issues/7784, /pull/7859: an empty log behind one with a
     // torn end made recovery speak of corruption where there was none.
-    @Test("an empty segment behind a torn one is no corruption, and behind a rotten one no excuse")
+    @Test(
+        "an empty segment behind a torn one is not corruption, and behind a corrupt one no excuse")
     func emptyLogAfterADamagedOne() throws {
         let journal = try Journal(SimulatedFileSystem())
         for number in 1...4 as ClosedRange<UInt64> { try journal.write(number) }
@@ -128,9 +129,9 @@ import Testing
         let bytes = try #require(torn.contents(path))
         torn.setContents(path, Array(bytes[..<(durable + Journal.recordBytes / 2)]))
         #expect(try Journal(torn).seen == [1, 2, 3, 4])
-        let rotten = journal.disk.copy()
-        rotten.flipBit(path, offset: durable / 2, bit: 3)
-        let error = #expect(throws: LogError.self) { try Journal(rotten) }
+        let corrupt = journal.disk.copy()
+        corrupt.flipBit(path, offset: durable / 2, bit: 3)
+        let error = #expect(throws: LogError.self) { try Journal(corrupt) }
         guard case .corrupt(path, _, _, _) = error else {
             Issue.record("\(String(describing: error))")
             return

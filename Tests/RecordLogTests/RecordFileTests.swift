@@ -112,7 +112,7 @@ import Testing
                 defer { disk.flipBit("/m", offset: offset, bit: bit) }
                 do {
                     let (seen, summary) = try Self.read(disk)
-                    #expect(offset >= durable, "rot at \(offset) bit \(bit) was not seen")
+                    #expect(offset >= durable, "corruption at \(offset) bit \(bit) was not seen")
                     #expect(Self.isPrefix(seen, records) && summary.end <= UInt64(offset))
                     #expect(summary.end >= durable)
                 } catch {

@@ -107,7 +107,7 @@ import Testing
         }
     }
 
-    @Test("A missing or wiped segment in the middle is rot")
+    @Test("A missing or wiped segment in the middle is corruption")
     func missing() throws {
         let world = LogWorld(disk: SimulatedFileSystem())
         _ = try world.recover()
@@ -205,8 +205,8 @@ import Testing
         }
     }
 
-    @Test("Batches that were never synced are never called rot, whatever survives of them")
-    func unsyncedIsNotRot() throws {
+    @Test("Batches that were never synced are never called corruption, whatever survives of them")
+    func unsyncedIsNotCorrupt() throws {
         for seed in 0..<200 as Range<UInt64> {
             let world = LogWorld(disk: SimulatedFileSystem(), segmentBytes: 64 * 1024)
             _ = try world.recover()

@@ -202,7 +202,7 @@ struct InstallTests {
         #expect(group.log.baseIndex == 15 && group.log.lastIndex == 15)
     }
 
-    @Test("A gap that stale copies would have closed is no rot")
+    @Test("A gap that stale copies would have closed is not corruption")
     func staleCopies() throws {
         let group = try recover(
             base: 15, term: 4, [Self.entries(21...25, 3)], copies: Self.entries(12...25, 3))

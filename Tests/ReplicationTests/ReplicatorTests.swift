@@ -194,7 +194,7 @@ struct ReplicatorTests {
             node.settle()
         }
         #expect(disk.operationCount == after)
-        // Rot below the mark is never taken for a torn tail.
+        // Corruption below the mark is never taken for a torn tail.
         disk.kill()
         disk.restart()
         let path = try #require(

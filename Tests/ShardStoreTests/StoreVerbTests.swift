@@ -121,7 +121,8 @@ import Testing
     }
 
     @Test(
-        "a log that is gone is rot where tables say that there was one", arguments: [true, false])
+        "a log that is gone is corruption where tables say that there was one",
+        arguments: [true, false])
     func lostLog(isEmptied: Bool) throws {
         let disk = SimulatedFileSystem(seed: 4)
         let scheduler = SimulatedScheduler(seed: 4)

@@ -3,7 +3,7 @@ import Platform
 import SortedTable
 import Testing
 
-@Suite("A rotten table")
+@Suite("A corrupt table")
 struct TableCorruptionTests {
     /// Everything there is to read, or the error.
     private func readAll(

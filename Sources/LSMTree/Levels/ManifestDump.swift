@@ -4,7 +4,7 @@ import SortedTable
 
 /// A manifest as text for people.
 package enum ManifestDump {
-    /// Lines for every record of manifest `id` in `directory`. Throws at rot.
+    /// Lines for every record of manifest `id` in `directory`. Throws on corruption.
     package static func lines(
         fileSystem: any FileSystem, directory: String, id: UInt64
     ) throws(TreeError) -> [String] {

@@ -74,6 +74,7 @@ final class TableStore: Sendable {
             size = try file.size()
         } catch {
             guard error.reason == .notFound else { throw .disk(error) }
+            // The manifest is older than the files: its end is corrupt, or a file was removed.
             throw .corrupt(
                 file: path(summary.fileID), offset: 0, expected: "a table that the manifest lists",
                 found: "no file")

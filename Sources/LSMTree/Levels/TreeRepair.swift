@@ -76,7 +76,7 @@ package struct RepairPlan {
 ///    those whose rows are all in later ones. What can't be known: whether a table was waiting to
 ///    be removed. Its deleted rows are back then; it is named as sharing rows with another.
 ///
-/// What no way brings back: rows of tables that are gone or rotten, and older versions of those
+/// What no way brings back: rows of tables that are gone or corrupt, and older versions of those
 /// rows may show instead. Positions of shards when no record is readable.
 ///
 /// **What it touches.** Tables are never changed. ``write(_:state:)`` makes a second name (hard

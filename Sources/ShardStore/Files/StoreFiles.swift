@@ -69,7 +69,7 @@ final class StoreFiles: @unchecked Sendable {
     ///     whose log could not be trusted any more, are a start for the present one: rows are
     ///     decided.
     ///   - isCheckpoint: a tree alone is opened, whose log is elsewhere; else a log that is gone is
-    ///     rot.
+    ///     corruption.
     ///   - completed: called on the log's lane; hand it to `replicator.completed` on the consensus
     ///     lane.
     ///   - installed: called on a lane of the tree when a cut is durable; hand it to

@@ -159,7 +159,7 @@ struct BlockLoader: Sendable {
             throw corrupt(handle.offset, "a compressed block", "\(payload.count) bytes")
         }
         let count = Int(UInt32(littleEndian: payload.loadUnaligned(as: UInt32.self)))
-        // lz4 cannot expand more than 255 times, so a rotten size cannot reserve much.
+        // lz4 cannot expand more than 255 times, so a corrupt size cannot reserve much.
         guard count > 0, count <= TableFormat.contentBytesMax, count / 255 <= payload.count else {
             throw corrupt(handle.offset, "a content size that lz4 can reach", "\(count)")
         }

@@ -41,7 +41,7 @@ extension RangeTombstone {
 
     static func decode(_ content: UnsafeRawBufferPointer) throws(DecodeError) -> [RangeTombstone] {
         var reader = ByteReader(content)
-        // Each takes three bytes at least, so a rotten count cannot reserve much.
+        // Each takes three bytes at least, so a corrupt count cannot reserve much.
         let count = try reader.readCount(max: content.count / 3)
         var tombstones: [RangeTombstone] = []
         tombstones.reserveCapacity(count)
