@@ -8,6 +8,7 @@ import Synchronization
 /// It stands in the gate of the block cache: what it answers is there until it goes, and so is the
 /// memory of everything that is evicted or replaced meanwhile. So it is for a few look-ups, which
 /// may block on the disk; a ``Snapshot`` is for longer. For one thread.
+/// The server needs iterators too, so it reads snapshots; both share ``ReadPlan``.
 package struct TreeReader: ~Copyable {
     private let epochGuard: EpochGate.Guard
     private let gate: Unmanaged<EpochGate>

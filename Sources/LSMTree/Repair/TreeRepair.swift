@@ -86,6 +86,7 @@ package struct RepairPlan {
 /// leaves the tree as it was.
 ///
 /// For one caller at a time, and never while a node has the tree open.
+/// Only `magpie-dump` repairs; the code is here because it needs the internals of the manifest.
 package struct TreeRepair {
     private let fileSystem: any FileSystem
     private let directory: String

@@ -44,6 +44,7 @@ extension ConsensusLoop {
                     : "the clock of this node agrees with the others again")
         }
         if replicator.isDiskSlow || isClockOff {
+            // A leader with a stalled disk makes every client wait.
             for (shard, replica) in ledReplicas { _ = moveAway(shard, replica) }
             return
         }
