@@ -38,3 +38,8 @@ struct KeyText {
         throw UsageMistake("a key is an identifier or hexadecimal digits, not '\(text)'")
     }
 }
+
+extension UInt64 {
+    /// 16 hexadecimal digits.
+    var hex: String { Swift.withUnsafeBytes(of: bigEndian) { Hex.encode($0) } }
+}

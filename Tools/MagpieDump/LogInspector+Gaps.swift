@@ -82,9 +82,7 @@ extension LogInspector {
         var positions: [GroupID: ShardPosition] = [:]
         for manifest in (try? places.manifests(directory)) ?? [] {
             var state: [UInt8] = []
-            try? ManifestReader.read(
-                fileSystem: places.fileSystem, directory: manifest.directory, id: manifest.id
-            ) { _, edit in state = edit.state ?? state }
+            try? manifest.read { _, edit in state = edit.state ?? state }
             for position in (try? CutStateFormat.decode(state)) ?? [] {
                 positions[position.shard] = position
             }

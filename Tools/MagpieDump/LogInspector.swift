@@ -148,7 +148,7 @@ struct LogInspector {
                 if segments.count > 1 {
                     report.addCorrupt(
                         file: current.path, offset: 0,
-                        expected: "the segment before it, \(TableInspector.hex(header.previous))",
+                        expected: "the segment before it, \(header.previous.hex)",
                         found: "no such living segment")
                 }
                 return
@@ -220,8 +220,8 @@ struct LogInspector {
             let states = header.owner.withUnsafeBytes { owner in
                 try? RaftLogFormat.decode(type: RecordFormat.segmentHeaderType, owner)
             }
-            return "segment header  previous \(TableInspector.hex(header.previous)) up to "
-                + "\(header.previousEnd), first \(TableInspector.hex(header.first))"
+            return "segment header  previous \(header.previous.hex) up to "
+                + "\(header.previousEnd), first \(header.first.hex)"
                 + (states.map { "  " + words($0) } ?? "")
         case RecordFormat.markType: return "mark"
         case RecordFormat.releaseType: return "release"

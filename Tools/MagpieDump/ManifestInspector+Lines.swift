@@ -8,7 +8,7 @@ extension ManifestInspector {
         let kind = edit.isOpening ? (edit.endsOpening ? "last opening" : "opening") : "edit"
         report.add(
             "edit",
-            "  \(offset)  \(kind)  next file \(TableInspector.hex(edit.nextFileID))  "
+            "  \(offset)  \(kind)  next file \(edit.nextFileID.hex)  "
                 + "last sequence \(edit.lastSequence)",
             [
                 ("offset", .number(offset)), ("type", .text(kind)),
@@ -44,7 +44,7 @@ extension ManifestInspector {
             return
         }
         for position in positions {
-            let hash = TableInspector.hex(position.hash)
+            let hash = position.hash.hex
             report.add(
                 "shard",
                 "    shard \(position.shard)  replica \(position.replica)  applied "
@@ -82,7 +82,7 @@ extension ManifestInspector {
                 ("maxSequence", .number(properties.maxSequence)),
                 ("smallest", .text(Hex.encode(summary.smallest))),
                 ("largest", .text(Hex.encode(summary.largest))),
-                ("digest", .text(TableInspector.hex(summary.digest))),
+                ("digest", .text(summary.digest.hex)),
             ])
     }
 

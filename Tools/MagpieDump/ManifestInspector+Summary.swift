@@ -68,8 +68,8 @@ extension ManifestInspector {
     /// runs are counted in edits. A merge whose rows were all hidden writes nothing and counts as a
     /// drop.
     func summarize(_ path: String, every: Int) throws {
-        try each(path) { directory, id, manifest in
-            report.add("file", "\(manifest):", [("file", .text(manifest))])
+        try each(path) { manifest in
+            report.add("file", "\(manifest.path):", [("file", .text(manifest.path))])
             var sizes: [UInt64: UInt64] = [:]
             var run = EditSummary()
             var runStart: UInt64?
@@ -82,9 +82,7 @@ extension ManifestInspector {
                 runStart = nil
             }
             var last: UInt64 = 0
-            try ManifestReader.read(
-                fileSystem: places.fileSystem, directory: directory, id: id
-            ) { offset, edit in
+            try manifest.read { offset, edit in
                 if !edit.isOpening {
                     if run.edits == every { endRun(at: last) }
                     runStart = runStart ?? offset

@@ -18,18 +18,16 @@ struct ManifestInspector {
 
     /// `manifest dump`: every record.
     func dump(_ path: String) throws {
-        try each(path) { directory, id, manifest in
-            report.add("file", "\(manifest):", [("file", .text(manifest))])
-            try ManifestReader.read(
-                fileSystem: places.fileSystem, directory: directory, id: id
-            ) { offset, edit in add(edit, at: offset) }
+        try each(path) { manifest in
+            report.add("file", "\(manifest.path):", [("file", .text(manifest.path))])
+            try manifest.read { offset, edit in add(edit, at: offset) }
         }
     }
 
     /// `manifest check`: every record, and that they add up.
     func check(_ path: String) throws {
-        try each(path) { directory, id, manifest in
-            _ = try checkedShape(directory, id, manifest)
+        try each(path) { manifest in
+            _ = try checkedShape(manifest)
         }
     }
 
@@ -38,10 +36,10 @@ struct ManifestInspector {
     /// `db check`: manifests, the tables they list (presence, size, digest, every block and row),
     /// and the log.
     func checkDatabase(_ path: String) throws {
-        try each(path) { directory, id, manifest in
-            guard let shape = try checkedShape(directory, id, manifest) else { return }
-            for listed in shape.tables { try checkTable(listed, directory, manifest) }
-            try addOrphans(directory, shape)
+        try each(path) { manifest in
+            guard let shape = try checkedShape(manifest) else { return }
+            for listed in shape.tables { try checkTable(listed, manifest) }
+            try addOrphans(manifest.directory, shape)
         }
         if try !places.segments(path).isEmpty, places.names(path) != nil {
             try LogInspector(places: places, report: report).verify(path)
@@ -50,14 +48,15 @@ struct ManifestInspector {
 
     /// `db props`: totals of each keyspace and level.
     func databaseProperties(_ path: String) throws {
-        try each(path) { directory, id, manifest in
-            guard let shape = try shape(directory, id, manifest) else { return }
+        try each(path) { manifest in
+            guard let shape = try shape(manifest) else { return }
             report.add(
                 "tree",
-                "\(directory): \(shape.tables.count) tables, last sequence \(shape.lastSequence), "
-                    + "next file \(TableInspector.hex(shape.nextFileID))",
+                "\(manifest.directory): \(shape.tables.count) tables, last sequence "
+                    + "\(shape.lastSequence), next file \(shape.nextFileID.hex)",
                 [
-                    ("directory", .text(directory)), ("tables", .number(shape.tables.count)),
+                    ("directory", .text(manifest.directory)),
+                    ("tables", .number(shape.tables.count)),
                     ("lastSequence", .number(shape.lastSequence)),
                 ])
             addTotals(shape.tables)
@@ -67,9 +66,9 @@ struct ManifestInspector {
 
     /// `db lsm`: the tables of each level.
     func levels(_ path: String) throws {
-        try each(path) { directory, id, manifest in
-            guard let shape = try shape(directory, id, manifest) else { return }
-            report.add("tree", "\(directory):", [("directory", .text(directory))])
+        try each(path) { manifest in
+            guard let shape = try shape(manifest) else { return }
+            report.add("tree", "\(manifest.directory):", [("directory", .text(manifest.directory))])
             var place: (UInt8, Int)?
             for listed in shape.tables {
                 let keyspace = listed.summary.keyspace
@@ -89,11 +88,9 @@ struct ManifestInspector {
     /// `prefix`, with the rows.
     func find(_ prefix: [UInt8], _ path: String) throws {
         var found = 0
-        try each(path) { directory, id, manifest in
-            report.add("file", "\(manifest):", [("file", .text(manifest))])
-            try ManifestReader.read(
-                fileSystem: places.fileSystem, directory: directory, id: id
-            ) { offset, edit in
+        try each(path) { manifest in
+            report.add("file", "\(manifest.path):", [("file", .text(manifest.path))])
+            try manifest.read { offset, edit in
                 for addition in edit.additions where addition.summary.mayHold(prefix) {
                     report.add(
                         "edit",
@@ -119,43 +116,37 @@ struct ManifestInspector {
 
     // MARK: Walks
 
-    func each(_ path: String, _ body: (String, UInt64, String) throws -> Void) throws {
-        var manifests: [(directory: String, id: UInt64)] = []
+    func each(_ path: String, _ body: (ManifestFile) throws -> Void) throws {
+        var manifests: [ManifestFile] = []
         try report.guarding(path) { manifests = try places.manifests(path) }
         if manifests.isEmpty, report.problems == 0 {
             throw UsageMistake("there is no manifest under \(path)")
         }
-        for (directory, id) in manifests {
-            let manifest = directory + "/" + TableInspector.hex(id) + ".manifest"
-            try report.guarding(manifest) { try body(directory, id, manifest) }
+        for manifest in manifests {
+            try report.guarding(manifest.path) { try body(manifest) }
         }
     }
 
     /// What the manifest adds up to; nil when a record is refused, which is reported.
-    func shape(
-        _ directory: String, _ id: UInt64, _ manifest: String
-    ) throws -> TreeShape? {
+    func shape(_ manifest: ManifestFile) throws -> TreeShape? {
         var shape = TreeShape()
         var isSound = true
-        try ManifestReader.read(fileSystem: places.fileSystem, directory: directory, id: id) {
-            offset, edit in
+        try manifest.read { offset, edit in
             if let problem = shape.apply(edit, at: offset) {
                 isSound = false
                 report.addCorrupt(
-                    file: manifest, offset: offset,
+                    file: manifest.path, offset: offset,
                     expected: "a record that follows on those before", found: problem)
             }
         }
         return isSound ? shape : nil
     }
 
-    private func checkedShape(
-        _ directory: String, _ id: UInt64, _ manifest: String
-    ) throws -> TreeShape? {
-        guard let shape = try shape(directory, id, manifest) else { return nil }
+    private func checkedShape(_ manifest: ManifestFile) throws -> TreeShape? {
+        guard let shape = try shape(manifest) else { return nil }
         for (left, right) in shape.overlaps {
             report.addCorrupt(
-                file: manifest, offset: right.offset,
+                file: manifest.path, offset: right.offset,
                 expected: "\(TableName.make(right.summary.fileID)) above "
                     + "\(TableName.make(left.summary.fileID)) on level \(right.level)",
                 found: "an overlap")
@@ -165,27 +156,26 @@ struct ManifestInspector {
                 _ = try CutStateFormat.decode(state)
             } catch {
                 report.addCorrupt(
-                    file: manifest, offset: 0, expected: "a cut's state", found: "\(error)")
+                    file: manifest.path, offset: 0, expected: "a cut's state", found: "\(error)")
             }
         }
         report.add(
             "manifest",
-            "ok: \(manifest): \(shape.records) records, \(shape.tables.count) tables",
+            "ok: \(manifest.path): \(shape.records) records, \(shape.tables.count) tables",
             [
-                ("file", .text(manifest)), ("records", .number(shape.records)),
+                ("file", .text(manifest.path)), ("records", .number(shape.records)),
                 ("tables", .number(shape.tables.count)),
             ])
         return shape
     }
 
-    private func checkTable(
-        _ listed: TreeShape.Listed, _ directory: String, _ manifest: String
-    ) throws {
-        let path = directory + "/" + TableName.make(listed.summary.fileID)
+    private func checkTable(_ listed: TreeShape.Listed, _ manifest: ManifestFile) throws {
+        let path = manifest.directory + "/" + TableName.make(listed.summary.fileID)
         guard try places.fileSystem.exists(path) else {
             report.addCorrupt(
                 file: path, offset: 0,
-                expected: "the table that \(manifest) lists at \(listed.offset)", found: "no file")
+                expected: "the table that \(manifest.path) lists at \(listed.offset)",
+                found: "no file")
             return
         }
         try report.guarding(path) {
@@ -198,8 +188,8 @@ struct ManifestInspector {
             } else if digest != listed.summary.digest {
                 report.addCorrupt(
                     file: path, offset: 0,
-                    expected: "digest \(TableInspector.hex(listed.summary.digest))",
-                    found: TableInspector.hex(digest))
+                    expected: "digest \(listed.summary.digest.hex)",
+                    found: digest.hex)
             } else if reader.properties != listed.summary.properties {
                 report.addCorrupt(
                     file: path, offset: 0, expected: "the properties that the manifest states",

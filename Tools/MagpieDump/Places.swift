@@ -21,22 +21,19 @@ struct Places {
         try files(path) { Self.id($0, ending: ".log") != nil }
     }
 
-    /// Trees: directories with a `CURRENT`, under the path or the path itself.
-    func trees(_ path: String) throws -> [String] {
-        try files(path) { $0 == "CURRENT" }.map(Self.directory)
-    }
-
-    /// Manifests as (directory, id): of a manifest file itself, or those that `CURRENT` files under
-    /// a directory name.
-    func manifests(_ path: String) throws -> [(directory: String, id: UInt64)] {
+    /// The manifest at the path, or those that `CURRENT` files under it name.
+    func manifests(_ path: String) throws -> [ManifestFile] {
         if let id = Self.id(Self.name(path), ending: ".manifest") {
             try expectExists(path)
-            return [(Self.directory(path), id)]
+            return [ManifestFile(fileSystem: fileSystem, directory: Self.directory(path), id: id)]
         }
-        return try trees(path).compactMap { directory in
-            try ManifestReader.currentID(fileSystem: fileSystem, directory: directory)
-                .map { (directory, $0) }
-        }
+        let trees = try files(path) { $0 == "CURRENT" }.map(Self.directory)
+        return try trees.compactMap(currentManifest)
+    }
+
+    func currentManifest(in directory: String) throws -> ManifestFile? {
+        try ManifestReader.currentID(fileSystem: fileSystem, directory: directory)
+            .map { ManifestFile(fileSystem: fileSystem, directory: directory, id: $0) }
     }
 
     /// The last part of a path.

@@ -69,9 +69,7 @@ struct PositionInspector {
         for manifest in try places.manifests(path) {
             var state: [UInt8]?
             try report.guarding(manifest.directory) {
-                try ManifestReader.read(
-                    fileSystem: places.fileSystem, directory: manifest.directory, id: manifest.id
-                ) { _, edit in state = edit.state ?? state }
+                try manifest.read { _, edit in state = edit.state ?? state }
             }
             for position in (try? CutStateFormat.decode(state ?? [])) ?? [] {
                 shards[position.shard] = Shard(

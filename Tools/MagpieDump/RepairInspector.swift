@@ -146,7 +146,7 @@ struct RepairInspector {
         for (name, why) in history.unreadable { addDamage(tree + "/" + name, "\(why)") }
         if let damage = history.damage {
             addDamage(
-                tree + "/" + TableInspector.hex(history.manifest ?? 0) + ".manifest",
+                tree + "/" + (history.manifest ?? 0).hex + ".manifest",
                 "\(damage); the \(history.records) records before are taken")
         }
     }

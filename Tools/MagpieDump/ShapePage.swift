@@ -202,15 +202,13 @@ extension ManifestInspector {
         if try places.fileSystem.exists(target) {
             throw UsageMistake("\(target) is there already; name a new file")
         }
-        try each(path) { directory, id, manifest in
+        try each(path) { manifest in
             var page = ShapePage(keys: keys)
-            try ManifestReader.read(
-                fileSystem: places.fileSystem, directory: directory, id: id
-            ) { offset, edit in page.take(edit, at: offset) }
+            try manifest.read { offset, edit in page.take(edit, at: offset) }
             let file = try places.fileSystem.open(target, .create)
             defer { file.close() }
-            try file.write(Array(page.html(title: manifest).utf8), at: 0)
-            report.add("page", "\(manifest): written to \(target)", [("file", .text(target))])
+            try file.write(Array(page.html(title: manifest.path).utf8), at: 0)
+            report.add("page", "\(manifest.path): written to \(target)", [("file", .text(target))])
         }
     }
 }

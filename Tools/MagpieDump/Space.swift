@@ -196,12 +196,12 @@ extension TableInspector {
 extension ManifestInspector {
     /// `db space`: the bytes of the tables that the manifest lists.
     func space(_ path: String, by grouping: SpaceGrouping, top: Int) throws {
-        try each(path) { directory, id, manifest in
-            guard let shape = try shape(directory, id, manifest) else { return }
-            report.add("tree", "\(directory):", [("directory", .text(directory))])
+        try each(path) { manifest in
+            guard let shape = try shape(manifest) else { return }
+            report.add("tree", "\(manifest.directory):", [("directory", .text(manifest.directory))])
             var tally = SpaceTally(grouping)
             for listed in shape.tables {
-                let table = directory + "/" + TableName.make(listed.summary.fileID)
+                let table = manifest.directory + "/" + TableName.make(listed.summary.fileID)
                 try report.guarding(table) {
                     try tally.add(tables.open(table), level: listed.level, keys: keys)
                 }

@@ -13,19 +13,19 @@ extension TableInspector {
             if let listed, listed.bytes != reader.bytes || listed.digest != digest {
                 report.addCorrupt(
                     file: path, offset: 0,
-                    expected: "\(listed.bytes) bytes with digest \(Self.hex(listed.digest)), as "
+                    expected: "\(listed.bytes) bytes with digest \(listed.digest.hex), as "
                         + "the manifest says",
-                    found: "\(reader.bytes) bytes with digest \(Self.hex(digest))")
+                    found: "\(reader.bytes) bytes with digest \(digest.hex)")
                 return
             }
             let manifest = listed == nil ? "no manifest lists it" : "as its manifest says"
             report.add(
                 "table",
                 "ok: \(path): \(blocks) blocks, \(reader.bytes) bytes, digest "
-                    + "\(Self.hex(digest)), \(manifest)",
+                    + "\(digest.hex), \(manifest)",
                 [
                     ("file", .text(path)), ("blocks", .number(blocks)),
-                    ("bytes", .number(reader.bytes)), ("digest", .text(Self.hex(digest))),
+                    ("bytes", .number(reader.bytes)), ("digest", .text(digest.hex)),
                     ("isListed", .flag(listed != nil)),
                 ])
         }
@@ -35,7 +35,7 @@ extension TableInspector {
 /// What the manifests beside tables say of them. Each manifest is read once.
 private struct Listings {
     private let places: Places
-    private var byDirectory: [String: [UInt64: TableSummary]] = [:]
+    private var byDirectory: [String: TreeShape] = [:]
 
     init(_ places: Places) { self.places = places }
 
@@ -44,23 +44,10 @@ private struct Listings {
     mutating func summary(of path: String) -> TableSummary? {
         guard let id = TableName.fileID(Places.name(path)) else { return nil }
         let directory = Places.directory(path)
-        if let known = byDirectory[directory] { return known[id] }
-        let listed = (try? read(directory)) ?? [:]
-        byDirectory[directory] = listed
-        return listed[id]
-    }
-
-    private func read(_ directory: String) throws -> [UInt64: TableSummary] {
-        let fileSystem = places.fileSystem
-        guard
-            let current = try ManifestReader.currentID(
-                fileSystem: fileSystem, directory: directory)
-        else { return [:] }
-        var shape = TreeShape()
-        try ManifestReader.read(fileSystem: fileSystem, directory: directory, id: current) {
-            offset, edit in _ = shape.apply(edit, at: offset)
+        if byDirectory[directory] == nil {
+            let shape = try? places.currentManifest(in: directory)?.uncheckedShape()
+            byDirectory[directory] = shape ?? TreeShape()
         }
-        return Dictionary(
-            shape.tables.map { ($0.summary.fileID, $0.summary) }, uniquingKeysWith: { $1 })
+        return byDirectory[directory]?.byID[id]?.summary
     }
 }

@@ -34,11 +34,11 @@ struct TableInspector {
             let rows = reader.properties.rows
             report.add(
                 "table",
-                "ok: \(path): \(rows) rows, \(reader.bytes) bytes, digest \(Self.hex(digest))",
+                "ok: \(path): \(rows) rows, \(reader.bytes) bytes, digest \(digest.hex)",
                 [
                     ("file", .text(path)), ("rows", .number(rows)),
                     ("bytes", .number(reader.bytes)),
-                    ("digest", .text(Self.hex(digest))),
+                    ("digest", .text(digest.hex)),
                 ])
         }
     }
@@ -220,13 +220,8 @@ struct TableInspector {
                 ("contentBytes", .number(block.contentBytes)), ("rows", .number(block.rows)),
                 ("firstKey", .text(Hex.encode(block.firstKey))),
                 ("lastKey", .text(Hex.encode(block.lastKey))),
-                ("checksum", .text(Self.hex(block.checksum))),
+                ("checksum", .text(block.checksum.hex)),
             ])
-    }
-
-    /// 16 hexadecimal digits.
-    static func hex(_ value: UInt64) -> String {
-        Hex.encode(withUnsafeBytes(of: value.bigEndian) { [UInt8]($0) })
     }
 }
 

@@ -22,8 +22,8 @@ struct TreeComparison {
 
     private struct Content {
         let directory: String
-        var tables: [TableSummary] = []
-        var positions: [ShardPosition] = []
+        let tables: [TableSummary]
+        let positions: [ShardPosition]
     }
 
     /// Prints rows and digest of every keyspace.
@@ -80,14 +80,10 @@ struct TreeComparison {
         guard let manifest = manifests.first, manifests.count == 1 else {
             throw UsageMistake("under \(path) there are \(manifests.count) trees, not one")
         }
-        var shape = TreeShape()
-        try ManifestReader.read(
-            fileSystem: places.fileSystem, directory: manifest.directory, id: manifest.id
-        ) { offset, edit in _ = shape.apply(edit, at: offset) }
-        var content = Content(directory: manifest.directory)
-        content.tables = shape.tables.map(\.summary)
-        content.positions = try CutStateFormat.decode(shape.state ?? CutStateFormat.encode([]))
-        return content
+        let shape = try manifest.uncheckedShape()
+        return Content(
+            directory: manifest.directory, tables: shape.tables.map(\.summary),
+            positions: try shape.state.map(CutStateFormat.decode) ?? [])
     }
 
     private func visible(_ content: Content, _ options: KeyspaceOptions) throws -> VisibleRows {
@@ -161,19 +157,19 @@ struct TreeComparison {
             Checksum.xxh3(withUnsafeBytes(of: digest.littleEndian) { [UInt8]($0) }, seed: seed)
         }
         report.add(
-            "digest", "  \(options.name): \(rows) rows, digest \(TableInspector.hex(whole))",
+            "digest", "  \(options.name): \(rows) rows, digest \(whole.hex)",
             [
                 ("keyspace", .text(options.name)), ("rows", .number(rows)),
-                ("digest", .text(TableInspector.hex(whole))),
+                ("digest", .text(whole.hex)),
             ])
         for (range, digest) in digests.enumerated() where digest != 0 {
             let first = range * Self.rangeSlots
             report.add(
                 "range",
-                "    slots \(first)…\(first + Self.rangeSlots - 1): \(TableInspector.hex(digest))",
+                "    slots \(first)…\(first + Self.rangeSlots - 1): \(digest.hex)",
                 [
                     ("keyspace", .text(options.name)), ("firstSlot", .number(first)),
-                    ("digest", .text(TableInspector.hex(digest))),
+                    ("digest", .text(digest.hex)),
                 ])
         }
     }

@@ -12,7 +12,7 @@ struct TreeShape {
         var offset: UInt64
     }
 
-    private var byID: [UInt64: Listed] = [:]
+    private(set) var byID: [UInt64: Listed] = [:]
     private var isOpened = false
     /// Ids from here on are free.
     private(set) var nextFileID: UInt64 = 0
