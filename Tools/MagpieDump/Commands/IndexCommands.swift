@@ -32,9 +32,7 @@ struct IndexCommands: ParsableCommand {
         @OptionGroup var common: CommonOptions
 
         func run() throws {
-            try common.inspectIndexes { inspector in
-                for path in paths { try inspector.check(path) }
-            }
+            try common.inspectIndexes(paths) { try $0.check($1) }
         }
     }
 
@@ -48,9 +46,7 @@ struct IndexCommands: ParsableCommand {
         @OptionGroup var common: CommonOptions
 
         func run() throws {
-            try common.inspectIndexes { inspector in
-                for path in paths { try inspector.manifest(path) }
-            }
+            try common.inspectIndexes(paths) { try $0.manifest($1) }
         }
     }
 
@@ -65,9 +61,7 @@ struct IndexCommands: ParsableCommand {
         @OptionGroup var common: CommonOptions
 
         func run() throws {
-            try common.inspectIndexes { inspector in
-                for path in paths { try inspector.properties(path) }
-            }
+            try common.inspectIndexes(paths) { try $0.properties($1) }
         }
     }
 
@@ -94,10 +88,8 @@ struct IndexCommands: ParsableCommand {
 
         func run() throws {
             let prefix = try IndexInspector.term(prefix)
-            try common.inspectIndexes { inspector in
-                for path in paths {
-                    try inspector.terms(path, prefix: prefix, limit: limit ?? .max)
-                }
+            try common.inspectIndexes(paths) { inspector, path in
+                try inspector.terms(path, prefix: prefix, limit: limit ?? .max)
             }
         }
     }
@@ -123,7 +115,7 @@ struct IndexCommands: ParsableCommand {
 
         func run() throws {
             let term = try IndexInspector.term(term)
-            try common.inspectIndexes { inspector in
+            try common.inspectIndexes([path]) { inspector, path in
                 try inspector.postings(path, of: term, limit: limit ?? .max)
             }
         }
@@ -131,10 +123,11 @@ struct IndexCommands: ParsableCommand {
 }
 
 extension CommonOptions {
-    /// ``inspect(_:)`` for commands about indexes.
-    func inspectIndexes(_ body: (IndexInspector) throws -> Void) throws {
+    /// ``inspect(_:)`` for each path of a command about indexes.
+    func inspectIndexes(_ paths: [String], _ body: (IndexInspector, String) throws -> Void) throws {
         try inspect { places, report, keys in
-            try body(IndexInspector(places: places, report: report, isHex: keys.isHex))
+            let inspector = IndexInspector(places: places, report: report, isHex: keys.isHex)
+            for path in paths { try body(inspector, path) }
         }
     }
 }

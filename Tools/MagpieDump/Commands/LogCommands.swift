@@ -21,10 +21,7 @@ struct LogCommands: ParsableCommand {
         @OptionGroup var common: CommonOptions
 
         func run() throws {
-            try common.inspect { places, report, _ in
-                let inspector = LogInspector(places: places, report: report)
-                for path in paths { try inspector.dump(path, showsPayload: payload) }
-            }
+            try common.inspectLogs(paths) { try $0.dump($1, showsPayload: payload) }
         }
     }
 
@@ -42,10 +39,7 @@ struct LogCommands: ParsableCommand {
         @OptionGroup var common: CommonOptions
 
         func run() throws {
-            try common.inspect { places, report, _ in
-                let inspector = LogInspector(places: places, report: report)
-                for path in paths { try inspector.gaps(path) }
-            }
+            try common.inspectLogs(paths) { try $0.gaps($1) }
         }
     }
 
@@ -61,10 +55,7 @@ struct LogCommands: ParsableCommand {
         @OptionGroup var common: CommonOptions
 
         func run() throws {
-            try common.inspect { places, report, _ in
-                let inspector = LogInspector(places: places, report: report)
-                for path in paths { try inspector.verify(path) }
-            }
+            try common.inspectLogs(paths) { try $0.verify($1) }
         }
     }
 }

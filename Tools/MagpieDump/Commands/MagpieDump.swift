@@ -64,17 +64,27 @@ struct CommonOptions: ParsableArguments {
         if report.problems > 0 { throw ExitCode(1) }
     }
 
-    /// ``inspect(_:)`` for commands about tables.
-    func inspectTables(_ body: (TableInspector) throws -> Void) throws {
+    /// ``inspect(_:)`` for each path of a command about tables.
+    func inspectTables(_ paths: [String], _ body: (TableInspector, String) throws -> Void) throws {
         try inspect { places, report, keys in
-            try body(TableInspector(places: places, report: report, keys: keys))
+            let inspector = TableInspector(places: places, report: report, keys: keys)
+            for path in paths { try body(inspector, path) }
         }
     }
 
-    /// ``inspect(_:)`` for commands about trees.
-    func inspectTrees(_ body: (ManifestInspector) throws -> Void) throws {
+    /// ``inspect(_:)`` for each path of a command about trees.
+    func inspectTrees(_ paths: [String], _ body: (ManifestInspector, String) throws -> Void) throws
+    {
         try inspect { places, report, keys in
-            try body(ManifestInspector(places: places, report: report, keys: keys))
+            let inspector = ManifestInspector(places: places, report: report, keys: keys)
+            for path in paths { try body(inspector, path) }
+        }
+    }
+
+    /// ``inspect(_:)`` for each path of a command about logs.
+    func inspectLogs(_ paths: [String], _ body: (LogInspector, String) throws -> Void) throws {
+        try inspect { places, report, _ in
+            for path in paths { try body(LogInspector(places: places, report: report), path) }
         }
     }
 }

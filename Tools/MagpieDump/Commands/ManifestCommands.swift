@@ -21,9 +21,7 @@ struct ManifestCommands: ParsableCommand {
         @OptionGroup var common: CommonOptions
 
         func run() throws {
-            try common.inspectTrees { inspector in
-                for path in paths { try inspector.dump(path) }
-            }
+            try common.inspectTrees(paths) { try $0.dump($1) }
         }
     }
 
@@ -46,9 +44,7 @@ struct ManifestCommands: ParsableCommand {
         }
 
         func run() throws {
-            try common.inspectTrees { inspector in
-                for path in paths { try inspector.summarize(path, every: every) }
-            }
+            try common.inspectTrees(paths) { try $0.summarize($1, every: every) }
         }
     }
 
@@ -60,9 +56,7 @@ struct ManifestCommands: ParsableCommand {
         @OptionGroup var common: CommonOptions
 
         func run() throws {
-            try common.inspectTrees { inspector in
-                for path in paths { try inspector.check(path) }
-            }
+            try common.inspectTrees(paths) { try $0.check($1) }
         }
     }
 }

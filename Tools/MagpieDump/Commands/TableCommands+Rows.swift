@@ -25,11 +25,9 @@ extension TableCommands {
         func run() throws {
             let lower = try from.map(KeyText.parse)
             let upper = try to.map(KeyText.parse)
-            try common.inspectTables { inspector in
-                for path in paths {
-                    try inspector.scan(
-                        path, from: lower, to: upper, limit: limit ?? .max, showsValues: !keysOnly)
-                }
+            try common.inspectTables(paths) { inspector, path in
+                try inspector.scan(
+                    path, from: lower, to: upper, limit: limit ?? .max, showsValues: !keysOnly)
             }
         }
     }
@@ -49,9 +47,7 @@ extension TableCommands {
 
         func run() throws {
             let prefix = try KeyText.parse(key)
-            try common.inspectTables { inspector in
-                for path in paths { try inspector.find(prefix, path) }
-            }
+            try common.inspectTables(paths) { try $0.find(prefix, $1) }
         }
     }
 
@@ -70,9 +66,7 @@ extension TableCommands {
         @OptionGroup var common: CommonOptions
 
         func run() throws {
-            try common.inspectTables { inspector in
-                for path in paths { try inspector.space(path, by: space.by, top: space.top) }
-            }
+            try common.inspectTables(paths) { try $0.space($1, by: space.by, top: space.top) }
         }
     }
 
@@ -95,9 +89,7 @@ extension TableCommands {
 
         func run() throws {
             let packings = try Packing.parse(blockBytes: blockSizes, encodings: encodings)
-            try common.inspectTables { inspector in
-                for path in paths { try inspector.recompress(path, packings) }
-            }
+            try common.inspectTables(paths) { try $0.recompress($1, packings) }
         }
     }
 }

@@ -28,9 +28,7 @@ struct TableCommands: ParsableCommand {
         @OptionGroup var common: CommonOptions
 
         func run() throws {
-            try common.inspectTables { inspector in
-                for path in paths { try inspector.check(path) }
-            }
+            try common.inspectTables(paths) { try $0.check($1) }
         }
     }
 
@@ -47,9 +45,7 @@ struct TableCommands: ParsableCommand {
         @OptionGroup var common: CommonOptions
 
         func run() throws {
-            try common.inspectTables { inspector in
-                for path in paths { try inspector.verify(path) }
-            }
+            try common.inspectTables(paths) { try $0.verify($1) }
         }
     }
 
@@ -63,9 +59,7 @@ struct TableCommands: ParsableCommand {
         @OptionGroup var common: CommonOptions
 
         func run() throws {
-            try common.inspectTables { inspector in
-                for path in paths { try inspector.raw(path) }
-            }
+            try common.inspectTables(paths) { try $0.raw($1) }
         }
     }
 
@@ -79,9 +73,7 @@ struct TableCommands: ParsableCommand {
         @OptionGroup var common: CommonOptions
 
         func run() throws {
-            try common.inspectTables { inspector in
-                for path in paths { try inspector.layout(path) }
-            }
+            try common.inspectTables(paths) { try $0.layout($1) }
         }
     }
 
@@ -93,9 +85,7 @@ struct TableCommands: ParsableCommand {
         @OptionGroup var common: CommonOptions
 
         func run() throws {
-            try common.inspectTables { inspector in
-                for path in paths { try inspector.properties(path) }
-            }
+            try common.inspectTables(paths) { try $0.properties($1) }
         }
     }
 }

@@ -20,9 +20,7 @@ struct TreeCommands: ParsableCommand {
         @OptionGroup var common: CommonOptions
 
         func run() throws {
-            try common.inspectTrees { inspector in
-                for path in paths { try inspector.checkDatabase(path) }
-            }
+            try common.inspectTrees(paths) { try $0.checkDatabase($1) }
         }
     }
 
@@ -34,9 +32,7 @@ struct TreeCommands: ParsableCommand {
         @OptionGroup var common: CommonOptions
 
         func run() throws {
-            try common.inspectTrees { inspector in
-                for path in paths { try inspector.databaseProperties(path) }
-            }
+            try common.inspectTrees(paths) { try $0.databaseProperties($1) }
         }
     }
 
@@ -60,13 +56,11 @@ struct TreeCommands: ParsableCommand {
         }
 
         func run() throws {
-            try common.inspectTrees { inspector in
-                for path in paths {
-                    if let html {
-                        try inspector.writePage(path, to: html)
-                    } else {
-                        try inspector.levels(path)
-                    }
+            try common.inspectTrees(paths) { inspector, path in
+                if let html {
+                    try inspector.writePage(path, to: html)
+                } else {
+                    try inspector.levels(path)
                 }
             }
         }
@@ -87,9 +81,7 @@ struct TreeCommands: ParsableCommand {
 
         func run() throws {
             let prefix = try KeyText.parse(key)
-            try common.inspectTrees { inspector in
-                for path in paths { try inspector.find(prefix, path) }
-            }
+            try common.inspectTrees(paths) { try $0.find(prefix, $1) }
         }
     }
 
@@ -110,9 +102,7 @@ struct TreeCommands: ParsableCommand {
         @OptionGroup var common: CommonOptions
 
         func run() throws {
-            try common.inspectTrees { inspector in
-                for path in paths { try inspector.space(path, by: space.by, top: space.top) }
-            }
+            try common.inspectTrees(paths) { try $0.space($1, by: space.by, top: space.top) }
         }
     }
 
