@@ -128,7 +128,7 @@ struct IndexInspector {
     func terms(_ path: String, prefix: [UInt8] = [], limit: Int = .max) throws {
         var left = limit
         try eachSegment(path) { path, reader in
-            report.add("file", "\(path):", [("file", .text(path))])
+            report.addHeading(file: path)
             try reader.terms(prefix: prefix) { term in
                 if left == 0 { return false }
                 left -= 1
@@ -154,7 +154,7 @@ struct IndexInspector {
     func postings(_ path: String, of term: [UInt8], limit: Int = .max) throws {
         var left = limit
         try eachSegment(path) { path, reader in
-            report.add("file", "\(path):", [("file", .text(path))])
+            report.addHeading(file: path)
             _ = try reader.postings(of: term) { posting in
                 if left == 0 { return false }
                 left -= 1

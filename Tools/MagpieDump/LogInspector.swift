@@ -172,7 +172,7 @@ struct LogInspector {
         guard let id = Places.id(Places.name(path), ending: ".log") else {
             throw UsageMistake("\(path) is not named as a segment is: 16 hexadecimal digits.log")
         }
-        if announces { report.add("file", "\(path):", [("file", .text(path))]) }
+        if announces { report.addHeading(file: path) }
         var segment = Segment(path: path, id: id)
         try report.guarding(path) {
             let summary = try RecordFileReader.readAll(file, id: id) {

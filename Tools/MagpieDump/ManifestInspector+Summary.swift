@@ -47,20 +47,6 @@ struct EditSummary: Equatable {
             mergeOutputBytes += addedBytes
         }
     }
-
-    static func += (left: inout EditSummary, right: EditSummary) {
-        left.edits += right.edits
-        left.cuts += right.cuts
-        left.flushedTables += right.flushedTables
-        left.flushedBytes += right.flushedBytes
-        left.merges += right.merges
-        left.mergeInputBytes += right.mergeInputBytes
-        left.mergeOutputBytes += right.mergeOutputBytes
-        left.moves += right.moves
-        left.movedBytes += right.movedBytes
-        left.drops += right.drops
-        left.droppedBytes += right.droppedBytes
-    }
 }
 
 extension ManifestInspector {
@@ -69,7 +55,7 @@ extension ManifestInspector {
     /// drop.
     func summarize(_ path: String, every: Int) throws {
         try each(path) { manifest in
-            report.add("file", "\(manifest.path):", [("file", .text(manifest.path))])
+            report.addHeading(file: manifest.path)
             var sizes: [UInt64: UInt64] = [:]
             var run = EditSummary()
             var runStart: UInt64?
@@ -77,7 +63,6 @@ extension ManifestInspector {
             func endRun(at end: UInt64) {
                 guard let start = runStart else { return }
                 add("run", "records \(start)…\(end)", run, start...max(start, end))
-                total += run
                 run = EditSummary()
                 runStart = nil
             }
@@ -87,6 +72,7 @@ extension ManifestInspector {
                     if run.edits == every { endRun(at: last) }
                     runStart = runStart ?? offset
                     run.count(edit, sizes)
+                    total.count(edit, sizes)
                     last = offset
                 }
                 for removal in edit.removals { sizes[removal.fileID] = nil }

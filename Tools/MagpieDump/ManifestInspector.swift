@@ -19,7 +19,7 @@ struct ManifestInspector {
     /// `manifest dump`: every record.
     func dump(_ path: String) throws {
         try each(path) { manifest in
-            report.add("file", "\(manifest.path):", [("file", .text(manifest.path))])
+            report.addHeading(file: manifest.path)
             try manifest.read { offset, edit in add(edit, at: offset) }
         }
     }
@@ -89,7 +89,7 @@ struct ManifestInspector {
     func find(_ prefix: [UInt8], _ path: String) throws {
         var found = 0
         try each(path) { manifest in
-            report.add("file", "\(manifest.path):", [("file", .text(manifest.path))])
+            report.addHeading(file: manifest.path)
             try manifest.read { offset, edit in
                 for addition in edit.additions where addition.summary.mayHold(prefix) {
                     report.add(

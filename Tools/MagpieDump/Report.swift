@@ -25,6 +25,11 @@ final class Report {
         sink(isJSON ? JSON.object([("kind", .text(kind))] + fields()).line : words())
     }
 
+    /// Names the file that the next findings are about.
+    func addHeading(file: String) {
+        add("file", "\(file):", [("file", .text(file))])
+    }
+
     /// Corruption: names file and offset.
     func addCorrupt(file: String, offset: UInt64, expected: String, found: String) {
         problems += 1
@@ -41,29 +46,23 @@ final class Report {
     func guarding(_ file: String, _ body: () throws -> Void) throws {
         do {
             try body()
-        } catch TableError.corrupt(let file, let offset, let expected, let found) {
-            addCorrupt(file: file, offset: offset, expected: expected, found: found)
-        } catch TreeError.corrupt(let file, let offset, let expected, let found) {
-            addCorrupt(file: file, offset: offset, expected: expected, found: found)
-        } catch LogError.corrupt(let file, let offset, let expected, let found) {
+        } catch TableError.corrupt(let file, let offset, let expected, let found),
+            TreeError.corrupt(let file, let offset, let expected, let found),
+            SearchError.corrupt(let file, let offset, let expected, let found),
+            LogError.corrupt(let file, let offset, let expected, let found)
+        {
             addCorrupt(file: file, offset: offset, expected: expected, found: found)
         } catch LogError.rejected(let position, let why) {
             addCorrupt(
                 file: file, offset: position.offset, expected: "a record that makes sense",
                 found: why)
-        } catch SearchError.corrupt(let file, let offset, let expected, let found) {
-            addCorrupt(file: file, offset: offset, expected: expected, found: found)
         } catch SearchError.otherFormat(let file, let version) {
             addCorrupt(
                 file: file, offset: 0, expected: "a version of the format that this tool reads",
                 found: "version \(version)")
-        } catch TableError.disk(let error) {
-            try add(error)
-        } catch TreeError.disk(let error) {
-            try add(error)
-        } catch LogError.disk(let error) {
-            try add(error)
-        } catch SearchError.disk(let error) {
+        } catch TableError.disk(let error), TreeError.disk(let error), LogError.disk(let error),
+            SearchError.disk(let error)
+        {
             try add(error)
         } catch let error as DiskError {
             try add(error)

@@ -56,15 +56,14 @@ struct TableInspector {
         var left = limit
         try each(path) { path, reader in
             if left == 0 { return }
-            report.add("file", "\(path):", [("file", .text(path))])
-            addTombstones(reader)
+            report.addHeading(file: path)
+            for tombstone in reader.rangeTombstones {
+                add(tombstone, keyspace: reader.properties.keyspace)
+            }
             let iterator = reader.makeIterator()
             if let from {
                 let key = InternalKey.makeSeek(userKey: from)
-                let moved = key.withUnsafeBytes { raw in
-                    Result { () throws(TableError) in try iterator.seek(internalKey: raw) }
-                }
-                try moved.get()
+                try key.withUnsafeBytes { try iterator.seek(internalKey: $0) }
             } else {
                 try iterator.seekToFirst()
             }
@@ -81,7 +80,7 @@ struct TableInspector {
     /// `sst raw`: every block and row with its place.
     func raw(_ path: String) throws {
         try each(path) { path, reader in
-            report.add("file", "\(path):", [("file", .text(path))])
+            report.addHeading(file: path)
             let keyspace = reader.properties.keyspace
             try TableDump.write(
                 reader, keyText: { keys.describe($0, keyspace: keyspace) },
@@ -110,7 +109,7 @@ struct TableInspector {
     /// `sst layout`: the map of blocks.
     func layout(_ path: String) throws {
         try each(path) { path, reader in
-            report.add("file", "\(path):", [("file", .text(path))])
+            report.addHeading(file: path)
             let keyspace = reader.properties.keyspace
             let layout = try reader.layout()
             for block in layout.blocks {
@@ -123,38 +122,29 @@ struct TableInspector {
     }
 
     /// `sst find`: all versions of all keys that start with `prefix`, and the range tombstones
-    /// over them. Answers how many rows there are.
-    @discardableResult
-    func find(_ prefix: [UInt8], _ path: String, label: String? = nil) throws -> Int {
-        var found = 0
-        try each(path) { path, reader in
-            found += try find(prefix, in: reader, label: label ?? path)
-        }
-        return found
+    /// over them.
+    func find(_ prefix: [UInt8], _ path: String) throws {
+        try each(path) { path, reader in _ = try find(prefix, in: reader, label: path) }
     }
 
-    /// The same in one open table.
+    /// The same in one open table; returns how many it found.
     func find(_ prefix: [UInt8], in reader: TableReader, label: String) throws -> Int {
         var found = 0
-        let isKnown = try prefix.withUnsafeBytes { raw in
-            Result { () throws(TableError) in try reader.mayContain(prefix: raw) }
-        }.get()
+        let isKnown = try prefix.withUnsafeBytes { try reader.mayContain(prefix: $0) }
         for tombstone in reader.rangeTombstones
         where tombstone.touches(prefix) {
-            if found == 0 { report.add("file", "\(label):", [("file", .text(label))]) }
+            if found == 0 { report.addHeading(file: label) }
             found += 1
             add(tombstone, keyspace: reader.properties.keyspace)
         }
         guard isKnown else { return found }
         let iterator = reader.makeIterator()
         let key = InternalKey.makeSeek(userKey: prefix)
-        try key.withUnsafeBytes { raw in
-            Result { () throws(TableError) in try iterator.seek(internalKey: raw) }
-        }.get()
+        try key.withUnsafeBytes { try iterator.seek(internalKey: $0) }
         while iterator.isValid {
             let userKey = [UInt8](InternalKey.userKey(iterator.key))
             guard userKey.starts(with: prefix) else { break }
-            if found == 0 { report.add("file", "\(label):", [("file", .text(label))]) }
+            if found == 0 { report.addHeading(file: label) }
             found += 1
             addRow(iterator, userKey, reader, showsValues: true)
             try iterator.next()
@@ -181,12 +171,6 @@ struct TableInspector {
                 ("sequence", .number(sequence)), ("type", .text(kind)),
                 ("bytes", .number(iterator.value.count)),
             ] + (showsValues ? [("value", .text(value))] : []))
-    }
-
-    private func addTombstones(_ reader: TableReader) {
-        for tombstone in reader.rangeTombstones {
-            add(tombstone, keyspace: reader.properties.keyspace)
-        }
     }
 
     private func add(_ tombstone: RangeTombstone, keyspace: UInt8) {
