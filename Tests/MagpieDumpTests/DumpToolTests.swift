@@ -172,8 +172,7 @@ struct DumpToolTests {
 
     @Test("quotes JSON text")
     func quotes() {
-        let line = JSON.object([("a", .list([.text("\"\\\n\u{1}é"), .flag(true), .number(3)]))])
-            .line
-        #expect(line == "{\"a\":[\"\\\"\\\\\\n\\u0001é\",true,3]}")
+        let object: JSONObject = ["a": JSONList(["\"\\\n\u{1}é", true, 3])]
+        #expect(object.json == "{\"a\":[\"\\\"\\\\\\n\\u0001é\",true,3]}")
     }
 }

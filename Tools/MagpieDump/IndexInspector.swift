@@ -57,10 +57,7 @@ struct IndexInspector {
                 report.add(
                     "deadList",
                     "ok: \(path): \(dead.count) of \(dead.documents) documents are dead",
-                    [
-                        ("file", .text(path)), ("dead", .number(dead.count)),
-                        ("documents", .number(dead.documents)),
-                    ])
+                    ["file": path, "dead": dead.count, "documents": dead.documents])
             }
         } else {
             for directory in try indexes(path) { try checkIndex(directory) }
@@ -89,7 +86,7 @@ struct IndexInspector {
             for name in try index.strangers() {
                 report.add(
                     "orphan", "orphan: \(directory)/\(name): the manifest does not name it",
-                    [("file", .text("\(directory)/\(name)"))])
+                    ["file": "\(directory)/\(name)"])
             }
         }
     }
@@ -120,7 +117,7 @@ struct IndexInspector {
             }
             report.add(
                 "properties", "\(path):\n" + lines.joined(separator: "\n"),
-                [("file", .text(path))] + fields.map { ($0.name, .number($0.value)) })
+                ["file": path] + JSONObject(members: fields.map { ($0.name, $0.value) }))
         }
     }
 
@@ -132,14 +129,12 @@ struct IndexInspector {
             try reader.terms(prefix: prefix) { term in
                 if left == 0 { return false }
                 left -= 1
-                var fields: [(String, JSON)] = [
-                    ("term", .text(words(term.bytes))),
-                    ("bytes", .text(Hex.encode(term.bytes))),
-                    ("documents", .number(term.documents)),
-                    ("listBytes", .number(term.listBytes)),
+                var fields: JSONObject = [
+                    "term": words(term.bytes), "bytes": Hex.encode(term.bytes),
+                    "documents": term.documents, "listBytes": term.listBytes,
                 ]
                 let meaning = filter(term.bytes)
-                if let meaning { fields.append(("filter", .text(meaning))) }
+                if let meaning { fields.members.append(("filter", meaning)) }
                 report.add(
                     "term",
                     "  \(words(term.bytes))  \(term.documents) documents, \(term.listBytes) bytes"
@@ -183,9 +178,8 @@ struct IndexInspector {
                 + (dead.map { ", \($0) of them dead" } ?? "")
                 + ", \(reader.termCount) terms, \(reader.summary.bytes) bytes",
             [
-                ("file", .text(path)), ("documents", .number(documents)),
-                ("dead", .number(dead ?? 0)), ("terms", .number(reader.termCount)),
-                ("bytes", .number(reader.summary.bytes)),
+                "file": path, "documents": documents, "dead": dead ?? 0, "terms": reader.termCount,
+                "bytes": reader.summary.bytes,
             ])
     }
 
@@ -197,11 +191,9 @@ struct IndexInspector {
                 + "\(index.tokens.tokenizer), Unicode \(index.tokens.unicode), cursor "
                 + (cursor.isEmpty ? "empty" : cursor),
             [
-                ("file", .text(file)), ("generation", .number(index.generation)),
-                ("nextFileID", .number(index.nextFileID)),
-                ("tokenizer", .number(UInt64(index.tokens.tokenizer))),
-                ("unicode", .number(UInt64(index.tokens.unicode))), ("cursor", .text(cursor)),
-                ("segments", .number(index.segments.count)),
+                "file": file, "generation": index.generation, "nextFileID": index.nextFileID,
+                "tokenizer": index.tokens.tokenizer, "unicode": index.tokens.unicode,
+                "cursor": cursor, "segments": index.segments.count,
             ])
     }
 
@@ -213,11 +205,9 @@ struct IndexInspector {
                 + "\(summary.bytes) bytes, times \(summary.minTime) to \(summary.maxTime)"
                 + (segment.files.count > 1 ? ", \(segment.files[1])" : ""),
             [
-                ("name", .text(segment.files[0])),
-                ("documents", .number(UInt64(summary.documents))),
-                ("dead", .number(segment.dead)), ("deadVersion", .number(segment.deadVersion)),
-                ("bytes", .number(summary.bytes)), ("minTime", .number(summary.minTime)),
-                ("maxTime", .number(summary.maxTime)),
+                "name": segment.files[0], "documents": summary.documents, "dead": segment.dead,
+                "deadVersion": segment.deadVersion, "bytes": summary.bytes,
+                "minTime": summary.minTime, "maxTime": summary.maxTime,
             ])
     }
 
@@ -232,12 +222,9 @@ struct IndexInspector {
             "  #\(posting.number)  \(words(document.key))  by \(sender)  at \(document.time) ms  "
                 + "flags \(document.flags.rawValue)\(positions)",
             [
-                ("number", .number(UInt64(posting.number))),
-                ("conversation", .text("\(conversation(document.key))")),
-                ("seq", .number(document.key.seq)), ("sender", .text("\(sender)")),
-                ("timeMs", .number(document.time)),
-                ("flags", .number(UInt64(document.flags.rawValue))),
-                ("positions", .list(posting.positions.map { .number(UInt64($0)) })),
+                "number": posting.number, "conversation": "\(conversation(document.key))",
+                "seq": document.key.seq, "sender": "\(sender)", "timeMs": document.time,
+                "flags": document.flags.rawValue, "positions": JSONList(posting.positions),
             ])
     }
 

@@ -98,8 +98,8 @@ extension LogInspector {
             "\(segment.path): records up to \(segment.end), proved durable up to \(segment.mark), "
                 + "\(unproved) bytes unproved",
             [
-                ("file", .text(segment.path)), ("end", .number(segment.end)),
-                ("mark", .number(segment.mark)), ("unprovedBytes", .number(unproved)),
+                "file": segment.path, "end": segment.end, "mark": segment.mark,
+                "unprovedBytes": unproved,
             ])
     }
 
@@ -112,30 +112,24 @@ extension LogInspector {
                 + "\(coverage.base.index)/\(coverage.base.term)  term \(coverage.hardState.term) "
                 + "vote \(vote == 0 ? "none" : "\(vote)"), \(coverage.replaced) replaced or copied",
             [
-                ("group", .number(UInt64(group))), ("replica", .number(coverage.replica)),
-                ("first", .number(coverage.entries?.lowerBound ?? 0)),
-                ("last", .number(coverage.entries?.upperBound ?? 0)),
-                ("baseIndex", .number(coverage.base.index)),
-                ("baseTerm", .number(coverage.base.term)),
-                ("term", .number(coverage.hardState.term)), ("vote", .number(vote)),
-                ("replaced", .number(coverage.replaced)),
+                "group": group, "replica": coverage.replica,
+                "first": coverage.entries?.lowerBound ?? 0,
+                "last": coverage.entries?.upperBound ?? 0, "baseIndex": coverage.base.index,
+                "baseTerm": coverage.base.term, "term": coverage.hardState.term, "vote": vote,
+                "replaced": coverage.replaced,
             ])
         for run in coverage.runs {
             report.add(
                 "term", "  term \(run.term): \(run.first)…\(run.last)",
-                [
-                    ("group", .number(UInt64(group))), ("term", .number(run.term)),
-                    ("first", .number(run.first)), ("last", .number(run.last)),
-                ])
+                ["group": group, "term": run.term, "first": run.first, "last": run.last])
         }
         for hole in coverage.holes {
             report.add(
                 "hole",
                 "  hole: \(hole.first)…\(hole.last), before \(hole.segment) at \(hole.offset)",
                 [
-                    ("group", .number(UInt64(group))), ("first", .number(hole.first)),
-                    ("last", .number(hole.last)), ("file", .text(hole.segment)),
-                    ("offset", .number(hole.offset)),
+                    "group": group, "first": hole.first, "last": hole.last, "file": hole.segment,
+                    "offset": hole.offset,
                 ])
         }
     }

@@ -55,10 +55,8 @@ struct LogInspector {
                 let bytes = showsPayload ? "\n    " + Hex.encode(payload) : ""
                 report.add(
                     "record", "  \(offset)  \(words)  \(payload.count) bytes\(bytes)",
-                    [
-                        ("offset", .number(offset)), ("type", .number(UInt64(type))),
-                        ("words", .text(words)), ("bytes", .number(payload.count)),
-                    ] + (showsPayload ? [("payload", .text(Hex.encode(payload)))] : []))
+                    ["offset": offset, "type": type, "words": words, "bytes": payload.count]
+                        + (showsPayload ? ["payload": Hex.encode(payload)] : [:]))
             }
             addEnd(segment)
         }
@@ -73,7 +71,7 @@ struct LogInspector {
             if reusable.contains(path) {
                 report.add(
                     "reusable", "for reuse: \(path): no part of the log any more",
-                    [("file", .text(path))])
+                    ["file": path])
                 continue
             }
             let segment = try read(path, announces: false) { _, type, payload in
@@ -206,9 +204,8 @@ struct LogInspector {
             "\(life): \(segment.path): \(segment.records) records up to \(segment.end), "
                 + "durable mark \(segment.mark), then \(segment.cutBytes) bytes without records",
             [
-                ("file", .text(segment.path)), ("isAlive", .flag(segment.header != nil)),
-                ("records", .number(segment.records)), ("end", .number(segment.end)),
-                ("mark", .number(segment.mark)), ("cutBytes", .number(segment.cutBytes)),
+                "file": segment.path, "isAlive": segment.header != nil, "records": segment.records,
+                "end": segment.end, "mark": segment.mark, "cutBytes": segment.cutBytes,
             ])
     }
 

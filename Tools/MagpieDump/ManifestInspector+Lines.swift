@@ -11,9 +11,8 @@ extension ManifestInspector {
             "  \(offset)  \(kind)  next file \(edit.nextFileID.hex)  "
                 + "last sequence \(edit.lastSequence)",
             [
-                ("offset", .number(offset)), ("type", .text(kind)),
-                ("nextFileID", .number(edit.nextFileID)),
-                ("lastSequence", .number(edit.lastSequence)),
+                "offset": offset, "type": kind, "nextFileID": edit.nextFileID,
+                "lastSequence": edit.lastSequence,
             ])
         addState(edit.state)
         for removal in edit.removals {
@@ -21,10 +20,7 @@ extension ManifestInspector {
             let keyspace = KeyText.keyspaceName(removal.keyspace)
             report.add(
                 "remove", "    remove \(name)  \(keyspace) level \(removal.level)",
-                [
-                    ("table", .text(name)), ("keyspace", .text(keyspace)),
-                    ("level", .number(UInt64(removal.level))),
-                ])
+                ["table": name, "keyspace": keyspace, "level": removal.level])
         }
         for addition in edit.additions {
             add(
@@ -40,7 +36,7 @@ extension ManifestInspector {
         guard let positions = try? CutStateFormat.decode(state) else {
             report.add(
                 "state", "    state of \(state.count) bytes: \(Hex.encode(state.prefix(64)))",
-                [("bytes", .number(state.count)), ("state", .text(Hex.encode(state)))])
+                ["bytes": state.count, "state": Hex.encode(state)])
             return
         }
         for position in positions {
@@ -50,10 +46,8 @@ extension ManifestInspector {
                 "    shard \(position.shard)  replica \(position.replica)  applied "
                     + "\(position.index)/\(position.term)  hash \(hash)",
                 [
-                    ("shard", .number(UInt64(position.shard))),
-                    ("replica", .number(position.replica)), ("index", .number(position.index)),
-                    ("term", .number(position.term)),
-                    ("hash", .text(hash)),
+                    "shard": position.shard, "replica": position.replica, "index": position.index,
+                    "term": position.term, "hash": hash,
                 ])
         }
     }
@@ -74,15 +68,11 @@ extension ManifestInspector {
                 + "\(properties.minSequence)…\(properties.maxSequence)\n"
                 + "      \(first) … \(last)",
             [
-                ("table", .text(name)), ("keyspace", .text(keyspace)),
-                ("level", .number(listed.level)), ("bytes", .number(summary.bytes)),
-                ("rows", .number(properties.rows)), ("deletes", .number(properties.deletes)),
-                ("rangeDeletes", .number(properties.rangeDeletes)),
-                ("minSequence", .number(properties.minSequence)),
-                ("maxSequence", .number(properties.maxSequence)),
-                ("smallest", .text(Hex.encode(summary.smallest))),
-                ("largest", .text(Hex.encode(summary.largest))),
-                ("digest", .text(summary.digest.hex)),
+                "table": name, "keyspace": keyspace, "level": listed.level, "bytes": summary.bytes,
+                "rows": properties.rows, "deletes": properties.deletes,
+                "rangeDeletes": properties.rangeDeletes, "minSequence": properties.minSequence,
+                "maxSequence": properties.maxSequence, "smallest": Hex.encode(summary.smallest),
+                "largest": Hex.encode(summary.largest), "digest": summary.digest.hex,
             ])
     }
 
@@ -110,12 +100,10 @@ extension ManifestInspector {
                     + "\(sum(\.properties.deletes)) deletes, "
                     + "\(sum(\.properties.rangeDeletes)) range deletes",
                 [
-                    ("keyspace", .text(name)), ("level", .number(level)),
-                    ("tables", .number(group.count)), ("bytes", .number(bytes)),
-                    ("rawBytes", .number(raw)), ("filterBytes", .number(filters)),
-                    ("rows", .number(sum(\.properties.rows))),
-                    ("deletes", .number(sum(\.properties.deletes))),
-                    ("rangeDeletes", .number(sum(\.properties.rangeDeletes))),
+                    "keyspace": name, "level": level, "tables": group.count, "bytes": bytes,
+                    "rawBytes": raw, "filterBytes": filters, "rows": sum(\.properties.rows),
+                    "deletes": sum(\.properties.deletes),
+                    "rangeDeletes": sum(\.properties.rangeDeletes),
                 ])
         }
     }

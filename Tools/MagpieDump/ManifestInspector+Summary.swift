@@ -98,17 +98,14 @@ extension ManifestInspector {
                 + "\(summary.movedBytes) bytes, \(summary.drops) drops of "
                 + "\(summary.droppedBytes) bytes, write amplification "
                 + (amplification.map(Decimals.text) ?? "unknown"),
-            (range.map { [("from", .number($0.lowerBound)), ("to", .number($0.upperBound))] } ?? [])
+            (range.map { ["from": $0.lowerBound, "to": $0.upperBound] } ?? [:])
                 + [
-                    ("edits", .number(summary.edits)), ("cuts", .number(summary.cuts)),
-                    ("flushedTables", .number(summary.flushedTables)),
-                    ("flushedBytes", .number(summary.flushedBytes)),
-                    ("merges", .number(summary.merges)),
-                    ("mergeInputBytes", .number(summary.mergeInputBytes)),
-                    ("mergeOutputBytes", .number(summary.mergeOutputBytes)),
-                    ("moves", .number(summary.moves)), ("movedBytes", .number(summary.movedBytes)),
-                    ("drops", .number(summary.drops)),
-                    ("droppedBytes", .number(summary.droppedBytes)),
-                ] + (amplification.map { [("writeAmplification", .real($0))] } ?? []))
+                    "edits": summary.edits, "cuts": summary.cuts,
+                    "flushedTables": summary.flushedTables, "flushedBytes": summary.flushedBytes,
+                    "merges": summary.merges, "mergeInputBytes": summary.mergeInputBytes,
+                    "mergeOutputBytes": summary.mergeOutputBytes, "moves": summary.moves,
+                    "movedBytes": summary.movedBytes, "drops": summary.drops,
+                    "droppedBytes": summary.droppedBytes,
+                ] + (amplification.map { ["writeAmplification": $0] } ?? [:]))
     }
 }

@@ -55,9 +55,8 @@ struct ManifestInspector {
                 "\(manifest.directory): \(shape.tables.count) tables, last sequence "
                     + "\(shape.lastSequence), next file \(shape.nextFileID.hex)",
                 [
-                    ("directory", .text(manifest.directory)),
-                    ("tables", .number(shape.tables.count)),
-                    ("lastSequence", .number(shape.lastSequence)),
+                    "directory": manifest.directory, "tables": shape.tables.count,
+                    "lastSequence": shape.lastSequence,
                 ])
             addTotals(shape.tables)
             addState(shape.state)
@@ -68,7 +67,7 @@ struct ManifestInspector {
     func levels(_ path: String) throws {
         try each(path) { manifest in
             guard let shape = try shape(manifest) else { return }
-            report.add("tree", "\(manifest.directory):", [("directory", .text(manifest.directory))])
+            report.add("tree", "\(manifest.directory):", ["directory": manifest.directory])
             var place: (UInt8, Int)?
             for listed in shape.tables {
                 let keyspace = listed.summary.keyspace
@@ -77,7 +76,7 @@ struct ManifestInspector {
                     let name = KeyText.keyspaceName(keyspace)
                     report.add(
                         "level", "  \(name) level \(listed.level)",
-                        [("keyspace", .text(name)), ("level", .number(listed.level))])
+                        ["keyspace": name, "level": listed.level])
                 }
                 add(listed)
             }
@@ -98,9 +97,8 @@ struct ManifestInspector {
                             + "\(KeyText.keyspaceName(addition.summary.keyspace)) level "
                             + "\(addition.level)",
                         [
-                            ("offset", .number(offset)),
-                            ("table", .text(TableName.make(addition.summary.fileID))),
-                            ("level", .number(UInt64(addition.level))),
+                            "offset": offset, "table": TableName.make(addition.summary.fileID),
+                            "level": addition.level,
                         ])
                 }
             }
@@ -111,7 +109,7 @@ struct ManifestInspector {
                 found += try tables.find(prefix, in: reader, label: table)
             }
         }
-        report.add("found", "\(found) rows and range deletes", [("found", .number(found))])
+        report.add("found", "\(found) rows and range deletes", ["found": found])
     }
 
     // MARK: Walks
@@ -162,10 +160,7 @@ struct ManifestInspector {
         report.add(
             "manifest",
             "ok: \(manifest.path): \(shape.records) records, \(shape.tables.count) tables",
-            [
-                ("file", .text(manifest.path)), ("records", .number(shape.records)),
-                ("tables", .number(shape.tables.count)),
-            ])
+            ["file": manifest.path, "records": shape.records, "tables": shape.tables.count])
         return shape
     }
 
@@ -195,7 +190,7 @@ struct ManifestInspector {
                     file: path, offset: 0, expected: "the properties that the manifest states",
                     found: "others")
             } else {
-                report.add("table", "ok: \(path)", [("file", .text(path))])
+                report.add("table", "ok: \(path)", ["file": path])
             }
         }
     }
@@ -206,7 +201,7 @@ struct ManifestInspector {
             guard let id = TableName.fileID(name), !listed.contains(id) else { continue }
             report.add(
                 "orphan", "orphan: \(directory)/\(name): no manifest lists it",
-                [("file", .text(directory + "/" + name))])
+                ["file": directory + "/" + name])
         }
     }
 }

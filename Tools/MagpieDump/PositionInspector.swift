@@ -27,7 +27,7 @@ struct PositionInspector {
         var best: [GroupID: (index: LogIndex, term: Term, path: String)] = [:]
         for path in paths {
             let shards = try read(path)
-            report.add("directory", "\(path):", [("directory", .text(path))])
+            report.add("directory", "\(path):", ["directory": path])
             for id in shards.keys.sorted() {
                 guard let shard = shards[id] else { continue }
                 add(id, shard)
@@ -43,10 +43,7 @@ struct PositionInspector {
             report.add(
                 "longest",
                 "shard \(id): \(winner.path) has most, up to \(winner.index)/\(winner.term)",
-                [
-                    ("shard", .number(UInt64(id))), ("directory", .text(winner.path)),
-                    ("index", .number(winner.index)), ("term", .number(winner.term)),
-                ])
+                ["shard": id, "directory": winner.path, "index": winner.index, "term": winner.term])
         }
     }
 
@@ -57,10 +54,9 @@ struct PositionInspector {
                 + "  log \(shard.lastIndex)/\(shard.lastTerm)  term \(shard.term)"
                 + "  replica \(shard.replica) of node \(shard.replica >> 48)",
             [
-                ("shard", .number(UInt64(id))), ("applied", .number(shard.appliedIndex)),
-                ("appliedTerm", .number(shard.appliedTerm)), ("last", .number(shard.lastIndex)),
-                ("lastTerm", .number(shard.lastTerm)), ("term", .number(shard.term)),
-                ("replica", .number(shard.replica)), ("node", .number(shard.replica >> 48)),
+                "shard": id, "applied": shard.appliedIndex, "appliedTerm": shard.appliedTerm,
+                "last": shard.lastIndex, "lastTerm": shard.lastTerm, "term": shard.term,
+                "replica": shard.replica, "node": shard.replica >> 48,
             ])
     }
 

@@ -41,7 +41,7 @@ struct RepairInspector {
         guard repair.isDamaged || wishes.source == .tables || !wishes.leftOut.isEmpty else {
             report.add(
                 "sound", "\(tree) needs no repair: its manifest and all tables are whole",
-                [("directory", .text(tree))])
+                ["directory": tree])
             return
         }
         let coverage = try logCoverage(data)
@@ -63,7 +63,7 @@ struct RepairInspector {
             "written",
             "written: \(outcome.manifest), and CURRENT names it. What was there before has second "
                 + "names in \(outcome.aside); remove that when all is well",
-            [("manifest", .text(outcome.manifest)), ("aside", .text(outcome.aside))])
+            ["manifest": outcome.manifest, "aside": outcome.aside])
     }
 
     // MARK: Places
@@ -153,7 +153,7 @@ struct RepairInspector {
 
     private func addDamage(_ file: String, _ what: String) {
         report.add(
-            "damage", "damaged: \(file): \(what)", [("file", .text(file)), ("what", .text(what))])
+            "damage", "damaged: \(file): \(what)", ["file": file, "what": what])
     }
 
     private func addPlan(_ plan: RepairPlan, _ repair: TreeRepair, _ tree: String) {
@@ -166,8 +166,8 @@ struct RepairInspector {
             "\(tree): a manifest with \(plan.tables.count) tables, \(how), last sequence "
                 + "\(plan.lastSequence):",
             [
-                ("directory", .text(tree)), ("tables", .number(plan.tables.count)),
-                ("isExact", .flag(plan.isExact)), ("lastSequence", .number(plan.lastSequence)),
+                "directory": tree, "tables": plan.tables.count, "isExact": plan.isExact,
+                "lastSequence": plan.lastSequence,
             ])
         let lines = ManifestInspector(places: places, report: report, keys: keys)
         for table in plan.tables {
@@ -187,7 +187,7 @@ struct RepairInspector {
                 "note",
                 "  The levels are found from the rows. If a table of these was waiting to "
                     + "be removed, "
-                    + "rows of it that were deleted are back.", [])
+                    + "rows of it that were deleted are back.", [:])
         }
     }
 
@@ -199,7 +199,7 @@ struct RepairInspector {
                 + "about to be "
                 + "replaced, and what was deleted since may be back. --leave-out \(name) does "
                 + "without it",
-            [("table", .text(name)), ("rows", .number(table.repeatedRows))])
+            ["table": name, "rows": table.repeatedRows])
     }
 
     private func addUnused(_ plan: RepairPlan, _ tree: String) {
@@ -218,10 +218,9 @@ struct RepairInspector {
                     + "\(summary.properties.minSequence)…\(summary.properties.maxSequence): "
                     + words,
                 [
-                    ("file", .text("\(tree)/\(name)")), ("why", .text("\(why)")),
-                    ("rows", .number(summary.properties.rows)),
-                    ("minSequence", .number(summary.properties.minSequence)),
-                    ("maxSequence", .number(summary.properties.maxSequence)),
+                    "file": "\(tree)/\(name)", "why": "\(why)", "rows": summary.properties.rows,
+                    "minSequence": summary.properties.minSequence,
+                    "maxSequence": summary.properties.maxSequence,
                 ])
         }
     }

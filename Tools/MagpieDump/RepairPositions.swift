@@ -121,7 +121,7 @@ struct RepairPositions {
     }
 
     private func advise(_ report: Report, _ text: String) {
-        report.add("advice", text, [("text", .text(text))])
+        report.add("advice", text, ["text": text])
     }
 
     private static func meaning(_ standing: Standing) -> String {
@@ -157,11 +157,11 @@ struct RepairPositions {
                 + (line.position.map { "applied \($0.index)/\($0.term), \(line.standing)" }
                     ?? "position lost") + "; " + words,
             [
-                ("shard", .number(UInt64(line.shard))), ("standing", .text(line.standing.rawValue)),
-                ("index", .number(index)), ("term", .number(line.position?.term ?? 0)),
-                ("logFirst", .number(line.coverage?.entries?.lowerBound ?? 0)),
-                ("logLast", .number(line.coverage?.entries?.upperBound ?? 0)),
-                ("isCovered", .flag(line.coverage != nil && missing == nil)),
+                "shard": line.shard, "standing": line.standing.rawValue, "index": index,
+                "term": line.position?.term ?? 0,
+                "logFirst": line.coverage?.entries?.lowerBound ?? 0,
+                "logLast": line.coverage?.entries?.upperBound ?? 0,
+                "isCovered": line.coverage != nil && missing == nil,
             ])
         if let missing {
             let isInTables = (line.coverage?.base.index ?? 0) >= missing.upperBound

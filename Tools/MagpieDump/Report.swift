@@ -19,15 +19,14 @@ final class Report {
 
     /// One finding: in words, or as an object whose `kind` says what it is.
     func add(
-        _ kind: String, _ words: @autoclosure () -> String,
-        _ fields: @autoclosure () -> [(String, JSON)]
+        _ kind: String, _ words: @autoclosure () -> String, _ fields: @autoclosure () -> JSONObject
     ) {
-        sink(isJSON ? JSON.object([("kind", .text(kind))] + fields()).line : words())
+        sink(isJSON ? (["kind": kind] + fields()).json : words())
     }
 
     /// Names the file that the next findings are about.
     func addHeading(file: String) {
-        add("file", "\(file):", [("file", .text(file))])
+        add("file", "\(file):", ["file": file])
     }
 
     /// Corruption: names file and offset.
@@ -36,10 +35,7 @@ final class Report {
         add(
             "corrupt",
             "corrupt: \(file) at offset \(offset): expected \(expected), found \(found)",
-            [
-                ("file", .text(file)), ("offset", .number(offset)),
-                ("expected", .text(expected)), ("found", .text(found)),
-            ])
+            ["file": file, "offset": offset, "expected": expected, "found": found])
     }
 
     /// Runs `body`; corruption is reported and the walk goes on, everything else is thrown.

@@ -6,8 +6,8 @@ import SortedTable
 /// slider. It stands alone: data, style and script are in it, and it loads nothing.
 struct ShapePage {
     private let keys: KeyText
-    private var tables: [UInt64: JSON] = [:]
-    private var edits: [JSON] = []
+    private var tables: [UInt64: JSONObject] = [:]
+    private var edits: [JSONObject] = []
     /// All bounds of tables, by keyspace: a box reaches from the rank of its first key to that of
     /// its last, since keys themselves are no distances.
     private var bounds: [UInt8: Set<[UInt8]>] = [:]
@@ -19,17 +19,13 @@ struct ShapePage {
     mutating func take(_ edit: ManifestEdit, at offset: UInt64) {
         for addition in edit.additions { take(addition.summary) }
         let added = edit.additions.map { addition in
-            JSON.list([
-                .text(TableName.make(addition.summary.fileID)), .number(UInt64(addition.level)),
-            ])
+            JSONList([TableName.make(addition.summary.fileID), addition.level])
         }
-        let removed = edit.removals.map { JSON.text(TableName.make($0.fileID)) }
-        edits.append(
-            .object([
-                ("offset", .number(offset)),
-                ("label", .text(Self.label(edit))),
-                ("add", .list(added)), ("remove", .list(removed)),
-            ]))
+        let removed = edit.removals.map { TableName.make($0.fileID) }
+        edits.append([
+            "offset": offset, "label": Self.label(edit),
+            "add": JSONList(added), "remove": JSONList(removed),
+        ])
     }
 
     private mutating func take(_ summary: TableSummary) {
@@ -38,15 +34,14 @@ struct ShapePage {
         let last = [UInt8](summary.largestUserKey)
         bounds[summary.keyspace, default: []].formUnion([first, last])
         spans[summary.fileID] = (summary.keyspace, first, last)
-        tables[summary.fileID] = .object([
-            ("keyspace", .text(KeyText.keyspaceName(summary.keyspace))),
-            ("bytes", .number(summary.bytes)), ("rows", .number(summary.properties.rows)),
-            ("deletes", .number(summary.properties.deletes)),
-            ("rangeDeletes", .number(summary.properties.rangeDeletes)),
-            ("maxSequence", .number(summary.properties.maxSequence)),
-            ("first", .text(keys.describe(first, keyspace: summary.keyspace))),
-            ("last", .text(keys.describe(last, keyspace: summary.keyspace))),
-        ])
+        tables[summary.fileID] = [
+            "keyspace": KeyText.keyspaceName(summary.keyspace), "bytes": summary.bytes,
+            "rows": summary.properties.rows, "deletes": summary.properties.deletes,
+            "rangeDeletes": summary.properties.rangeDeletes,
+            "maxSequence": summary.properties.maxSequence,
+            "first": keys.describe(first, keyspace: summary.keyspace),
+            "last": keys.describe(last, keyspace: summary.keyspace),
+        ]
     }
 
     private static func label(_ edit: ManifestEdit) -> String {
@@ -66,22 +61,19 @@ struct ShapePage {
             ranks[keyspace] = Dictionary(
                 sorted.enumerated().map { ($1, $0) }, uniquingKeysWith: { $1 })
         }
-        let boxes = tables.keys.sorted().compactMap { id -> (String, JSON)? in
-            guard let span = spans[id], let table = tables[id], let known = ranks[span.keyspace],
-                case .object(let fields) = table
+        let boxes = tables.keys.sorted().compactMap { id -> (String, JSONObject)? in
+            guard let span = spans[id], let table = tables[id], let known = ranks[span.keyspace]
             else { return nil }
-            let place = [
-                ("from", JSON.number(known[span.first] ?? 0)),
-                ("to", JSON.number(known[span.last] ?? 0)),
-                ("width", JSON.number(known.count)),
+            let place: JSONObject = [
+                "from": known[span.first] ?? 0, "to": known[span.last] ?? 0, "width": known.count,
             ]
-            return (TableName.make(id), .object(fields + place))
+            return (TableName.make(id), table + place)
         }
-        let data = JSON.object([
-            ("title", .text(title)), ("tables", .object(boxes)), ("edits", .list(edits)),
-        ])
+        let data: JSONObject = [
+            "title": title, "tables": JSONObject(members: boxes), "edits": JSONList(edits),
+        ]
         // What stands in a script must not end it.
-        let safe = data.line.split(separator: "<", omittingEmptySubsequences: false)
+        let safe = data.json.split(separator: "<", omittingEmptySubsequences: false)
             .joined(separator: "\\u003c")
         return Self.head + safe + Self.tail
     }
@@ -208,7 +200,7 @@ extension ManifestInspector {
             let file = try places.fileSystem.open(target, .create)
             defer { file.close() }
             try file.write(Array(page.html(title: manifest.path).utf8), at: 0)
-            report.add("page", "\(manifest.path): written to \(target)", [("file", .text(target))])
+            report.add("page", "\(manifest.path): written to \(target)", ["file": target])
         }
     }
 }

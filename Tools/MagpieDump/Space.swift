@@ -175,10 +175,9 @@ extension Report {
                 + "values \(share.valueBytes), \(share.rows) rows, \(share.deletes) deletes, "
                 + "\(share.rangeDeletes) range deletes",
             [
-                ("name", .text(name)), ("tableBytes", .number(table)),
-                ("overheadBytes", .number(overhead)), ("keyBytes", .number(share.keyBytes)),
-                ("valueBytes", .number(share.valueBytes)), ("rows", .number(share.rows)),
-                ("deletes", .number(share.deletes)), ("rangeDeletes", .number(share.rangeDeletes)),
+                "name": name, "tableBytes": table, "overheadBytes": overhead,
+                "keyBytes": share.keyBytes, "valueBytes": share.valueBytes, "rows": share.rows,
+                "deletes": share.deletes, "rangeDeletes": share.rangeDeletes,
             ])
     }
 }
@@ -198,7 +197,7 @@ extension ManifestInspector {
     func space(_ path: String, by grouping: SpaceGrouping, top: Int) throws {
         try each(path) { manifest in
             guard let shape = try shape(manifest) else { return }
-            report.add("tree", "\(manifest.directory):", [("directory", .text(manifest.directory))])
+            report.add("tree", "\(manifest.directory):", ["directory": manifest.directory])
             var tally = SpaceTally(grouping)
             for listed in shape.tables {
                 let table = manifest.directory + "/" + TableName.make(listed.summary.fileID)

@@ -41,10 +41,7 @@ extension TableInspector {
             let raw = properties.rawKeyBytes + properties.rawValueBytes
             report.add(
                 "file", "\(path): \(reader.bytes) bytes, \(raw) bytes of keys and values",
-                [
-                    ("file", .text(path)), ("bytes", .number(reader.bytes)),
-                    ("rawBytes", .number(raw)),
-                ])
+                ["file": path, "bytes": reader.bytes, "rawBytes": raw])
             for packing in packings { try recompress(reader, packing, raw: raw, clock) }
         }
     }
@@ -79,16 +76,13 @@ extension TableInspector {
                 + "\(properties.refusedBlocks) refused, write \(Decimals.text(seconds.write)) s, "
                 + "read \(Decimals.text(seconds.read)) s",
             [
-                ("blockBytes", .number(packing.blockBytes)),
-                ("encoding", .text(packing.isCompressed ? "lz4" : "raw")),
-                ("bytes", .number(summary.bytes)), ("ratio", .real(ratio)),
-                ("dataBytes", .number(properties.dataBytes)),
-                ("indexBytes", .number(properties.indexBytes)),
-                ("filterBytes", .number(properties.filterBytes)),
-                ("dataBlocks", .number(properties.dataBlocks)),
-                ("compressedBlocks", .number(properties.compressedBlocks)),
-                ("refusedBlocks", .number(properties.refusedBlocks)),
-                ("writeSeconds", .real(seconds.write)), ("readSeconds", .real(seconds.read)),
+                "blockBytes": packing.blockBytes, "encoding": packing.isCompressed ? "lz4" : "raw",
+                "bytes": summary.bytes, "ratio": ratio, "dataBytes": properties.dataBytes,
+                "indexBytes": properties.indexBytes, "filterBytes": properties.filterBytes,
+                "dataBlocks": properties.dataBlocks,
+                "compressedBlocks": properties.compressedBlocks,
+                "refusedBlocks": properties.refusedBlocks, "writeSeconds": seconds.write,
+                "readSeconds": seconds.read,
             ])
     }
 

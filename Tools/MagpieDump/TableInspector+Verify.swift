@@ -24,9 +24,8 @@ extension TableInspector {
                 "ok: \(path): \(blocks) blocks, \(reader.bytes) bytes, digest "
                     + "\(digest.hex), \(manifest)",
                 [
-                    ("file", .text(path)), ("blocks", .number(blocks)),
-                    ("bytes", .number(reader.bytes)), ("digest", .text(digest.hex)),
-                    ("isListed", .flag(listed != nil)),
+                    "file": path, "blocks": blocks, "bytes": reader.bytes, "digest": digest.hex,
+                    "isListed": listed != nil,
                 ])
         }
     }

@@ -35,11 +35,7 @@ struct TableInspector {
             report.add(
                 "table",
                 "ok: \(path): \(rows) rows, \(reader.bytes) bytes, digest \(digest.hex)",
-                [
-                    ("file", .text(path)), ("rows", .number(rows)),
-                    ("bytes", .number(reader.bytes)),
-                    ("digest", .text(digest.hex)),
-                ])
+                ["file": path, "rows": rows, "bytes": reader.bytes, "digest": digest.hex])
         }
     }
 
@@ -84,7 +80,7 @@ struct TableInspector {
             let keyspace = reader.properties.keyspace
             try TableDump.write(
                 reader, keyText: { keys.describe($0, keyspace: keyspace) },
-                { line in report.add("line", line, [("text", .text(line))]) })
+                { line in report.add("line", line, ["text": line]) })
         }
     }
 
@@ -97,12 +93,14 @@ struct TableInspector {
             let lines = fields.map { name, value in
                 "  " + name + String(repeating: " ", count: width - name.count + 2) + value
             }
+            let members: [(String, any JSONValue)] = fields.map { name, value in
+                if let number = UInt64(value) { (name, number) } else { (name, value) }
+            }
             report.add(
                 "properties",
                 "\(path) (\(keyspace), \(reader.bytes) bytes):\n" + lines.joined(separator: "\n"),
-                [("file", .text(path)), ("keyspaceName", .text(keyspace))]
-                    + fields.map { ($0.name, UInt64($0.value).map(JSON.number) ?? .text($0.value)) }
-            )
+                ["file": path, "keyspaceName": keyspace]
+                    + JSONObject(members: members))
         }
     }
 
@@ -117,7 +115,7 @@ struct TableInspector {
             }
             report.add(
                 "footer", "  \(layout.footerOffset)  footer, ends at \(layout.bytes)",
-                [("offset", .number(layout.footerOffset)), ("end", .number(layout.bytes))])
+                ["offset": layout.footerOffset, "end": layout.bytes])
         }
     }
 
@@ -167,10 +165,9 @@ struct TableInspector {
             "  \(words)  seq \(sequence) \(kind)  \(iterator.value.count) bytes"
                 + (value.isEmpty ? "" : "  \(value)"),
             [
-                ("key", .text(Hex.encode(userKey))), ("words", .text(words)),
-                ("sequence", .number(sequence)), ("type", .text(kind)),
-                ("bytes", .number(iterator.value.count)),
-            ] + (showsValues ? [("value", .text(value))] : []))
+                "key": Hex.encode(userKey), "words": words, "sequence": sequence, "type": kind,
+                "bytes": iterator.value.count,
+            ] + (showsValues ? ["value": value] : [:]))
     }
 
     private func add(_ tombstone: RangeTombstone, keyspace: UInt8) {
@@ -180,9 +177,8 @@ struct TableInspector {
             "rangeDelete",
             "  range delete from \(lower) to before \(upper)  seq \(tombstone.sequence)",
             [
-                ("lower", .text(Hex.encode(tombstone.lower))),
-                ("upper", .text(Hex.encode(tombstone.upper))),
-                ("sequence", .number(tombstone.sequence)),
+                "lower": Hex.encode(tombstone.lower), "upper": Hex.encode(tombstone.upper),
+                "sequence": tombstone.sequence,
             ])
     }
 
@@ -198,13 +194,10 @@ struct TableInspector {
             "  \(block.handle.offset)  \(block.role)  \(block.handle.bytes) bytes "
                 + "\(block.encoding), \(block.contentBytes) expanded, \(block.rows) rows\(range)",
             [
-                ("offset", .number(block.handle.offset)), ("role", .text("\(block.role)")),
-                ("bytes", .number(UInt64(block.handle.bytes))),
-                ("encoding", .text("\(block.encoding)")),
-                ("contentBytes", .number(block.contentBytes)), ("rows", .number(block.rows)),
-                ("firstKey", .text(Hex.encode(block.firstKey))),
-                ("lastKey", .text(Hex.encode(block.lastKey))),
-                ("checksum", .text(block.checksum.hex)),
+                "offset": block.handle.offset, "role": "\(block.role)", "bytes": block.handle.bytes,
+                "encoding": "\(block.encoding)", "contentBytes": block.contentBytes,
+                "rows": block.rows, "firstKey": Hex.encode(block.firstKey),
+                "lastKey": Hex.encode(block.lastKey), "checksum": block.checksum.hex,
             ])
     }
 }

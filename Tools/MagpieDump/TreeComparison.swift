@@ -59,7 +59,7 @@ struct TreeComparison {
                     "positions",
                     "The positions differ: rows of the entries between them differ too, and prove "
                         + "nothing.",
-                    [("areEqual", .flag(false))])
+                    ["areEqual": false])
             }
             for options in KeySchema.all {
                 let count = try compare(left, right, options, shown: shown)
@@ -118,10 +118,7 @@ struct TreeComparison {
         }
         report.add(
             "compared", "  \(options.name): \(rows) keys, \(differences) differ",
-            [
-                ("keyspace", .text(options.name)), ("keys", .number(rows)),
-                ("differences", .number(differences)),
-            ])
+            ["keyspace": options.name, "keys": rows, "differences": differences])
         return differences
     }
 
@@ -145,9 +142,7 @@ struct TreeComparison {
     private func add(_ content: Content) {
         report.add(
             "tree", "\(content.directory): \(content.tables.count) tables",
-            [
-                ("directory", .text(content.directory)), ("tables", .number(content.tables.count)),
-            ])
+            ["directory": content.directory, "tables": content.tables.count])
         ManifestInspector(places: places, report: report, keys: keys)
             .addState(CutStateFormat.encode(content.positions))
     }
@@ -158,19 +153,13 @@ struct TreeComparison {
         }
         report.add(
             "digest", "  \(options.name): \(rows) rows, digest \(whole.hex)",
-            [
-                ("keyspace", .text(options.name)), ("rows", .number(rows)),
-                ("digest", .text(whole.hex)),
-            ])
+            ["keyspace": options.name, "rows": rows, "digest": whole.hex])
         for (range, digest) in digests.enumerated() where digest != 0 {
             let first = range * Self.rangeSlots
             report.add(
                 "range",
                 "    slots \(first)…\(first + Self.rangeSlots - 1): \(digest.hex)",
-                [
-                    ("keyspace", .text(options.name)), ("firstSlot", .number(first)),
-                    ("digest", .text(digest.hex)),
-                ])
+                ["keyspace": options.name, "firstSlot": first, "digest": digest.hex])
         }
     }
 
@@ -178,9 +167,6 @@ struct TreeComparison {
         let words = keys.describe(key, keyspace: options.keyspace.rawValue)
         report.add(
             "difference", "    \(words): \(what)",
-            [
-                ("keyspace", .text(options.name)), ("key", .text(Hex.encode(key))),
-                ("words", .text(words)), ("what", .text(what)),
-            ])
+            ["keyspace": options.name, "key": Hex.encode(key), "words": words, "what": what])
     }
 }
