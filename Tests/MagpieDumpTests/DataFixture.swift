@@ -66,18 +66,8 @@ struct DataFixture {
         log.close()
     }
 
-    /// Runs `body` and gives the lines it reported and how many of them were corruption.
-    func run(
-        json: Bool = false, _ body: (Places, Report) throws -> Void
-    ) throws -> (lines: [String], problems: Int) {
-        let collected = Collected()
-        let report = Report(isJSON: json) { collected.lines.append($0) }
-        try body(Places(disk), report)
-        return (collected.lines, report.problems)
-    }
-
     func checkDatabase() throws -> (lines: [String], problems: Int) {
-        try run { try ManifestInspector(places: $0, report: $1).checkDatabase("/data") }
+        try disk.inspect { try ManifestInspector(places: $0, report: $1).checkDatabase("/data") }
     }
 
     /// Files of one ending.
@@ -86,6 +76,14 @@ struct DataFixture {
     }
 }
 
-final class Collected {
-    var lines: [String] = []
+extension SimulatedFileSystem {
+    /// Runs `body` and gives the lines it reported and how many of them were corruption.
+    func inspect(
+        json: Bool = false, _ body: (Places, Report) throws -> Void
+    ) throws -> (lines: [String], problems: Int) {
+        var lines: [String] = []
+        let report = Report(isJSON: json) { lines.append($0) }
+        try body(Places(self), report)
+        return (lines, report.problems)
+    }
 }

@@ -40,7 +40,7 @@ struct DumpToolTests {
         let path = data.files(".log")[0]
         for offset in stride(from: 100, to: 3000, by: 131) {
             data.disk.flipBit(path, offset: offset, bit: 3)
-            let (lines, problems) = try data.run {
+            let (lines, problems) = try data.disk.inspect {
                 try LogInspector(places: $0, report: $1).verify("/data/log")
             }
             #expect(problems >= 1, "offset \(offset): \(lines)")
@@ -57,7 +57,7 @@ struct DumpToolTests {
         // Zeros from the middle on: nothing in this file proves that there was more.
         bytes.replaceSubrange(2000..., with: repeatElement(0, count: bytes.count - 2000))
         data.disk.setContents(path, bytes)
-        let (lines, problems) = try data.run {
+        let (lines, problems) = try data.disk.inspect {
             try LogInspector(places: $0, report: $1).verify("/data/log")
         }
         #expect(problems == 1, "\(lines)")
@@ -69,7 +69,7 @@ struct DumpToolTests {
         let data = try DataFixture()
         let manifest = data.files(".manifest")[0]
         data.disk.flipBit(manifest, offset: 30, bit: 1)
-        let (lines, problems) = try data.run {
+        let (lines, problems) = try data.disk.inspect {
             try ManifestInspector(places: $0, report: $1).check("/data")
         }
         #expect(problems == 1 && lines[0].hasPrefix("corrupt: \(manifest) at offset "), "\(lines)")
@@ -90,7 +90,7 @@ struct DumpToolTests {
         let data = try DataFixture()
         let prefix = try KeyText.parse("\(data.first)")
         #expect(KeySchema.entry(data.first, 1).starts(with: prefix))
-        let (lines, problems) = try data.run {
+        let (lines, problems) = try data.disk.inspect {
             try ManifestInspector(places: $0, report: $1).find(prefix, "/data")
         }
         #expect(problems == 0)
@@ -106,11 +106,11 @@ struct DumpToolTests {
         let table = data.files(".sst")[0]
         let from = KeySchema.entry(data.first, 5)
         let to = KeySchema.entry(data.first, 9)
-        let (lines, _) = try data.run {
+        let (lines, _) = try data.disk.inspect {
             try TableInspector(places: $0, report: $1).scan(table, from: from, to: to)
         }
         #expect(lines.count == 5 && lines[1].contains("seq 5  seq "), "\(lines)")
-        let (rows, _) = try data.run(json: true) {
+        let (rows, _) = try data.disk.inspect(json: true) {
             try TableInspector(places: $0, report: $1).scan(table, from: from, limit: 2)
         }
         let value = Hex.encode(Array("message 5".utf8))
@@ -122,7 +122,7 @@ struct DumpToolTests {
     @Test("has something to say with every command", arguments: [false, true])
     func dumps(json: Bool) throws {
         let data = try DataFixture()
-        let lines = try data.run(json: json) { places, report in
+        let lines = try data.disk.inspect(json: json) { places, report in
             let tables = TableInspector(places: places, report: report)
             try tables.check("/data")
             try tables.raw("/data")
@@ -152,16 +152,18 @@ struct DumpToolTests {
     func refusesWrongUse() throws {
         let data = try DataFixture()
         #expect(throws: UsageMistake.self) {
-            try data.run { try TableInspector(places: $0, report: $1).check("/nowhere") }
+            try data.disk.inspect { try TableInspector(places: $0, report: $1).check("/nowhere") }
         }
         #expect(throws: UsageMistake.self) {
-            try data.run { try TableInspector(places: $0, report: $1).check("/data/log") }
+            try data.disk.inspect { try TableInspector(places: $0, report: $1).check("/data/log") }
         }
         #expect(throws: UsageMistake.self) {
-            try data.run { try LogInspector(places: $0, report: $1).verify("/data/tree") }
+            try data.disk.inspect { try LogInspector(places: $0, report: $1).verify("/data/tree") }
         }
         #expect(throws: UsageMistake.self) {
-            try data.run { try ManifestInspector(places: $0, report: $1).check("/data/log") }
+            try data.disk.inspect {
+                try ManifestInspector(places: $0, report: $1).check("/data/log")
+            }
         }
         for text in ["", "0x", "abc", "hello", "8a6e0804-2bd0-4672-b79d"] {
             #expect(throws: UsageMistake.self, "\(text)") { try KeyText.parse(text) }

@@ -46,13 +46,7 @@ struct LogCommandTests {
     func findsMissingEntries() throws {
         let data = try RepairFixture(seed: 7, cuts: 4)
         try data.writeLog(5...9, base: 4)
-        func gaps() throws -> (lines: [String], problems: Int) {
-            let collected = Collected()
-            let report = Report(isJSON: false) { collected.lines.append($0) }
-            try LogInspector(places: Places(data.disk), report: report).gaps("/data")
-            return (collected.lines, report.problems)
-        }
-        let clean = try gaps()
+        let clean = try data.disk.inspect { try LogInspector(places: $0, report: $1).gaps("/data") }
         #expect(clean.problems == 0, "\(clean.lines)")
         #expect(clean.lines.contains { $0.hasPrefix("group 3  replica 7  entries 5…9  base 4/1") })
         #expect(clean.lines.contains { $0 == "  term 1: 5…9" })
@@ -60,10 +54,10 @@ struct LogCommandTests {
 
         let holed = try RepairFixture(seed: 7, cuts: 4)
         try holed.writeLog(7...9, base: 4)
-        let collected = Collected()
-        let report = Report(isJSON: false) { collected.lines.append($0) }
-        try LogInspector(places: Places(holed.disk), report: report).gaps("/data/log")
-        #expect(report.problems == 1, "\(collected.lines)")
-        #expect(collected.lines.contains { $0.contains("expected entries 5…6 of group 3") })
+        let report = try holed.disk.inspect {
+            try LogInspector(places: $0, report: $1).gaps("/data/log")
+        }
+        #expect(report.problems == 1, "\(report.lines)")
+        #expect(report.lines.contains { $0.contains("expected entries 5…6 of group 3") })
     }
 }

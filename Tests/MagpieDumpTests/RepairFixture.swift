@@ -166,10 +166,9 @@ struct RepairFixture {
     func repair(
         _ wishes: RepairInspector.Wishes = .init(writes: true), json: Bool = false
     ) throws -> (lines: [String], problems: Int) {
-        let collected = Collected()
-        let report = Report(isJSON: json) { collected.lines.append($0) }
-        try RepairInspector(places: Places(disk), report: report).repair("/data", wishes)
-        return (collected.lines, report.problems)
+        try disk.inspect(json: json) {
+            try RepairInspector(places: $0, report: $1).repair("/data", wishes)
+        }
     }
 
     /// Files of one ending, without what was set aside.

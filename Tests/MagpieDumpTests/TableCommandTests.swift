@@ -13,7 +13,7 @@ struct TableCommandTests {
     @Test("verify compares the digest with the manifest's")
     func verifies() throws {
         let data = try DataFixture()
-        let (lines, problems) = try data.run {
+        let (lines, problems) = try data.disk.inspect {
             try TableInspector(places: $0, report: $1).verify("/data")
         }
         #expect(problems == 0 && lines.count == 2, "\(lines)")
@@ -30,7 +30,9 @@ struct TableCommandTests {
         }
         _ = try writer.finish()
         data.disk.setContents(table, try other.read(1 << 20, at: 0))
-        let after = try data.run { try TableInspector(places: $0, report: $1).verify("/data") }
+        let after = try data.disk.inspect {
+            try TableInspector(places: $0, report: $1).verify("/data")
+        }
         #expect(after.problems == 1, "\(after.lines)")
         #expect(after.lines.contains { $0.hasPrefix("corrupt: \(table) at offset 0") })
     }
@@ -42,7 +44,7 @@ struct TableCommandTests {
         let size = data.disk.contents(path)?.count ?? 0
         for offset in stride(from: 3, to: size, by: 97) {
             data.disk.flipBit(path, offset: offset, bit: offset % 8)
-            let (lines, problems) = try data.run {
+            let (lines, problems) = try data.disk.inspect {
                 try TableInspector(places: $0, report: $1).verify("/data")
             }
             #expect(problems == 1, "offset \(offset): \(lines)")
@@ -68,7 +70,7 @@ struct TableCommandTests {
         let before = data.files(".sst").map { data.disk.contents($0) }
         let packings = try Packing.parse(blockBytes: "256,16384", encodings: "raw,lz4")
         #expect(packings.count == 4)
-        let (lines, problems) = try data.run(json: true) {
+        let (lines, problems) = try data.disk.inspect(json: true) {
             try TableInspector(places: $0, report: $1).recompress("/data", packings)
         }
         #expect(problems == 0)
@@ -87,7 +89,7 @@ struct TableCommandTests {
         "space adds up to the files, whatever it is grouped by", arguments: SpaceGrouping.allCases)
     func accountsForAllBytes(grouping: SpaceGrouping) throws {
         let data = try DataFixture()
-        let (lines, _) = try data.run {
+        let (lines, _) = try data.disk.inspect {
             try ManifestInspector(places: $0, report: $1).space("/data", by: grouping, top: 20)
         }
         let bytes = data.files(".sst").reduce(0) { $0 + (data.disk.contents($1)?.count ?? 0) }
@@ -111,12 +113,12 @@ struct TableCommandTests {
     @Test("space shows the largest and adds up the others")
     func limitsSpace() throws {
         let data = try DataFixture()
-        let (lines, _) = try data.run {
+        let (lines, _) = try data.disk.inspect {
             try TableInspector(places: $0, report: $1).space("/data", by: .conversation, top: 1)
         }
         #expect(lines.count == 3 && lines[1].hasPrefix("  1 others: "), "\(lines)")
         #expect(throws: UsageMistake.self) {
-            try data.run {
+            try data.disk.inspect {
                 try TableInspector(places: $0, report: $1).space("/data", by: .level, top: 1)
             }
         }

@@ -11,19 +11,10 @@ import Testing
 
 @Suite("The commands about trees")
 struct TreeCommandTests {
-    private func run(
-        _ disk: SimulatedFileSystem, json: Bool = false, _ body: (Places, Report) throws -> Void
-    ) throws -> (lines: [String], problems: Int) {
-        let collected = Collected()
-        let report = Report(isJSON: json) { collected.lines.append($0) }
-        try body(Places(disk), report)
-        return (collected.lines, report.problems)
-    }
-
     @Test("summarize counts what every record did")
     func summarizes() throws {
         let data = try RepairFixture(seed: 8)
-        let (lines, problems) = try run(data.disk) {
+        let (lines, problems) = try data.disk.inspect {
             try ManifestInspector(places: $0, report: $1).summarize("/data", every: 5)
         }
         #expect(problems == 0 && lines.count > 5, "\(lines)")
@@ -43,7 +34,7 @@ struct TreeCommandTests {
     @Test("lsm writes a page that stands alone")
     func writesPage() throws {
         let data = try RepairFixture(seed: 9)
-        let (lines, problems) = try run(data.disk) {
+        let (lines, problems) = try data.disk.inspect {
             try ManifestInspector(places: $0, report: $1).writePage("/data", to: "/shape.html")
         }
         #expect(problems == 0 && lines.count == 1)
@@ -59,7 +50,7 @@ struct TreeCommandTests {
         // Only one script, and data can't end it.
         #expect(page.split(separator: "</script").count == 2)
         #expect(throws: UsageMistake.self) {
-            try run(data.disk) {
+            try data.disk.inspect {
                 try ManifestInspector(places: $0, report: $1).writePage("/data", to: "/shape.html")
             }
         }
@@ -73,12 +64,12 @@ struct TreeCommandTests {
         )
         #expect(one.cuts == other.cuts)
         let both = try combined(one, other)
-        let (lines, problems) = try run(both) {
+        let (lines, problems) = try both.inspect {
             try TreeComparison(places: $0, report: $1).compare("/a/tree", with: "/b/tree")
         }
         #expect(problems == 0, "\(lines)")
         let digests = try ["/a/tree", "/b/tree"].map { path in
-            try run(both) { try TreeComparison(places: $0, report: $1).digest(path) }.lines
+            try both.inspect { try TreeComparison(places: $0, report: $1).digest(path) }.lines
                 .filter { $0.contains("digest") || $0.contains("slots") }
         }
         #expect(digests[0] == digests[1] && digests[0].count > 9)
@@ -86,7 +77,7 @@ struct TreeCommandTests {
         #expect(digests[0].contains { $0.hasPrefix("  entries: \(rows) rows, ") })
 
         let third = try RepairFixture(seed: 12)
-        let after = try run(try combined(one, third), json: true) {
+        let after = try combined(one, third).inspect(json: true) {
             try TreeComparison(places: $0, report: $1).compare("/a/tree", with: "/b/tree")
         }
         #expect(after.problems == 2, "\(after.lines.suffix(3))")
@@ -113,7 +104,7 @@ struct TreeCommandTests {
         let data = try RepairFixture(seed: 13)
         try data.writeLog(31...40, base: 30)
         if isDamaged { try data.disk.unlink("/data/tree/CURRENT") }
-        let (lines, _) = try run(data.disk, json: true) { places, report in
+        let (lines, _) = try data.disk.inspect(json: true) { places, report in
             let tables = TableInspector(places: places, report: report)
             let trees = ManifestInspector(places: places, report: report)
             try tables.verify("/data")
