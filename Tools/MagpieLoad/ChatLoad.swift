@@ -72,9 +72,8 @@ final class ChatLoad: Sendable {
         self.context = context
         tally = Mutex(Tally())
         runID = context.random.word()
-        let progress = ProgressLine("groups", total: plan.conversations, context)
         let runID = runID
-        rooms = try await Parallel.map(Array(0..<plan.conversations), parallelism: 16) { index in
+        rooms = try await context.step("groups", 0..<plan.conversations, parallelism: 16) { index in
             let members = Self.members(of: index, plan)
             let founder = accounts[members[0]]
             let body = ChangeRequest.createGroup(
@@ -83,10 +82,8 @@ final class ChatLoad: Sendable {
             let group = try await context.persist {
                 try await $0.createConversation(body, token: founder.token)
             }
-            progress.advance()
             return Room(id: group.state.conversation, members: members)
         }
-        progress.finish()
     }
 
     /// A group's members: a random start and step through the users.
@@ -190,10 +187,7 @@ final class ChatLoad: Sendable {
 
     /// One live socket for each user.
     private func connect() async throws -> [ClientConnection] {
-        let progress = ProgressLine("sockets", total: plan.users, context)
-        let connections = try await Parallel.map(
-            Array(0..<plan.users), parallelism: 64
-        ) { user in
+        try await context.step("sockets", 0..<plan.users, parallelism: 64) { user in
             let loop = self.context.group.next()
             let ready = loop.makePromise(of: Void.self)
             let account = self.accounts[user]
@@ -211,12 +205,8 @@ final class ChatLoad: Sendable {
             }
             connection.start()
             try await ready.futureResult.get()
-            // Follow from the start: the first entry after this is the first to be counted.
-            progress.advance()
             return connection
         }
-        progress.finish()
-        return connections
     }
 
     private func delivered(_ entry: Entry, to user: UserID) {

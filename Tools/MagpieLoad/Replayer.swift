@@ -21,16 +21,7 @@ final class Replayer: Sendable {
     /// Makes every conversation a group of its senders; the first sender founds it. Group ids in
     /// the order of the file's conversations.
     func makeGroups(parallelism: Int) async throws -> [ConversationID] {
-        let progress = ProgressLine("groups", total: file.conversations.count, context)
-        let groups = try await Parallel.map(
-            Array(file.conversations.indices), parallelism: parallelism
-        ) { index in
-            let id = try await self.makeGroup(self.file.conversations[index])
-            progress.advance()
-            return id
-        }
-        progress.finish()
-        return groups
+        try await context.step("groups", file.conversations, parallelism: parallelism, makeGroup)
     }
 
     private func makeGroup(_ conversation: ReplayFile.Conversation) async throws -> ConversationID {

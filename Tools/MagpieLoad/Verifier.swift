@@ -12,15 +12,13 @@ struct Verifier: Sendable {
     /// Compares every conversation: the same texts by the same senders in the same order, nothing
     /// missing, nothing twice, no hole in the seqs. Returns what differs, in the file's order.
     func differences(_ groups: [ConversationID], parallelism: Int) async throws -> [String] {
-        let progress = ProgressLine("verified", total: file.conversations.count, context)
-        let found = try await Parallel.map(
-            Array(file.conversations.indices), parallelism: parallelism
-        ) { index in
-            let difference = try await difference(file.conversations[index], groups[index])
-            progress.advance()
-            return difference.map { "conversation \(file.conversations[index].name): \($0)" } ?? ""
+        let pairs = Array(zip(file.conversations, groups))
+        let found = try await context.step("verified", pairs, parallelism: parallelism) {
+            conversation, group in
+            try await difference(conversation, group).map {
+                "conversation \(conversation.name): \($0)"
+            } ?? ""
         }
-        progress.finish()
         return found.filter { !$0.isEmpty }
     }
 
