@@ -55,6 +55,9 @@ struct Chat: AsyncParsableCommand {
     @Flag(help: "Print the result as a JSON line.")
     var json = false
 
+    var messageCount: Int { rate * seconds }
+    var pageCount: Int { pages * seconds }
+
     mutating func validate() throws {
         for (name, value) in [
             ("--conversations", conversations), ("--rate", rate), ("--seconds", seconds),
@@ -71,24 +74,16 @@ struct Chat: AsyncParsableCommand {
             throw ValidationError("--rate times --seconds: at most 10,000,000 messages")
         }
         guard textBytes <= 16_384 else { throw ValidationError("--text-bytes: at most 16384") }
-        let isGood = tag.utf8.allSatisfy {
-            (0x61...0x7A).contains($0) || (0x30...0x39).contains($0) || $0 == 0x2D
-        }
-        guard isGood, (1...12).contains(tag.utf8.count) else {
-            throw ValidationError("--tag: 1 to 12 of a-z, 0-9 and -")
-        }
+        try Names.validate(tag)
     }
 
     mutating func run() async throws {
         let context = try LoadContext(server, giveUpSeconds: giveUp, httpConnections: 16)
-        let plan = ChatLoad.Plan(
-            users: users, conversations: conversations, members: members, rate: rate,
-            pages: pages, seconds: seconds, textBytes: textBytes, seed: seed)
         let names = Names(tag: tag)
         let accounts = try await Accounts(
             (0..<users).map { names.username("\($0)") }, password: names.password,
             parallelism: signUps, context)
-        let load = try await ChatLoad(plan, accounts, context)
+        let load = try await ChatLoad(self, accounts, context)
         let result = try await load.run()
         Terminal.out(json ? result.jsonLine : result.text)
         if result.unanswered + result.undelivered + result.refused > 0 {

@@ -11,24 +11,6 @@ import WireProtocol
 
 /// An open-loop load of groups.
 final class ChatLoad: Sendable {
-    /// What to do.
-    struct Plan: Sendable {
-        let users: Int
-        let conversations: Int
-        let members: Int
-        let rate: Int
-        /// Pages a second.
-        let pages: Int
-        let seconds: Int
-        let textBytes: Int
-        let seed: UInt64
-
-        /// Messages in all.
-        var messageCount: Int { rate * seconds }
-        /// Pages in all.
-        var pageCount: Int { pages * seconds }
-    }
-
     /// A group and its members, as indices of accounts.
     private struct Room: Sendable {
         let id: ConversationID
@@ -58,7 +40,7 @@ final class ChatLoad: Sendable {
         }
     }
 
-    private let plan: Plan
+    private let plan: Chat
     private let accounts: Accounts
     private let context: LoadContext
     private let rooms: [Room]
@@ -66,7 +48,7 @@ final class ChatLoad: Sendable {
     private let runID: UInt64
 
     /// Makes the groups.
-    init(_ plan: Plan, _ accounts: Accounts, _ context: LoadContext) async throws {
+    init(_ plan: Chat, _ accounts: Accounts, _ context: LoadContext) async throws {
         self.plan = plan
         self.accounts = accounts
         self.context = context
@@ -87,7 +69,7 @@ final class ChatLoad: Sendable {
     }
 
     /// A group's members: a random start and step through the users.
-    private static func members(of index: Int, _ plan: Plan) -> [Int] {
+    private static func members(of index: Int, _ plan: Chat) -> [Int] {
         var random = SplitMix64(seed: plan.seed &+ SplitMix64.mix(UInt64(index) &+ 1))
         var members: [Int] = []
         var seen: Set<Int> = []

@@ -1,3 +1,4 @@
+import ArgumentParser
 import Bytes
 import ChatModel
 
@@ -6,6 +7,15 @@ import ChatModel
 struct Names: Sendable {
     /// 1…12 of `a-z 0-9 -`.
     let tag: String
+
+    static func validate(_ tag: String) throws {
+        let isGood = tag.utf8.allSatisfy {
+            (0x61...0x7A).contains($0) || (0x30...0x39).contains($0) || $0 == 0x2D
+        }
+        guard isGood, (1...12).contains(tag.utf8.count) else {
+            throw ValidationError("--tag: 1 to 12 of a-z, 0-9 and -")
+        }
+    }
 
     /// A sender's user name: the tag, a dash, 16 hexadecimal digits of the sender's hash.
     func username(_ sender: String) -> String {

@@ -64,14 +64,7 @@ struct Replay: AsyncParsableCommand {
         guard connections >= 2 else { throw ValidationError("--connections: at least 2") }
         guard signUps >= 1 else { throw ValidationError("--sign-ups: at least 1") }
         guard giveUp >= 1 else { throw ValidationError("--give-up: at least 1") }
-        if let tag {
-            let isGood = tag.utf8.allSatisfy {
-                (0x61...0x7A).contains($0) || (0x30...0x39).contains($0) || $0 == 0x2D
-            }
-            guard isGood, (1...12).contains(tag.utf8.count) else {
-                throw ValidationError("--tag: 1 to 12 of a-z, 0-9 and -")
-            }
-        }
+        if let tag { try Names.validate(tag) }
         guard FileManager.default.isReadableFile(atPath: file) else {
             throw ValidationError("--file: \(file) can't be read")
         }
@@ -80,8 +73,8 @@ struct Replay: AsyncParsableCommand {
     mutating func run() async throws {
         let context = try LoadContext(server, giveUpSeconds: giveUp, httpConnections: 16)
         let file = try ReplayFile(path: file)
-        let names = Names(
-            tag: tag ?? String(Hex.encode(hashBytes(file.contentHash)).prefix(8)))
+        let hash = withUnsafeBytes(of: file.contentHash.bigEndian) { Hex.encode($0) }
+        let names = Names(tag: tag ?? String(hash.prefix(8)))
         Terminal.error(
             """
             \(file.messageCount) messages of \(file.senders.count) senders in \
@@ -91,7 +84,7 @@ struct Replay: AsyncParsableCommand {
             file.senders.map(names.username), password: names.password, parallelism: signUps,
             context)
         if let users { try writeUsers(users, file, names, accounts) }
-        let replayer = Replayer(context, file, names, accounts)
+        let replayer = Replayer(context: context, file: file, names: names, accounts: accounts)
         let groups: [ConversationID]
         do {
             groups = try await replayer.makeGroups(parallelism: 16)
@@ -185,11 +178,5 @@ struct Replay: AsyncParsableCommand {
         } catch {
             throw LoadFailure("\(path) can't be written: \(error)")
         }
-    }
-
-    private func hashBytes(_ hash: UInt64) -> [UInt8] {
-        var key = OrderedKey(capacity: 8)
-        key.append(hash)
-        return key.bytes
     }
 }

@@ -103,21 +103,7 @@ struct ReplayFile: Sendable {
         do {
             let file = try LinuxFileSystem().open(path, .read)
             defer { file.close() }
-            let size = Int(try file.size())
-            var bytes = [UInt8](repeating: 0, count: size)
-            var offset = 0
-            while offset < size {
-                let start = offset
-                let count = try bytes.withUnsafeMutableBytes { buffer throws(DiskError) -> Int in
-                    try file.read(
-                        into: UnsafeMutableRawBufferPointer(rebasing: buffer[start...]),
-                        at: UInt64(start))
-                }
-                guard count > 0 else { break }
-                offset += count
-            }
-            bytes.removeSubrange(offset...)
-            return bytes
+            return try file.read(Int(file.size()), at: 0)
         } catch {
             throw LoadFailure("\(error)")
         }

@@ -5,18 +5,11 @@ import Synchronization
 import WireProtocol
 
 /// Sends a file's messages: each conversation in its order, many conversations at once.
-final class Replayer: Sendable {
+struct Replayer: Sendable {
     let context: LoadContext
     let file: ReplayFile
     let names: Names
     let accounts: Accounts
-
-    init(_ context: LoadContext, _ file: ReplayFile, _ names: Names, _ accounts: Accounts) {
-        self.context = context
-        self.file = file
-        self.names = names
-        self.accounts = accounts
-    }
 
     /// Makes every conversation a group of its senders; the first sender founds it. Group ids in
     /// the order of the file's conversations.

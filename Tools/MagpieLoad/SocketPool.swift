@@ -8,22 +8,15 @@ import Synchronization
 /// so nobody waits for ever.
 actor SocketPool {
     private struct Slot {
-        let socket: Socket
+        let connection: ClientConnection
+        let stopped: StopFlag
         var users: Int
         var lastUsed: UInt64
     }
 
-    /// A connection and whether it has given up.
-    final class Socket: Sendable {
-        private let state = Mutex<(connection: ClientConnection?, isStopped: Bool)>((nil, false))
-
-        /// The connection; set right after the socket was made.
-        var connection: ClientConnection? { state.withLock { $0.connection } }
-        fileprivate var isStopped: Bool { state.withLock { $0.isStopped } }
-        fileprivate func hold(_ connection: ClientConnection) {
-            state.withLock { $0.connection = connection }
-        }
-        fileprivate func markStopped() { state.withLock { $0.isStopped = true } }
+    /// Set on the event loop when a connection gives up.
+    private final class StopFlag: Sendable {
+        let isSet = Atomic(false)
     }
 
     private let context: LoadContext
@@ -43,20 +36,19 @@ actor SocketPool {
     func acquire(_ user: Int) async -> ClientConnection {
         while true {
             uses += 1
-            if var slot = slots[user], let connection = slot.socket.connection {
-                if !slot.socket.isStopped || slot.users > 0 {
+            if var slot = slots[user] {
+                if !slot.stopped.isSet.load(ordering: .relaxed) || slot.users > 0 {
                     slot.users += 1
                     slot.lastUsed = uses
                     slots[user] = slot
-                    return connection
+                    return slot.connection
                 }
                 drop(user)
             }
             if slots.count < connectionsMax || makeRoom() {
-                let socket = open(user)
-                guard let connection = socket.connection else { continue }
-                slots[user] = Slot(socket: socket, users: 1, lastUsed: uses)
-                return connection
+                let slot = open(user)
+                slots[user] = slot
+                return slot.connection
             }
             await withCheckedContinuation { waiters.append($0) }
         }
@@ -73,20 +65,19 @@ actor SocketPool {
         for user in slots.keys.sorted() { drop(user) }
     }
 
-    private func open(_ user: Int) -> Socket {
-        let socket = Socket()
+    private func open(_ user: Int) -> Slot {
+        let stopped = StopFlag()
         let connection = ClientConnection(
             addresses: context.addresses, trust: context.trust, token: accounts[user].token,
             options: context.options, on: context.group.next(), random: context.random
         ) { event in
             switch event {
-            case .stopped, .tokenExpired: socket.markStopped()
+            case .stopped, .tokenExpired: stopped.isSet.store(true, ordering: .relaxed)
             default: break
             }
         }
-        socket.hold(connection)
         connection.start()
-        return socket
+        return Slot(connection: connection, stopped: stopped, users: 1, lastUsed: uses)
     }
 
     private func makeRoom() -> Bool {
@@ -99,6 +90,6 @@ actor SocketPool {
     }
 
     private func drop(_ user: Int) {
-        _ = slots.removeValue(forKey: user)?.socket.connection?.close()
+        _ = slots.removeValue(forKey: user)?.connection.close()
     }
 }
