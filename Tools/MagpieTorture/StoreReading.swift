@@ -17,9 +17,9 @@ struct StoreReading {
         let snapshot = tree.snapshot()
         var generator = SplitMix64(seed: seed)
         for options in Workload.keyspaces {
-            let forward = try Self.forward(snapshot, options.keyspace)
-            let backward = try Self.backward(snapshot, options.keyspace)
-            if !Self.areEqual(forward, backward) {
+            let forward = try Self.scan(snapshot, options.keyspace, isForward: true)
+            let backward = try Self.scan(snapshot, options.keyspace, isForward: false)
+            if !forward.elementsEqual(backward.reversed(), by: ==) {
                 problems.append(
                     "\(options.name): \(forward.count) rows forward, \(backward.count) backward")
             }
@@ -60,46 +60,24 @@ struct StoreReading {
     func show(_ reporter: Reporter, _ place: Message.Place) {
         for problem in problems { reporter.say(.problem(problem)) }
         for (options, rows) in zip(Workload.keyspaces, rows) {
-            var first = 0
-            while first < rows.count {
+            for first in stride(from: 0, to: rows.count, by: 100) {
                 let part = rows[first..<min(first + 100, rows.count)]
                 reporter.say(.rows(place, keyspace: options.keyspace.rawValue, Array(part)))
-                first += part.count
             }
         }
         reporter.say(.shown(place))
     }
 
-    private static func areEqual(
-        _ left: [(key: [UInt8], value: [UInt8])], _ right: [(key: [UInt8], value: [UInt8])]
-    ) -> Bool {
-        left.count == right.count
-            && zip(left, right).allSatisfy { $0.key == $1.key && $0.value == $1.value }
-    }
-
-    private static func forward(
-        _ snapshot: Snapshot, _ keyspace: Keyspace
+    private static func scan(
+        _ snapshot: Snapshot, _ keyspace: Keyspace, isForward: Bool
     ) throws -> [(key: [UInt8], value: [UInt8])] {
         let iterator = try snapshot.makeIterator(keyspace)
         var rows: [(key: [UInt8], value: [UInt8])] = []
-        try iterator.seekToFirst()
+        try isForward ? iterator.seekToFirst() : iterator.seekToLast()
         while iterator.isValid {
             rows.append(([UInt8](iterator.key), [UInt8](iterator.value)))
-            try iterator.next()
+            try isForward ? iterator.next() : iterator.previous()
         }
         return rows
-    }
-
-    private static func backward(
-        _ snapshot: Snapshot, _ keyspace: Keyspace
-    ) throws -> [(key: [UInt8], value: [UInt8])] {
-        let iterator = try snapshot.makeIterator(keyspace)
-        var rows: [(key: [UInt8], value: [UInt8])] = []
-        try iterator.seekToLast()
-        while iterator.isValid {
-            rows.append(([UInt8](iterator.key), [UInt8](iterator.value)))
-            try iterator.previous()
-        }
-        return rows.reversed()
     }
 }

@@ -40,7 +40,6 @@ final class Torture {
     /// Where the store, checkpoints and copies are.
     let directory: String
     let disk: FullDisk?
-    let workload: Workload
     let clock = LinuxClock()
     var oracle: Oracle
     var counts = TortureCounts()
@@ -56,9 +55,7 @@ final class Torture {
         self.options = options
         self.directory = directory
         self.disk = disk
-        workload = Workload(seed: options.seed)
-        let workload = workload
-        oracle = Oracle { workload.batch($0) }
+        oracle = Oracle(batch: Workload(seed: options.seed).batch)
         generator = SplitMix64(seed: options.seed)
     }
 
