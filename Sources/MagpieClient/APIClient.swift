@@ -60,17 +60,6 @@ package struct APIClient: Sendable {
         return try HTTPAnswerDecoder.conversation(bytes, encoding)
     }
 
-    /// Part of the list of the user's conversations, most recent first.
-    package func conversations(
-        cursor: String? = nil, limit: Int = 50, token: String
-    ) async throws -> ListView<ConversationView> {
-        // Cursors are made of characters that stand in a query as they are.
-        let suffix = cursor.map { "&cursor=\($0)" } ?? ""
-        let bytes = try await call(
-            "GET", "/v1/conversations?limit=\(limit)\(suffix)", token: token)
-        return try HTTPAnswerDecoder.conversations(bytes, encoding)
-    }
-
     /// A page of entries, and where its media can be read.
     package func page(
         _ conversation: ConversationID, _ anchor: PageAnchor, limit: Int = 200, token: String
@@ -94,17 +83,6 @@ package struct APIClient: Sendable {
     ) async throws -> (results: SearchView, mediaURLs: [MediaURL]) {
         let bytes = try await call("GET", HTTPBodyEncoder.searchPath(query), token: token)
         return try HTTPAnswerDecoder.results(bytes, encoding)
-    }
-
-    /// Sends a message over HTTP.
-    package func send(
-        _ content: MessageContent, cid: ClientMessageID, to conversation: ConversationID,
-        token: String
-    ) async throws -> Sent {
-        let bytes = try await call(
-            "POST", "/v1/conversations/\(conversation)/entries", token: token,
-            body: HTTPBodyEncoder.send(content, cid: cid, encoding))
-        return try HTTPAnswerDecoder.sent(bytes, encoding)
     }
 
     private func call(

@@ -10,8 +10,6 @@
 ///
 /// It holds at most 14 bytes, so a peer that stops in the middle costs nothing.
 struct FrameHeader: Sendable {
-    static let bytesMax = 14
-
     private var bytes = InlineArray<14, UInt8>(repeating: 0)
     private var count = 0
     private var needed = 2

@@ -21,16 +21,10 @@ package struct WebSocketCloseCode: RawRepresentable, Hashable, Sendable {
     package static let goingAway = Self(rawValue: 1001)
     /// The peer broke the rules of framing.
     package static let protocolError = Self(rawValue: 1002)
-    /// A kind of message that the receiver does not take.
-    package static let unsupportedData = Self(rawValue: 1003)
     /// A message that does not fit its kind, such as text that is not UTF-8.
     package static let invalidData = Self(rawValue: 1007)
-    /// A message that the receiver refuses, when no other code fits.
-    package static let policyViolation = Self(rawValue: 1008)
     /// A message above the limit of the receiver.
     package static let tooBig = Self(rawValue: 1009)
-    /// The server failed; it is not the client's fault.
-    package static let internalError = Self(rawValue: 1011)
 
     /// True when a peer may put this code into a close frame.
     package var isValidInFrame: Bool {
