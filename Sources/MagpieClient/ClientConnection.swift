@@ -21,12 +21,13 @@ package final class ClientConnection: @unchecked Sendable {
     private var changes: [UInt64: EventLoopPromise<Sent>] = [:]
     private var questions: [UInt64: EventLoopPromise<ServerFrame>] = [:]
 
+    private var encoding: WireEncoding { options.isBinary ? .binary : .json }
+
     /// The socket of the moment. `number` tells late reports of an old one apart.
     private struct Socket {
         let number: UInt64
         var transport: WebSocketTransport?
         var context: ChannelHandlerContext?
-        var channel: (any Channel)?
     }
 
     /// A connection that stays idle until ``start()``. `onEvent` is called on the event loop, in
@@ -150,7 +151,6 @@ package final class ClientConnection: @unchecked Sendable {
 
     private func transmit(_ frame: ClientFrame) {
         guard let transport = socket?.transport, let context = socket?.context else { return }
-        let encoding: WireEncoding = options.isBinary ? .binary : .json
         transport.send(
             ClientFrameEncoder.encode(frame, encoding), isText: !options.isBinary, context)
     }
@@ -160,8 +160,6 @@ package final class ClientConnection: @unchecked Sendable {
         socket = nil
         if let transport = old.transport, let context = old.context {
             transport.close(isClean: isClean, context)
-        } else {
-            old.channel?.close(promise: nil)
         }
     }
 
@@ -170,8 +168,6 @@ package final class ClientConnection: @unchecked Sendable {
     private func open(_ address: ServerAddress) {
         let number = core.socketEpoch
         let seed = random.word()
-        let encoding: WireEncoding = options.isBinary ? .binary : .json
-        let limit = options.messageBytesMax
         socket = Socket(number: number)
         let box = NIOLoopBound(self, eventLoop: loop)
         ClientBootstrap(group: loop)
@@ -181,8 +177,8 @@ package final class ClientConnection: @unchecked Sendable {
                     try trust.secure(channel, to: address)
                     let owner = box.value
                     let transport = WebSocketTransport(
-                        address: address, subprotocol: encoding.subprotocol,
-                        messageBytesMax: limit, seed: seed
+                        address: address, subprotocol: owner.encoding.subprotocol,
+                        messageBytesMax: owner.options.messageBytesMax, seed: seed
                     ) { [weak owner] report in
                         owner?.heard(report, from: number)
                     }
@@ -191,7 +187,6 @@ package final class ClientConnection: @unchecked Sendable {
                     owner.socket?.transport = transport
                     owner.socket?.context = try channel.pipeline.syncOperations.context(
                         handler: transport)
-                    owner.socket?.channel = channel
                 }
             }
             .connect(host: address.host, port: address.port)
@@ -203,10 +198,8 @@ package final class ClientConnection: @unchecked Sendable {
     private func heard(_ report: WebSocketTransport.Report, from number: UInt64) {
         guard let current = socket, current.number == number else { return }
         switch report {
-        case .opened: break
         case .message(let bytes):
             do throws(ServiceError) {
-                let encoding: WireEncoding = options.isBinary ? .binary : .json
                 let received = try ServerFrameDecoder.decode(bytes, encoding)
                 guard let frame = received.frame else { return }
                 perform(core.received(frame, id: received.id))

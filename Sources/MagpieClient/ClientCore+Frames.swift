@@ -153,18 +153,11 @@ extension ClientCore {
         }
         known.touched = touches
         known.head = max(known.head, seq)
-        defer { if followed[conversation] != nil { followed[conversation]?.touched = touches } }
-        guard seq > known.seq else {
-            followed[conversation] = known
-            return []
-        }
-        guard seq == known.seq + 1 else {
-            followed[conversation] = known
-            return pullHole(conversation, head: seq)
-        }
-        known.seq = seq
+        let isNext = seq > known.seq && seq == known.seq + 1
+        if isNext { known.seq = seq }
         followed[conversation] = known
-        return deliver
+        if isNext { return deliver }
+        return seq > known.seq ? pullHole(conversation, head: seq) : []
     }
 
     /// Asks for what follows the contiguous part, unless that is under way.

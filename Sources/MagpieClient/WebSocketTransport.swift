@@ -10,8 +10,6 @@ final class WebSocketTransport: ChannelInboundHandler {
 
     /// What the transport tells its owner, on the event loop.
     enum Report {
-        /// The handshake is done.
-        case opened
         /// A whole message.
         case message([UInt8])
         /// The connection is over; said once. `code` is that of the server's close frame.
@@ -39,7 +37,7 @@ final class WebSocketTransport: ChannelInboundHandler {
     private var needsFlush = false
     private var closeCode: UInt16?
 
-    /// A transport for a fresh channel; `seed` is chance for key and masks.
+    /// A transport for a fresh channel; `seed` is the randomness for key and masks.
     init(
         address: ServerAddress, subprotocol: String, messageBytesMax: Int, seed: UInt64,
         report: @escaping (Report) -> Void
@@ -84,34 +82,23 @@ final class WebSocketTransport: ChannelInboundHandler {
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        end(ServerTrust.explain(error))
-        context.close(promise: nil)
+        disconnect(context, ServerTrust.explain(error))
     }
 
     // MARK: Opening
 
     private func readAnswer(_ context: ChannelHandlerContext) {
         let view = input.readableBytesView
-        let mark = [UInt8]("\r\n\r\n".utf8)
-        var found: Int?
-        var index = view.startIndex
-        while index + mark.count <= view.endIndex {
-            if view[index..<index + mark.count].elementsEqual(mark) {
-                found = index
-                break
-            }
-            index += 1
-        }
-        guard let found else {
-            if input.readableBytes > Self.headBytesMax { fail(context, "an endless answer") }
+        guard let blankLine = view.firstRange(of: "\r\n\r\n".utf8) else {
+            if input.readableBytes > Self.headBytesMax { disconnect(context, "an endless answer") }
             return
         }
-        let head = String(decoding: view[view.startIndex..<found], as: UTF8.self)
-        input.moveReaderIndex(to: found + mark.count)
+        let head = String(decoding: view[..<blankLine.lowerBound], as: UTF8.self)
+        input.moveReaderIndex(to: blankLine.upperBound)
         let lines = head.split(separator: "\r\n", omittingEmptySubsequences: false)
         let status = lines.first?.split(separator: " ").dropFirst().first ?? ""
         guard status == "101" else {
-            fail(context, "the server answered the upgrade with status \(status)")
+            disconnect(context, "the server answered the upgrade with status \(status)")
             return
         }
         var headers: [String: [String]] = [:]
@@ -125,11 +112,10 @@ final class WebSocketTransport: ChannelInboundHandler {
         guard WebSocketHandshake.names(headers["upgrade"] ?? [], "websocket"),
             accept == WebSocketHandshake.accept(forKey: key), chosen == [subprotocol]
         else {
-            fail(context, "the server's answer to the upgrade doesn't fit")
+            disconnect(context, "the server's answer to the upgrade doesn't fit")
             return
         }
         phase = .open
-        report(.opened)
     }
 
     // MARK: Frames
@@ -145,20 +131,13 @@ final class WebSocketTransport: ChannelInboundHandler {
                 case .pong: break
                 case .close(let code, _):
                     closeCode = code?.rawValue
-                    if case .reply(let code) = handshake.received(code) {
-                        let frame = WebSocketFrame.encodeClose(code, mask: nextMask())
-                        context.writeAndFlush(wrapOutboundOut(frame), promise: nil)
-                    }
-                    end("the server closed")
-                    context.close(promise: nil)
+                    if case .reply(let code) = handshake.received(code) { sendClose(code, context) }
+                    disconnect(context, "the server closed")
                 }
             }
         } catch {
-            if handshake.close() {
-                let frame = WebSocketFrame.encodeClose(error.closeCode, mask: nextMask())
-                context.writeAndFlush(wrapOutboundOut(frame), promise: nil)
-            }
-            fail(context, "the server broke the framing: \(error)")
+            if handshake.close() { sendClose(error.closeCode, context) }
+            disconnect(context, "the server broke the framing: \(error)")
         }
     }
 
@@ -181,6 +160,11 @@ final class WebSocketTransport: ChannelInboundHandler {
         }
     }
 
+    private func sendClose(_ code: WebSocketCloseCode?, _ context: ChannelHandlerContext) {
+        let frame = WebSocketFrame.encodeClose(code, mask: nextMask())
+        context.writeAndFlush(wrapOutboundOut(frame), promise: nil)
+    }
+
     private func nextMask() -> WebSocketMask {
         WebSocketMask(UInt32(truncatingIfNeeded: masks.next()))
     }
@@ -188,15 +172,11 @@ final class WebSocketTransport: ChannelInboundHandler {
     /// Ends the connection from this side; `isClean` says goodbye first.
     func close(isClean: Bool, _ context: ChannelHandlerContext) {
         guard phase != .closed else { return }
-        if isClean, phase == .open, handshake.close() {
-            let frame = WebSocketFrame.encodeClose(.normal, mask: nextMask())
-            context.writeAndFlush(wrapOutboundOut(frame), promise: nil)
-        }
-        end("closed by the client")
-        context.close(promise: nil)
+        if isClean, phase == .open, handshake.close() { sendClose(.normal, context) }
+        disconnect(context, "closed by the client")
     }
 
-    private func fail(_ context: ChannelHandlerContext, _ reason: String) {
+    private func disconnect(_ context: ChannelHandlerContext, _ reason: String) {
         end(reason)
         context.close(promise: nil)
     }
