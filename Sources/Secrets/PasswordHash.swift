@@ -57,16 +57,10 @@ package enum PasswordHash {
 
     private static func derive(_ password: String, salt: [UInt8], cost: Cost) -> [UInt8]? {
         var hash = [UInt8](repeating: 0, count: 32)
-        let bytes = Array(password.utf8)
-        let status = bytes.withUnsafeBytes { passwordBytes in
-            hash.withUnsafeMutableBytes { target in
-                EVP_PBE_scrypt(
-                    passwordBytes.baseAddress?.assumingMemoryBound(to: CChar.self),
-                    passwordBytes.count, salt, salt.count, UInt64(1) << UInt64(cost.logN),
-                    UInt64(cost.r), UInt64(cost.p), memoryMax,
-                    target.baseAddress?.assumingMemoryBound(to: UInt8.self), target.count)
-            }
-        }
+        let bytes = password.utf8.map(CChar.init(bitPattern:))
+        let status = EVP_PBE_scrypt(
+            bytes, bytes.count, salt, salt.count, UInt64(1) << UInt64(cost.logN), UInt64(cost.r),
+            UInt64(cost.p), memoryMax, &hash, hash.count)
         return status == 1 ? hash : nil
     }
 }
