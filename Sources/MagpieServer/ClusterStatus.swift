@@ -41,12 +41,12 @@ enum ClusterStatus {
     }
 
     static func metrics(_ shards: [ShardReport]) -> String {
-        var text = ""
+        var lines = MetricLines()
         func add(_ name: String, _ help: String, _ value: (ShardReport) -> UInt64?) {
-            text += "# HELP magpie_shard_\(name) \(help)\n# TYPE magpie_shard_\(name) gauge\n"
+            lines.start("shard_\(name)", help)
             for shard in shards {
                 guard let value = value(shard) else { continue }
-                text += "magpie_shard_\(name){shard=\"\(shard.shard)\"} \(value)\n"
+                lines.add(value, #"shard="\#(shard.shard)""#)
             }
         }
         add("leader", "1 on the node that leads the shard.") { $0.role == "leader" ? 1 : 0 }
@@ -58,7 +58,7 @@ enum ClusterStatus {
             $0.verifiedIndex
         }
         add("lag_entries", "On the leader: entries that the slowest voter lacks.") { $0.lag }
-        return text
+        return lines.text
     }
 
     /// A JSON string.

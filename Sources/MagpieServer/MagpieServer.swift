@@ -58,7 +58,7 @@ package struct MagpieServer: Sendable {
             onReady(url)
         }
         let reload = Reload(
-            configuration, reread: reread, gateway: gateway, certificate: certificate,
+            started: configuration, reread: reread, gateway: gateway, certificate: certificate,
             manager: manager, logger: logger)
         let reloading = Task { await reload.run() }
         defer { reloading.cancel() }

@@ -6,25 +6,13 @@ import UnixSignals
 /// Reads the settings again when SIGHUP comes, puts in force what can be, and names the rest. When
 /// it comes because the terminal is gone in which the server ran, the server stops.
 struct Reload: Sendable {
-    private let started: ServerConfiguration
-    private let reread: MagpieServer.Reread
-    private let gateway: Gateway
-    private let certificate: TLSCertificates?
-    private let manager: ServiceManager
-    private let logger: Logger
+    let started: ServerConfiguration
+    let reread: MagpieServer.Reread
+    let gateway: Gateway
+    let certificate: TLSCertificates?
+    let manager: ServiceManager
+    let logger: Logger
     private let hadTerminal = isatty(STDIN_FILENO) == 1
-
-    init(
-        _ started: ServerConfiguration, reread: @escaping MagpieServer.Reread, gateway: Gateway,
-        certificate: TLSCertificates?, manager: ServiceManager, logger: Logger
-    ) {
-        self.started = started
-        self.reread = reread
-        self.gateway = gateway
-        self.certificate = certificate
-        self.manager = manager
-        self.logger = logger
-    }
 
     /// Until the task is cancelled.
     func run() async {

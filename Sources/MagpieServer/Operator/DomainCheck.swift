@@ -1,5 +1,6 @@
 import Foundation
 import NIOCore
+import Secrets
 
 /// Whether a name can be a server's, and leads to this machine.
 package enum DomainCheck: Equatable, Sendable {
@@ -28,11 +29,7 @@ package enum DomainCheck: Equatable, Sendable {
         guard name.utf8.allSatisfy({ $0 < 0x80 }) else {
             return "write it as the name's registry does, in ASCII, beginning with xn--"
         }
-        let isName = labels.allSatisfy { label in
-            (1...63).contains(label.utf8.count) && label.first != "-" && label.last != "-"
-                && label.allSatisfy { $0.isLetter || $0.isNumber || $0 == "-" }
-        }
-        guard isName, name.utf8.count <= 253 else {
+        guard ClusterCertificates.isDNSName(name) else {
             return "a name has letters, digits and hyphens between its dots"
         }
         guard labels.count > 1 else {

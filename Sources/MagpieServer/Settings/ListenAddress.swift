@@ -6,13 +6,9 @@ package struct ListenAddress: Equatable, Sendable {
     package var host: String
     /// 0 takes a free one.
     package var port: Int
+}
 
-    /// An address.
-    package init(host: String, port: Int) {
-        self.host = host
-        self.port = port
-    }
-
+extension ListenAddress {
     /// Reads `HOST:PORT`. Nothing and `*` as the host are all addresses, unless others are to
     /// `connect` to it.
     init(_ text: String, toConnect: Bool = false) throws(SettingObjection) {

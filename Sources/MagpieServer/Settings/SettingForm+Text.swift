@@ -1,5 +1,6 @@
 import Foundation
 import Gateway
+import Secrets
 import Yams
 
 extension SettingForm {
@@ -94,14 +95,7 @@ extension SettingForm {
         guard !text.hasPrefix("*.") else {
             throw SettingObjection("name each host, since certificates for * need the DNS")
         }
-        let labels = text.split(separator: ".", omittingEmptySubsequences: false)
-        let isName = labels.allSatisfy { label in
-            (1...63).contains(label.utf8.count) && label.first != "-" && label.last != "-"
-                && label.utf8.allSatisfy {
-                    (0x61...0x7A).contains($0) || (0x30...0x39).contains($0) || $0 == 0x2D
-                }
-        }
-        guard isName, text.utf8.count <= 253, AddressRange(text) == nil else {
+        guard ClusterCertificates.isDNSName(text), AddressRange(text) == nil else {
             let isForeign = text.utf8.contains { $0 >= 0x80 }
             throw SettingObjection(
                 isForeign
