@@ -101,7 +101,7 @@ final class ClusterProcesses: @unchecked Sendable {
 
     private func isReady(_ number: Int) async -> Bool {
         guard let url = URL(string: layout.url(number) + "/readyz") else { return false }
-        return await Fetch.get(url)?.status == 200
+        return (try? await Fetch.ask(url))?.status == 200
     }
 
     private func lastWords(_ number: Int) -> String {

@@ -8,10 +8,12 @@ struct Config: ParsableCommand {
         abstract: "Check and print the settings of a server.",
         subcommands: [Check.self, Print.self])
 
-    private static func say(_ warnings: [String]) {
-        for warning in warnings {
+    private static func read(_ source: ServerSettings.Source) throws -> ServerSettings {
+        let settings = try reportingMistakes { try source.read() }
+        for warning in settings.warnings {
             FileHandle.standardError.write(Data("warning: \(warning)\n".utf8))
         }
+        return settings
     }
 
     struct Check: ParsableCommand {
@@ -26,11 +28,7 @@ struct Config: ParsableCommand {
         var file: String
 
         func run() throws {
-            do throws(ConfigurationError) {
-                Config.say(try ServerSettings.Source(file: file).read().warnings)
-            } catch {
-                throw complain(of: error)
-            }
+            _ = try Config.read(ServerSettings.Source(file: file))
             print("\(file) is valid")
         }
     }
@@ -63,13 +61,7 @@ struct Config: ParsableCommand {
         @OptionGroup(title: "Options of magpie serve") var options: ServerOptions
 
         func run() throws {
-            let settings: ServerSettings
-            do throws(ConfigurationError) {
-                settings = try options.source.read()
-            } catch {
-                throw complain(of: error)
-            }
-            Config.say(settings.warnings)
+            let settings = try Config.read(options.source)
             switch form {
             case .json: print(settings.json, terminator: "")
             case .commented: print(settings.commentedFile, terminator: "")

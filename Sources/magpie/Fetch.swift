@@ -5,11 +5,6 @@ import NIOSSL
 
 /// Small HTTP calls of the operator's commands.
 enum Fetch {
-    struct Answer: Sendable {
-        let status: Int
-        let body: Data
-    }
-
     /// Which servers are believed to be who they say.
     enum Trust: Sendable {
         /// Those with a certificate for the URL's host from an authority that the system trusts.
@@ -18,17 +13,12 @@ enum Fetch {
         case anybody
     }
 
-    /// Calls with an empty body; nil when nobody answers.
-    static func get(_ url: URL, method: String = "GET") async -> Answer? {
-        try? await ask(url, method: method)
-    }
-
     /// Calls with an empty body; throws when nobody answers. Redirects are answers: a token is not
     /// carried elsewhere. `address` is where to connect instead of looking the host up.
     static func ask(
         _ url: URL, method: String = "GET", token: String? = nil,
         trust: Trust = .certified, address: String? = nil, seconds: Int64 = 10
-    ) async throws -> Answer {
+    ) async throws -> (status: Int, body: Data) {
         var security = TLSConfiguration.makeClientConfiguration()
         if trust == .anybody { security.certificateVerification = .none }
         var configuration = HTTPClient.Configuration(
@@ -45,7 +35,7 @@ enum Fetch {
             // Far above the status of the largest cluster.
             let body = try await response.body.collect(upTo: 64 << 20)
             let status = "\(response.status)".prefix { $0.isNumber }
-            return Answer(status: Int(status) ?? 0, body: Data(body.readableBytesView))
+            return (status: Int(status) ?? 0, body: Data(body.readableBytesView))
         }
     }
 

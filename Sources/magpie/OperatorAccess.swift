@@ -166,10 +166,9 @@ struct OperatorAccess: Sendable {
         do {
             // The name may have a second address, where somebody else listens.
             let isLocalhost = isProven && address.host() == "localhost"
-            let answer = try await Fetch.ask(
+            return try await Fetch.ask(
                 address, method: method, token: token, trust: isProven ? .anybody : .certified,
                 address: isLocalhost ? "127.0.0.1" : nil)
-            return (answer.status, answer.body)
         } catch {
             let isCertified = address.scheme == "https" && !isProven
             let isOthers = url == Self.usualURL && !isProven && geteuid() != 0

@@ -4,7 +4,7 @@ import Foundation
 import Logging
 import MagpieServer
 
-/// `magpie serve`: runs a single node.
+/// `magpie serve`: runs one node, alone or in a cluster.
 struct Serve: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Run a server: one node, alone or of a cluster.",
@@ -32,14 +32,8 @@ struct Serve: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let settings: ServerSettings
-        let configuration: ServerConfiguration
-        do throws(ConfigurationError) {
-            settings = try options.source.read()
-            configuration = try settings.configuration()
-        } catch {
-            throw complain(of: error)
-        }
+        let settings = try reportingMistakes { try options.source.read() }
+        let configuration = try reportingMistakes { try settings.configuration() }
         let output = LogOutput.standardError
         output.level = configuration.logLevel
         output.use(configuration.logFormat)
@@ -68,9 +62,13 @@ struct Serve: AsyncParsableCommand {
     }
 }
 
-/// Each mistake becomes a line on standard error. Returns what to throw: the exit code is 2 when
-/// options of the command line are among the mistakes, or else 1.
-func complain(of error: ConfigurationError) -> ExitCode {
-    FileHandle.standardError.write(Data("\(error)\n".utf8))
-    return ExitCode(error.isUsage ? 2 : 1)
+/// Each mistake in the settings becomes a line on standard error. The exit code is 2 when options
+/// of the command line are among the mistakes, or else 1.
+func reportingMistakes<Value>(_ body: () throws -> Value) throws -> Value {
+    do {
+        return try body()
+    } catch let error as ConfigurationError {
+        FileHandle.standardError.write(Data("\(error)\n".utf8))
+        throw ExitCode(error.isUsage ? 2 : 1)
+    }
 }
