@@ -5,10 +5,7 @@ package struct ACMEError: Error, Sendable, CustomStringConvertible {
     /// How many seconds the authority wants to be left alone, when it said so.
     let retryAfter: Int64?
 
-    /// An error.
-    package init(_ description: String) { self.init(description, retryAfter: nil) }
-
-    init(_ description: String, retryAfter: Int64?) {
+    init(_ description: String, retryAfter: Int64? = nil) {
         self.description = description
         self.retryAfter = retryAfter
     }

@@ -28,7 +28,7 @@ struct AccountKey: Sendable {
     /// What proves to an authority that this server acts for the account (RFC 8555 §8.1). Nil for
     /// what is no token: whoever asks must not choose what is served here.
     func answer(toChallenge token: String) -> String? {
-        // 128 bits of chance are required, which are 22 characters.
+        // 128 random bits are required, which are 22 characters.
         guard (22...128).contains(token.utf8.count), token.utf8.allSatisfy(Self.isBase64URL) else {
             return nil
         }

@@ -20,14 +20,14 @@ struct Attempts: Codable, Equatable, Sendable {
     }
 
     /// An attempt begins. It counts as failed until it succeeds: the process may end before.
-    mutating func begin(now: Int64, chance: UInt64) {
+    mutating func begin(now: Int64, jitter: UInt64) {
         failures = min(max(failures, 0), 100) + 1
-        pause(now: now, chance: chance)
+        pause(now: now, jitter: jitter)
     }
 
     /// The attempt has failed, perhaps minutes after it began.
-    mutating func fail(now: Int64, chance: UInt64, retryAfter: Int64?) {
-        pause(now: now, chance: chance)
+    mutating func fail(now: Int64, jitter: UInt64, retryAfter: Int64?) {
+        pause(now: now, jitter: jitter)
         nextTry = max(nextTry, now + (retryAfter ?? 0))
     }
 
@@ -35,11 +35,11 @@ struct Attempts: Codable, Equatable, Sendable {
     mutating func succeed() { failures = 0 }
 
     /// A minute after the first failure, three times as long after each further one, up to six
-    /// hours; and up to half of it on top, by chance.
-    private mutating func pause(now: Int64, chance: UInt64) {
+    /// hours; and up to half of it on top, at random.
+    private mutating func pause(now: Int64, jitter: UInt64) {
         var pause = Self.pauseMin
         for _ in 0..<max(0, failures - 1) { pause = min(pause * 3, Self.pauseMax) }
-        nextTry = now + pause + Int64(chance % UInt64(pause / 2))
+        nextTry = now + pause + Int64(jitter % UInt64(pause / 2))
     }
 
     /// Seconds until the authority may be asked; 0: now. A time further away than any wait was

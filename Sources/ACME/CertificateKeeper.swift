@@ -108,14 +108,14 @@ package final class CertificateKeeper: Sendable {
     }
 
     private func keep(_ names: [String]) async throws {
-        let chance = surroundings.random.word()
+        let jitter = surroundings.random.word()
         var renewal: Int64 = 0
         if let kept = await folder.read(.certificate, as: KeptCertificate.self),
             let facts = kept.facts, !Set(names).isDisjoint(with: facts.names)
         {
             onCertificate(kept.chain, kept.key)
             if kept.directory == configuration.directory, Set(names).isSubset(of: facts.names) {
-                renewal = kept.renewal(facts, chance: chance)
+                renewal = kept.renewal(facts, jitter: jitter)
             }
         }
         var attempts = await rememberedAttempts(for: names)
@@ -125,7 +125,7 @@ package final class CertificateKeeper: Sendable {
             if left > 0 {
                 try await surroundings.wait(min(left, Self.waitMax))
             } else if let (new, facts) = try await renew(names, &attempts) {
-                renewal = new.renewal(facts, chance: chance)
+                renewal = new.renewal(facts, jitter: jitter)
             }
         }
     }
@@ -151,7 +151,7 @@ package final class CertificateKeeper: Sendable {
     private func renew(
         _ names: [String], _ attempts: inout Attempts
     ) async throws -> (KeptCertificate, CertificateFacts)? {
-        attempts.begin(now: surroundings.now, chance: surroundings.random.word())
+        attempts.begin(now: surroundings.now, jitter: surroundings.random.word())
         do {
             // What can't be remembered isn't tried: each start would ask again.
             try await folder.write(.attempts, attempts)
@@ -167,7 +167,7 @@ package final class CertificateKeeper: Sendable {
             try Task.checkCancellation()
             let told = (error as? ACMEError) ?? ACMEError("\(error)".forPeople)
             attempts.fail(
-                now: surroundings.now, chance: surroundings.random.word(),
+                now: surroundings.now, jitter: surroundings.random.word(),
                 retryAfter: told.retryAfter)
             try? await folder.write(.attempts, attempts)
             let left = attempts.secondsLeft(now: surroundings.now)

@@ -16,10 +16,10 @@ struct KeptCertificate: Codable, Sendable {
     var facts: CertificateFacts? { try? CertificateFacts(chain: chain, key: key) }
 
     /// When to ask for the next one, in seconds since 1970: when a third of the lifetime is left,
-    /// or up to a twentieth earlier by `chance`, so that servers don't come together.
-    func renewal(_ facts: CertificateFacts, chance: UInt64) -> Int64 {
+    /// or up to a twentieth earlier by `jitter`, so that servers don't come together.
+    func renewal(_ facts: CertificateFacts, jitter: UInt64) -> Int64 {
         let lifetime = max(0, facts.validUntil - facts.validFrom)
-        let due = facts.validUntil - lifetime / 3 - Int64(chance % UInt64(lifetime / 20 + 1))
+        let due = facts.validUntil - lifetime / 3 - Int64(jitter % UInt64(lifetime / 20 + 1))
         // To a clock that is weeks ahead every certificate looks old: half of what is left is used.
         return max(due, received / 2 + facts.validUntil / 2)
     }

@@ -1,7 +1,7 @@
 import NIOCore
 import Platform
 
-/// What the keeper has of the machine beside files and sockets: time, chance, and a way to wait.
+/// What the keeper has of the machine beside files and sockets: time, randomness, and waiting.
 struct Surroundings: Sendable {
     var clock: any Clock
     var random: any RandomSource

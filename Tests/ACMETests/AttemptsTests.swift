@@ -6,8 +6,8 @@ import Testing
     private static func failed(times: Int, at now: Int64) -> Attempts {
         var attempts = Attempts(directory: "d", names: ["a"])
         for _ in 0..<times {
-            attempts.begin(now: now, chance: 0)
-            attempts.fail(now: now, chance: 0, retryAfter: nil)
+            attempts.begin(now: now, jitter: 0)
+            attempts.fail(now: now, jitter: 0, retryAfter: nil)
         }
         return attempts
     }
@@ -28,7 +28,7 @@ import Testing
     func success() {
         var attempts = Self.failed(times: 5, at: 1_000)
         attempts.succeed()
-        attempts.begin(now: 9_000, chance: 0)
+        attempts.begin(now: 9_000, jitter: 0)
         #expect(attempts.secondsLeft(now: 9_000) == 60)
     }
 }
