@@ -1,25 +1,5 @@
 package import ChatModel
 
-/// A node as clients see it.
-package struct GatewayNode: Equatable, Sendable {
-    /// Its id.
-    package var id: String
-    /// Where clients reach it; empty: under the address that this client used.
-    package var url: String
-    /// Its load, 0…1.
-    package var load: Double
-    /// True for the node that answers.
-    package var isSelf: Bool
-
-    /// A node.
-    package init(id: String, url: String, load: Double, isSelf: Bool) {
-        self.id = id
-        self.url = url
-        self.load = load
-        self.isSelf = isSelf
-    }
-}
-
 /// What the front end needs from the program around it.
 package protocol GatewayHost: Sendable {
     /// Milliseconds since 1970.
@@ -33,9 +13,9 @@ package protocol GatewayHost: Sendable {
     /// `/metrics`, in the Prometheus text format.
     func metrics() -> String
     /// The cluster's nodes that clients may use, this one included.
-    func nodes() -> [GatewayNode]
+    func nodes() -> [NodeView]
     /// The node where a user's sockets should go; nil: this one.
-    func home(of user: UserID) -> GatewayNode?
+    func home(of user: UserID) -> NodeView?
     /// Does what an operator asks for: the answer is a JSON object. Throws ``ServiceError``.
     func administer(_ call: AdminCall) async throws -> String
     /// 64 random bits, for jitter.

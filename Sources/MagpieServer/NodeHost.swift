@@ -76,12 +76,12 @@ final class NodeHost: GatewayHost {
     }
 
     /// Sockets against what one node takes.
-    func nodes() -> [GatewayNode] { node.nodeReports().filter(\.isReady).map(show) }
+    func nodes() -> [NodeView] { node.nodeReports().filter(\.isReady).map(show) }
 
-    func home(of user: UserID) -> GatewayNode? { node.home(of: user).map(show) }
+    func home(of user: UserID) -> NodeView? { node.home(of: user).map(show) }
 
-    private func show(_ report: NodeReport) -> GatewayNode {
-        GatewayNode(
+    private func show(_ report: NodeReport) -> NodeView {
+        NodeView(
             id: "\(report.number)", url: report.url, load: report.load, isSelf: report.isSelf)
     }
 

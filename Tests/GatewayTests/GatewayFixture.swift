@@ -17,8 +17,8 @@ struct FakeHost: GatewayHost {
     func takesWrites() -> Bool { writes() }
     func status(forOperator: Bool) -> String { #"{"node":"node-1","operator":\#(forOperator)}"# }
     func metrics() -> String { "magpie_up 1\n" }
-    func nodes() -> [GatewayNode] { [GatewayNode(id: "node", url: "", load: 0.5, isSelf: true)] }
-    func home(of user: UserID) -> GatewayNode? { nil }
+    func nodes() -> [NodeView] { [NodeView(id: "node", url: "", load: 0.5, isSelf: true)] }
+    func home(of user: UserID) -> NodeView? { nil }
     func administer(_ call: AdminCall) async throws -> String { "{}" }
     func randomSeed() -> UInt64 { 42 }
     func isOperator(token: String) -> Bool { token == "operator" }

@@ -234,9 +234,9 @@ struct Routes: Sendable {
     /// The nodes a client may use.
     func nodes(_ context: GatewayContext) -> [NodeView] {
         host.nodes().map { node in
-            NodeView(
-                id: node.id, url: node.url.isEmpty ? baseURL(context) : node.url, load: node.load,
-                isSelf: node.isSelf)
+            var node = node
+            if node.url.isEmpty { node.url = baseURL(context) }
+            return node
         }
     }
 }
