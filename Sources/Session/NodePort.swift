@@ -82,23 +82,12 @@ package protocol NodePort: Sendable {
         _ query: SearchQuery, for identity: Identity, answer: @escaping Answer<SearchView>)
 
     // Live sessions
-    /// From now on `endpoint` hears what its user may hear. Events published before the answer to
-    /// any later question are delivered too, so nothing falls between. A socket that cannot be
-    /// taken in hears ``EventBody/closed(_:)``.
-    func attach(_ endpoint: SessionEndpoint, _ identity: Identity)
-    /// The socket is gone; `isClean` after a close handshake.
-    func detach(_ endpoint: SessionEndpoint, isClean: Bool)
-    /// A sign of life; `isActive` false shows AWAY.
-    func refreshPresence(_ endpoint: SessionEndpoint, isActive: Bool)
-    /// Tells the other members that the user types.
-    func typing(_ id: ConversationID, by identity: Identity)
+    /// Acts on a notice from the session at `endpoint`.
+    func tell(_ notice: SessionNotice, from endpoint: SessionEndpoint)
     /// Ephemeral events of these conversations and users from now on; answers one presence each.
     func watch(
         _ endpoint: SessionEndpoint, conversations: [ConversationID], users: [UserID],
         for identity: Identity, answer: @escaping Answer<[PresenceView]>)
-    func unwatch(_ endpoint: SessionEndpoint, conversations: [ConversationID], users: [UserID])
-    /// Tells a user's sockets again who changed their name or picture since a server time.
-    func repeatProfiles(since ms: Milliseconds, for identity: Identity)
 
     /// Takes time that the front end spent on a user's requests out of their share; how long they
     /// should rest when nothing is left of it.

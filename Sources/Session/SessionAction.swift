@@ -46,38 +46,20 @@ package enum SessionAction: Sendable {
     case close(CloseCode, waitMs: Milliseconds)
 }
 
-/// What a session asks of its node. Each case is one call of ``NodePort`` that answers.
-package enum SessionQuestion: Equatable, Sendable {
-    case authenticate(AuthProof)
-    case changes(since: FeedPosition, Identity)
-    case feedPosition(Identity)
-    case page(ConversationID, PageAnchor, limit: Int, Identity)
-    case search(SearchQuery, Identity)
-    case submit(ChangeRequest, Identity)
-    case watch(conversations: [ConversationID], users: [UserID], Identity)
-}
-
-/// What a session tells its node. Each case is one call of ``NodePort`` that does not answer.
+/// What a session tells its node without waiting for an answer.
 package enum SessionNotice: Equatable, Sendable {
+    /// Starts delivery of the user's events. Events published before the answer to any later
+    /// question are delivered too, so nothing falls between. If the node has no room, the socket
+    /// gets ``EventBody/closed(_:)``.
     case attach(Identity)
+    /// The socket is gone; `isClean` after a close handshake.
     case detach(isClean: Bool)
+    /// A sign of life; `isActive` false shows AWAY.
     case refreshPresence(isActive: Bool)
     case typing(ConversationID, Identity)
     case unwatch(conversations: [ConversationID], users: [UserID])
     /// The client has missed what changed in names and pictures since a time.
     case missesProfiles(since: Milliseconds, Identity)
-}
-
-/// What the node answered a ``SessionQuestion``.
-package enum SessionAnswer: Equatable, Sendable {
-    case identity(Identity)
-    case changes(FeedChanges)
-    case feedPosition(FeedPosition)
-    case page(PageView)
-    case results(SearchView)
-    case result(CommandResult)
-    case presence([PresenceView])
-    case failure(ServiceError)
 }
 
 /// A client's frame that the codec could not turn into a ``ClientFrame``.

@@ -56,7 +56,7 @@ struct ContactTests {
         let cluster = started(seed: 27)
         let node = try #require(cluster.node(3))
         let socket = SessionEndpoint(loop: Deaf(), slot: 1)
-        node.attach(socket, Self.somebody)
+        node.tell(.attach(Self.somebody), from: socket)
         cluster.pass(seconds: 2)
         try remove(3, from: cluster)
         #expect(cluster.run { !node.meters.isReady })
@@ -64,7 +64,7 @@ struct ContactTests {
         cluster.pass(seconds: 10)
         #expect(Self.voters(cluster, seenBy: 1).allSatisfy { $0 == [1, 2, 3] })
         #expect(try #require(cluster.call(3) { $0.hasAccounts(answer: $1) }).get() == false)
-        node.detach(socket, isClean: true)
+        node.tell(.detach(isClean: true), from: socket)
         #expect(cluster.run { cluster.node(1)?.cluster.map.nodes.map(\.number) == [1, 2] })
         // Nobody waits for an answer that can't come.
         let before = cluster.scheduler.clock.monotonicNanoseconds()
@@ -76,7 +76,7 @@ struct ContactTests {
     @Test("A client that does not go keeps a node from leaving for 20 seconds at most")
     func removedWithClinger() throws {
         let cluster = started(seed: 28)
-        cluster.node(3)?.attach(SessionEndpoint(loop: Deaf(), slot: 1), Self.somebody)
+        cluster.node(3)?.tell(.attach(Self.somebody), from: SessionEndpoint(loop: Deaf(), slot: 1))
         try remove(3, from: cluster)
         cluster.pass(seconds: 30)
         #expect(cluster.node(1)?.cluster.map.nodes.map(\.number) == [1, 2])

@@ -40,7 +40,8 @@ import Testing
         for number in 0..<40 {
             let person = try #require(world.register("person\(number)"))
             people.append(person)
-            world.node?.attach(SessionEndpoint(loop: inbox, slot: UInt64(number)), person)
+            world.node?.tell(
+                .attach(person), from: SessionEndpoint(loop: inbox, slot: UInt64(number)))
         }
         let group = try group(world, people.dropFirst().map(\.user), by: people[0])
         world.pass(.milliseconds(50))
@@ -119,7 +120,7 @@ import Testing
         let inbox = Inbox()
         let ann = try #require(world.register("ann"))
         let bob = try #require(world.register("bob"))
-        world.node?.attach(SessionEndpoint(loop: inbox, slot: 1), bob)
+        world.node?.tell(.attach(bob), from: SessionEndpoint(loop: inbox, slot: 1))
         let group = try group(world, [bob.user], by: ann)
         let startMs = world.clock.wallMilliseconds()
         for _ in 0..<600 {

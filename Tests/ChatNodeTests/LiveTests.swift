@@ -30,7 +30,7 @@ import Testing
 
         func socket(_ slot: UInt64, _ identity: Identity) -> SessionEndpoint {
             let endpoint = SessionEndpoint(loop: inbox, slot: slot)
-            world.node?.attach(endpoint, identity)
+            world.node?.tell(.attach(identity), from: endpoint)
             return endpoint
         }
     }
@@ -140,7 +140,7 @@ import Testing
         }
         #expect((try? first?.get())?.first?.state == .online)
         let leftMs = world.clock.wallMilliseconds()
-        world.node?.detach(watched, isClean: false)
+        world.node?.tell(.detach(isClean: false), from: watched)
         world.pass(.seconds(3))
         #expect(people.inbox.presence(1).isEmpty, "a lost connection may come back")
         world.pass(.seconds(6))
@@ -186,12 +186,12 @@ import Testing
         #expect((try? world.call { $0.updateProfile(people.bob, hide, answer: $1) }?.get()) != nil)
         world.pass(.seconds(1))
         #expect(people.inbox.presence(3).map(\.state) == [.offline])
-        world.node?.refreshPresence(bobs, isActive: false)
+        world.node?.tell(.refreshPresence(isActive: false), from: bobs)
         world.pass(.seconds(1))
         #expect(people.inbox.presence(3).count == 1)
         _ = world.change(.changeMember(group, user: people.bob.user, role: nil), by: people.ann)
         world.pass(.seconds(1))
-        world.node?.refreshPresence(eves, isActive: false)
+        world.node?.tell(.refreshPresence(isActive: false), from: eves)
         world.pass(.seconds(1))
         #expect(people.inbox.presence(2).isEmpty)
         world.stop()

@@ -148,7 +148,8 @@ import Testing
         let inbox = Box<[UInt64]>([])
         let loop = ClosedLoop(inbox)
         for slot in 1...66 as ClosedRange<UInt64> {
-            people.world.node?.attach(SessionEndpoint(loop: loop, slot: slot), people.ann)
+            people.world.node?.tell(
+                .attach(people.ann), from: SessionEndpoint(loop: loop, slot: slot))
         }
         people.world.pass(.milliseconds(100))
         #expect(inbox.value == [65, 66])

@@ -15,7 +15,7 @@ import Testing
         try #require(world.boot())
         let ann = try #require(world.register("ann"))
         let inbox = Inbox()
-        world.node?.attach(SessionEndpoint(loop: inbox, slot: 1), ann)
+        world.node?.tell(.attach(ann), from: SessionEndpoint(loop: inbox, slot: 1))
         let blob = BlobID(high: 1, low: 2)
         let stolen = try #require(world.node?.mint.token(for: ann))
         let place = MediaPlace.message(ConversationID(high: 3, low: 4), 5)
@@ -34,7 +34,7 @@ import Testing
         #expect(!isGood(stolen))
         let late = world.call { $0.authenticate(.ticket(ticket.ticket), answer: $1) }
         #expect((try? late?.get()) == nil)
-        world.node?.attach(SessionEndpoint(loop: inbox, slot: 2), ann)
+        world.node?.tell(.attach(ann), from: SessionEndpoint(loop: inbox, slot: 2))
         world.pass(.milliseconds(10))
         #expect(inbox.bodies(2) == [.closed(.deviceRevoked)])
         #expect(world.node?.links.url(for: blob, in: place) != link)

@@ -296,21 +296,18 @@ final class FakeNode: NodePort {
                     isPartial: false, isIndexing: true, isSealedNotSearched: false)))
     }
 
-    func attach(_ endpoint: SessionEndpoint, _ identity: Identity) {
-        state.withLock { $0.endpoints.append(endpoint) }
-    }
-
-    func detach(_ endpoint: SessionEndpoint, isClean: Bool) {
-        state.withLock { state in
-            state.endpoints.removeAll { $0 == endpoint }
-            state.detaches += 1
-            if isClean { state.cleanDetaches += 1 }
+    func tell(_ notice: SessionNotice, from endpoint: SessionEndpoint) {
+        switch notice {
+        case .attach: state.withLock { $0.endpoints.append(endpoint) }
+        case .detach(let isClean):
+            state.withLock { state in
+                state.endpoints.removeAll { $0 == endpoint }
+                state.detaches += 1
+                if isClean { state.cleanDetaches += 1 }
+            }
+        case .typing(let id, let identity): publish(.typing(id, identity.user))
+        case .refreshPresence, .unwatch, .missesProfiles: break
         }
-    }
-
-    func refreshPresence(_ endpoint: SessionEndpoint, isActive: Bool) {}
-    func typing(_ id: ConversationID, by identity: Identity) {
-        publish(.typing(id, identity.user))
     }
 
     func watch(
@@ -319,10 +316,6 @@ final class FakeNode: NodePort {
     ) {
         reply(answer, .success([]))
     }
-
-    func repeatProfiles(since ms: Milliseconds, for identity: Identity) {}
-
-    func unwatch(_ endpoint: SessionEndpoint, conversations: [ConversationID], users: [UserID]) {}
 
     func beginUpload(
         _ request: UploadRequest, by identity: Identity, answer: @escaping Answer<any UploadPort>

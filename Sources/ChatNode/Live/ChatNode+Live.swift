@@ -8,24 +8,28 @@ import ShardStore
 
 /// Live sessions: everything goes to the store's apply lane, in order.
 extension ChatNode {
-    /// Lets a socket hear what its user may hear.
-    package func attach(_ endpoint: SessionEndpoint, _ identity: Identity) {
-        store.runCompletion { [machine] in machine.attach(endpoint, identity) }
-    }
-
-    /// Forgets a socket.
-    package func detach(_ endpoint: SessionEndpoint, isClean: Bool) {
-        store.runCompletion { [machine] in machine.detach(endpoint, isClean: isClean) }
-    }
-
-    /// Takes a sign of life; when the lane is full the next one will do.
-    package func refreshPresence(_ endpoint: SessionEndpoint, isActive: Bool) {
-        _ = store.run { [machine] in machine.refresh(endpoint, isActive: isActive) }
+    /// Only `attach` and `detach` are never dropped when the node is busy.
+    package func tell(_ notice: SessionNotice, from endpoint: SessionEndpoint) {
+        switch notice {
+        case .attach(let identity):
+            store.runCompletion { [machine] in machine.attach(endpoint, identity) }
+        case .detach(let isClean):
+            store.runCompletion { [machine] in machine.detach(endpoint, isClean: isClean) }
+        case .refreshPresence(let isActive):
+            _ = store.run { [machine] in machine.refresh(endpoint, isActive: isActive) }
+        case .unwatch(let conversations, let users):
+            _ = store.run { [machine] in
+                machine.hub.unwatch(endpoint, conversations: conversations, users: users)
+            }
+        case .typing(let conversation, let identity): typing(conversation, by: identity)
+        case .missesProfiles(let sinceMs, let identity):
+            repeatProfiles(since: sinceMs, for: identity)
+        }
     }
 
     /// Tells the other members that the user types; dropped when the node is busy, and when it was
     /// told often enough.
-    package func typing(_ id: ConversationID, by identity: Identity) {
+    func typing(_ id: ConversationID, by identity: Identity) {
         let nowMs = seams.clock.wallMilliseconds()
         if configuration.limits.isRateLimited,
             quotas.typing.take(identity.user, nowMs: nowMs) != nil
@@ -80,15 +84,6 @@ extension ChatNode {
         quotas.work.charge(.user(user), microseconds)
     }
 
-    /// Ends watching.
-    package func unwatch(
-        _ endpoint: SessionEndpoint, conversations: [ConversationID], users: [UserID]
-    ) {
-        _ = store.run { [machine] in
-            machine.hub.unwatch(endpoint, conversations: conversations, users: users)
-        }
-    }
-
     /// Writes last seen times behind: one command per user, acknowledged together.
     func writeLastSeen(_ rows: [LastSeenRow]) {
         let tally = Tally(rows.count) { [store, machine] isGood in
@@ -130,7 +125,7 @@ extension ChatNode {
     }
 
     /// Tells a user's sockets again who changed their name or picture since a server time.
-    package func repeatProfiles(since ms: Milliseconds, for identity: Identity) {
+    private func repeatProfiles(since ms: Milliseconds, for identity: Identity) {
         let user = identity.user
         _ = readers.run(for: .user(user)) { [self] in
             let known = quotas.work.measure(.user(user)) {

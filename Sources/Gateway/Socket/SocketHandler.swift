@@ -30,7 +30,7 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
     private let channel: any Channel
     private let encoding: WireEncoding
     private let address: String
-    private let driver: SessionDriver
+    private let endpoint: SessionEndpoint
     private var context: ChannelHandlerContext?
     private var machine: SessionMachine
     private var decoder: WebSocketDecoder
@@ -63,8 +63,7 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
         self.channel = channel
         encoding = request.encoding
         address = request.address
-        driver = SessionDriver(
-            node: loop.node, endpoint: SessionEndpoint(loop: loop, slot: slot))
+        endpoint = SessionEndpoint(loop: loop, slot: slot)
         machine = SessionMachine(facts: loop.node.facts)
         decoder = WebSocketDecoder(
             role: .server,
@@ -343,16 +342,16 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
                 let slot = slot
                 guard case .submit(let change, let identity) = question, Audit.concerns(change)
                 else {
-                    driver.ask(question) { loop.post($0, token, to: slot) }
+                    loop.node.ask(question, from: endpoint) { loop.post($0, token, to: slot) }
                     break
                 }
                 let address = address
-                driver.ask(question) { answer in
+                loop.node.ask(question, from: endpoint) { answer in
                     loop.audit.note(change, by: identity, from: address, answer.commandResult)
                     loop.post(answer, token, to: slot)
                 }
             case .tell(let notice):
-                driver.tell(notice)
+                loop.node.tell(notice, from: endpoint)
             case .close(let code, _):
                 guard handshake.close() else { break }
                 write(WebSocketFrame.encodeClose(WebSocketCloseCode(rawValue: code.rawValue)))

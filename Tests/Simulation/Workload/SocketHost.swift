@@ -77,7 +77,8 @@ final class ServerSocket: @unchecked Sendable {
     private unowned let host: SocketHost
     private let slot: UInt64
     private let clock: MachineClock
-    private let driver: SessionDriver
+    private let node: ChatNode
+    private let endpoint: SessionEndpoint
     private let send: @Sendable (ServerFrame, String?) -> Void
     private let closed: @Sendable (CloseCode?) -> Void
     private var machine: SessionMachine
@@ -94,7 +95,8 @@ final class ServerSocket: @unchecked Sendable {
         self.clock = clock
         self.send = send
         closed = close
-        driver = SessionDriver(node: node, endpoint: SessionEndpoint(loop: host, slot: slot))
+        self.node = node
+        endpoint = SessionEndpoint(loop: host, slot: slot)
         machine = SessionMachine(facts: node.facts)
     }
 
@@ -129,10 +131,10 @@ final class ServerSocket: @unchecked Sendable {
             case .sendShared(let event): if let frame = event.body.frame { send(frame, nil) }
             case .ask(let question, let token):
                 let (host, slot) = (host, slot)
-                driver.ask(question) { answer in
+                node.ask(question, from: endpoint) { answer in
                     host.lane.submit { host.socket(slot)?.answered(token, answer) }
                 }
-            case .tell(let notice): driver.tell(notice)
+            case .tell(let notice): node.tell(notice, from: endpoint)
             case .close(let code, _):
                 isOver = true
                 closed(code)
