@@ -13,8 +13,6 @@ package struct SessionLimits: Equatable, Sendable {
     package var outstanding = 1_024
     /// Pages and searches among them, whose questions are kept here until their turn.
     package var waitingReads = 256
-    /// Bytes of a request's id.
-    package var idBytes = 64
     /// Conversations whose stream is remembered; the longest untouched are forgotten.
     package var conversations = 1_024
     /// Marks remembered as sent, so that a ping need not repeat them.

@@ -84,10 +84,6 @@ extension SessionMachine {
         _ identity: Identity
     ) {
         let limit = limit ?? facts.limits.pageDefault
-        guard limit >= 1, limit <= facts.limits.pageMax else {
-            refuse(id, .invalidArgument, "limit is 1 to \(facts.limits.pageMax)")
-            return
-        }
         guard admitsRequest(id: id, isRead: true) else { return }
         waitingReads.append(
             WaitingRead(
@@ -96,10 +92,6 @@ extension SessionMachine {
     }
 
     private mutating func takeSearch(_ query: SearchQuery, id: String?, _ identity: Identity) {
-        guard (1...SearchQuery.limitMax).contains(query.limit ?? SearchQuery.limitDefault) else {
-            refuse(id, .invalidArgument, "limit is 1 to \(SearchQuery.limitMax)")
-            return
-        }
         guard admitsRequest(id: id, isRead: true) else { return }
         waitingReads.append(
             WaitingRead(

@@ -87,9 +87,7 @@ extension SessionMachine {
         switch bucket.take(at: moment.nowMs) {
         case .admitted: return true
         case .refused(let retryAfterMs):
-            let fits = id.map { $0.utf8.count <= bounds.idBytes } ?? true
-            refuse(
-                fits ? id : nil, .rateLimited, "too many frames", retryAfterMs: retryAfterMs)
+            refuse(id, .rateLimited, "too many frames", retryAfterMs: retryAfterMs)
             return false
         case .excessive:
             close(.rateLimited, waitMs: 10_000)

@@ -131,16 +131,12 @@ package struct SessionMachine {
         return finish()
     }
 
-    /// The client said something.
+    /// Handles a frame. Its decoder has checked the length of the id and the ranges of limits.
     package mutating func received(
         _ frame: ClientFrame, at moment: SessionMoment
     ) -> [SessionAction] {
         heardMs = max(heardMs, moment.nowMs)
         guard begin(moment), admitsFrame(id: frame.id) else { return finish() }
-        if let id = frame.id, id.utf8.count > bounds.idBytes {
-            refuse(nil, .invalidArgument, "id is longer than \(bounds.idBytes) bytes")
-            return finish()
-        }
         if let body = frame.body { take(body, id: frame.id) }
         return finish()
     }
@@ -154,8 +150,7 @@ package struct SessionMachine {
         switch frame {
         case .invalid(let id, let error):
             guard admitsFrame(id: nil) else { break }
-            let fits = id.map { $0.utf8.count <= bounds.idBytes } ?? true
-            send(.error(error), id: fits ? id : nil)
+            send(.error(error), id: id)
         case .unreadable: close(.protocolError)
         case .tooLarge: close(.frameTooLarge)
         }

@@ -109,23 +109,6 @@ struct SessionMachineTests {
         #expect(socket.notices.contains(.refreshPresence(isActive: false)))
     }
 
-    @Test("An id over 64 bytes is refused without repeating it")
-    func longID() {
-        var socket = Socket()
-        socket.signIn()
-        socket.say(.typing(one), id: String(repeating: "x", count: 65))
-        #expect(code(socket.frames.last?.frame) == .invalidArgument)
-        #expect(socket.frames.last?.id == nil)
-    }
-
-    @Test("A pull's limit is 1 to 200", arguments: [0, -1, 201])
-    func pullLimit(limit: Int) {
-        var socket = Socket()
-        socket.signIn()
-        socket.say(.pull(one, .newest, limit: limit), id: "p")
-        #expect(code(socket.frames.last?.frame) == .invalidArgument)
-    }
-
     @Test("A page too long for a socket is cut at its far end and says more")
     func cutPage() {
         var socket = Socket()

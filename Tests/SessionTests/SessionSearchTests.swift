@@ -49,14 +49,6 @@ struct SessionSearchTests {
         #expect(socket.questions.isEmpty)
     }
 
-    @Test("A search's limit is 1 to 100", arguments: [0, -1, 101])
-    func limit(limit: Int) {
-        var socket = live()
-        socket.say(.search(SearchQuery(text: "x", limit: limit)), id: "s")
-        #expect(code(socket.frames.last?.frame) == .invalidArgument)
-        #expect(socket.questions.isEmpty)
-    }
-
     @Test("Searches and pulls share two places and come in order")
     func queued() {
         var socket = live()
