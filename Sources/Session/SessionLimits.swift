@@ -44,10 +44,10 @@ package struct SessionLimits: Equatable, Sendable {
     package var tailBytes = 256 << 10
     /// Bytes of one `ready` or `changed`.
     package var changedBytes = 128 << 10
-    /// Frames a second that a client may send for long.
-    package var framesPerSecond: Milliseconds = 60
-    /// Frames it may send at once.
-    package var frameBurst: Milliseconds = 240
+    /// Frames that a client may send at once.
+    package var frameBurst = 240
+    /// The time in which that allowance refills: 60 frames a second.
+    package var frameWindowMs: Milliseconds = 4_000
     /// Frames refused, without a pause between, before the socket is closed with 4006.
     package var refusedFrames = 600
     /// How often frames refresh the user's presence.

@@ -84,54 +84,18 @@ extension SessionMachine {
     /// One frame out of the client's allowance; refuses the frame when it is used up.
     mutating func admitsFrame(id: String?) -> Bool {
         guard facts.limits.isRateLimited else { return true }
-        switch bucket.take(at: moment.nowMs) {
-        case .admitted: return true
-        case .refused(let retryAfterMs):
-            refuse(id, .rateLimited, "too many frames", retryAfterMs: retryAfterMs)
-            return false
-        case .excessive:
+        bucket = bucket.refilled(at: moment.nowMs)
+        guard let waitMs = bucket.waitMs else {
+            bucket.spend(1)
+            if bucket.isOverHalfFull { refusedFrames = 0 }
+            return true
+        }
+        refusedFrames += 1
+        if refusedFrames > bounds.refusedFrames {
             close(.rateLimited, waitMs: 10_000)
-            return false
+        } else {
+            refuse(id, .rateLimited, "too many frames", retryAfterMs: waitMs)
         }
-    }
-}
-
-/// A token bucket over a client's frames, in thousandths of a frame.
-struct FrameBucket {
-    enum Verdict: Equatable {
-        case admitted
-        case refused(retryAfterMs: Milliseconds)
-        case excessive
-    }
-
-    private let perMs: UInt64
-    private let capacity: UInt64
-    private let refusedMax: Int
-    private var level: UInt64
-    private var filledMs: Milliseconds?
-    private var refusedCount = 0
-
-    /// `factor` times the usual.
-    init(bounds: SessionLimits, factor: Int) {
-        perMs = max(1, bounds.framesPerSecond) * UInt64(factor)
-        capacity = max(1, bounds.frameBurst) * 1_000 * UInt64(factor)
-        refusedMax = bounds.refusedFrames
-        level = capacity
-    }
-
-    mutating func take(at nowMs: Milliseconds) -> Verdict {
-        if let filledMs, nowMs > filledMs {
-            let (gained, overflow) = (nowMs - filledMs).multipliedReportingOverflow(by: perMs)
-            level = overflow || gained >= capacity - level ? capacity : level + gained
-        }
-        filledMs = max(filledMs ?? nowMs, nowMs)
-        if level >= 1_000 {
-            level -= 1_000
-            if level > capacity / 2 { refusedCount = 0 }
-            return .admitted
-        }
-        refusedCount += 1
-        if refusedCount > refusedMax { return .excessive }
-        return .refused(retryAfterMs: (1_000 - level) / perMs + 1)
+        return false
     }
 }

@@ -76,7 +76,8 @@ package struct SessionMachine {
     var heardMs: Milliseconds = 0
     var presenceMs: Milliseconds = 0
     var isActive = true
-    var bucket: FrameBucket
+    var bucket: TokenBucket
+    var refusedFrames = 0
 
     var nextToken: UInt64 = 1
     var asked: [QuestionToken: Asked] = [:]
@@ -113,7 +114,8 @@ package struct SessionMachine {
         self.bounds = bounds
         streams = ConversationStreams(capacity: bounds.conversations)
         knownMarks = KnownMarks(capacity: bounds.knownMarks)
-        bucket = FrameBucket(bounds: bounds, factor: facts.limits.rateFactor)
+        bucket = TokenBucket(
+            burst: bounds.frameBurst * facts.limits.rateFactor, windowMs: bounds.frameWindowMs)
     }
 
     // MARK: Inputs
