@@ -126,7 +126,7 @@ let package = Package(
         library("LSMTree", ["Bytes", "Platform", "RecordLog", "SortedTable"]),
         library("Replication", ["Bytes", "Platform", "RecordLog", "RaftCore"]),
         library("SearchIndex", ["Bytes", "Platform"]),
-        library("Presence", ["Bytes", "ChatModel"]),
+        library("Presence", ["Bytes", "Platform", "ChatModel"]),
         library("FanOut", ["Bytes", "ChatModel"]),
         library("WireProtocol", ["Bytes", "ChatModel", protobuf], exclude: ["magpie.proto"]),
         library("WebSocketCodec", [nioCore]),
@@ -146,8 +146,8 @@ let package = Package(
         library(
             "Gateway",
             [
-                "Bytes", "ChatModel", "WireProtocol", "WebSocketCodec", "Session", "FanOut",
-                httpTypes, nioCore, nioPosix, nioHTTP1, nioHTTPTypes, nioHTTPTypesHTTP1,
+                "Bytes", "Platform", "ChatModel", "WireProtocol", "WebSocketCodec", "Session",
+                "FanOut", httpTypes, nioCore, nioPosix, nioHTTP1, nioHTTPTypes, nioHTTPTypesHTTP1,
                 nioSSL, hummingbird, hummingbirdCore, logging, lifecycle,
             ]),
         library("PeerLink", ["Bytes", "Replication", nioCore, nioPosix, nioSSL, logging]),

@@ -1,5 +1,6 @@
 import Bytes
 package import ChatModel
+import Platform
 
 /// Who is here until when: users' leases with a time to live, in memory, on the apply lane.
 ///
@@ -52,7 +53,7 @@ package struct PresenceTable {
     var users: RecordPool<User>
     var leases: RecordPool<Lease>
     var index = UserIndex()
-    var wheel = TimingWheel()
+    var wheel = TimingWheel<UInt32>(span: 512)
     var dirty = DirtyList()
     /// Connects that found the table full.
     package private(set) var refusedCount: UInt64 = 0
@@ -133,7 +134,7 @@ package struct PresenceTable {
         guard end < leases[record].deadline else { return }
         leases[record].deadline = end
         leases[record].entries += 1
-        wheel.arm(record, at: end)
+        wheel.arm(record, at: UInt64(end))
     }
 
     /// After a restart: a user who was here counts as here until clients had time to come back.
@@ -158,7 +159,7 @@ package struct PresenceTable {
         let now = tickNumber(moment.nowMs)
         var ended: [UInt32] = []
         var visits = 0
-        while visits < limits.visitsPerTick, let record = wheel.next(upTo: now) {
+        while visits < limits.visitsPerTick, let record = wheel.next(upTo: UInt64(now)) {
             visits += 1
             leases[record].entries -= 1
             if leases[record].isAlive, leases[record].deadline <= now {
@@ -167,7 +168,7 @@ package struct PresenceTable {
             if leases[record].entries == 0 {
                 if leases[record].isAlive {
                     leases[record].entries = 1
-                    wheel.arm(record, at: leases[record].deadline)
+                    wheel.arm(record, at: UInt64(leases[record].deadline))
                 } else {
                     leases.release(record)
                 }
@@ -228,7 +229,7 @@ package struct PresenceTable {
                 isActive: isActive, isClosed: isClosed, isAlive: true))
         users[number].lease = record
         users[number].leaseCount += 1
-        wheel.arm(record, at: end)
+        wheel.arm(record, at: UInt64(end))
         see(number, min(seenMs, moment.wallMs), at: moment)
         return settle(number, at: moment)
     }

@@ -76,22 +76,6 @@ struct MediaDispositionTests {
     }
 }
 
-struct TimingWheelTests {
-    @Test("every entry comes up at its tick, or at the far end of the ring")
-    func everyEntryComesUp() {
-        var wheel = TimingWheel(span: 8)
-        for ticks in 0...20 { wheel.insert(UInt64(ticks), after: ticks) }
-        var came: [UInt64: Int] = [:]
-        for tick in 1...8 {
-            for slot in wheel.advance() { came[slot] = tick }
-        }
-        for ticks in 0...20 {
-            #expect(came[UInt64(ticks)] == min(max(1, ticks), 7), "entered for \(ticks)")
-        }
-        #expect(wheel.advance().isEmpty)
-    }
-}
-
 struct UpgradeRulesTests {
     static let rules: UpgradeRules = {
         var policy = GatewayPolicy()

@@ -29,7 +29,7 @@ enum House {
         "SortedTable": room(1, ["Platform"]),
         "FanOut": room(2, ["ChatModel"]),
         "LSMTree": room(2, ["Platform", "RecordLog", "SortedTable"]),
-        "Presence": room(2, ["ChatModel"]),
+        "Presence": room(2, ["Platform", "ChatModel"]),
         "Replication": room(2, ["Platform", "RaftCore", "RecordLog"]),
         "SearchIndex": room(2, ["Platform"]),
         "WebSocketCodec": room(2, [], ["NIOCore"]),
@@ -48,7 +48,7 @@ enum House {
                 "ChatEngine", "ShardStore",
             ]),
         "Gateway": room(
-            4, ["ChatModel", "FanOut", "WebSocketCodec", "WireProtocol", "Session"],
+            4, ["Platform", "ChatModel", "FanOut", "WebSocketCodec", "WireProtocol", "Session"],
             [
                 "HTTPTypes", "Hummingbird", "HummingbirdCore", "Logging", "NIOCore", "NIOHTTP1",
                 "NIOHTTPTypes", "NIOHTTPTypesHTTP1", "NIOPosix", "NIOSSL", "ServiceLifecycle",

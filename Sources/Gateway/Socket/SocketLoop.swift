@@ -3,6 +3,7 @@ import ChatModel
 import FanOut
 import NIOCore
 import NIOPosix
+import Platform
 import Session
 import Synchronization
 import WebSocketCodec
@@ -30,7 +31,6 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
 
     /// Milliseconds a tick: the finest that a session's deadlines need.
     static let tickMs: Milliseconds = 50
-    private static let wheelTicks = 1_024
     /// So long sockets' work goes on before other connections are looked at again.
     private static let slice = TimeAmount.milliseconds(1)
     /// The loop looks at connections when no task is due.
@@ -49,9 +49,8 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
 
     private var sockets: [UInt64: SocketHandler] = [:]
     private var nextSlot: UInt64 = 1
-    private var wheel = TimingWheel(span: SocketLoop.wheelTicks)
+    private var wheel = TimingWheel<UInt64>(span: 1_024)
     private var ticker: RepeatedTask?
-    private var tickNumber: UInt64 = 0
     /// Counts turns: what is measured once a turn remembers which.
     private(set) var turn: UInt64 = 0
     /// The time at the start of this turn: a clock that never goes back, and the clients' clock.
@@ -176,20 +175,18 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
     /// The tick at which `deadlineMs` has passed.
     func tick(at deadlineMs: Milliseconds) -> UInt64 {
         let wait = deadlineMs > nowMs ? deadlineMs - nowMs : 0
-        return tickNumber + 1 + wait / Self.tickMs
+        return wheel.tick + 1 + wait / Self.tickMs
     }
 
     /// Wakes the socket at that tick, or at an earlier one when that is too far; returns which.
     func arm(_ socket: SocketHandler, at tick: UInt64) -> UInt64 {
-        let distance = max(1, min(tick &- tickNumber, UInt64(Self.wheelTicks - 1)))
-        wheel.insert(socket.slot, after: Int(distance))
-        return tickNumber + distance
+        wheel.arm(socket.slot, at: tick)
     }
 
     private func tick() {
         beginTurn()
-        tickNumber += 1
-        for slot in wheel.advance() { sockets[slot]?.wake(tick: tickNumber) }
+        let now = wheel.tick + 1
+        while let slot = wheel.next(upTo: now) { sockets[slot]?.wake(tick: now) }
         shedIfUnready()
         flush()
     }
