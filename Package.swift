@@ -150,7 +150,8 @@ let package = Package(
                 "FanOut", httpTypes, nioCore, nioPosix, nioHTTP1, nioHTTPTypes, nioHTTPTypesHTTP1,
                 nioSSL, hummingbird, hummingbirdCore, logging, lifecycle,
             ]),
-        library("PeerLink", ["Bytes", "Replication", nioCore, nioPosix, nioSSL, logging]),
+        library(
+            "PeerLink", ["Bytes", "Platform", "Replication", nioCore, nioPosix, nioSSL, logging]),
         library(
             "ACME",
             [

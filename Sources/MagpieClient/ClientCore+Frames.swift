@@ -1,4 +1,5 @@
 internal import ChatModel
+internal import Platform
 
 extension ClientCore {
     /// A frame from the server. `id` is that of the frame it answers.

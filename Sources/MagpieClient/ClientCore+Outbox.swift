@@ -1,4 +1,5 @@
 internal import ChatModel
+internal import Platform
 
 extension ClientCore {
     /// Tries after which a change that the server fails on inside is given up.

@@ -1,4 +1,5 @@
 internal import ChatModel
+internal import Platform
 
 /// A client's connection as a step function: what happens goes in, what to do comes out. It holds
 /// no socket, no timer and no clock, so every course of events can be replayed in a test.

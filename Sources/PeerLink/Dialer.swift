@@ -1,6 +1,8 @@
+import Bytes
 import Logging
 import NIOCore
 import NIOPosix
+import Platform
 import Replication
 
 /// Keeps a channel to one peer: dials, waits a little longer after each failure, dials again.
@@ -20,7 +22,9 @@ final class Dialer {
         self.address = address
         self.loop = loop
         backoff = Backoff(
-            min: loop.configuration.reconnectMin, max: loop.configuration.reconnectMax)
+            base: Duration(loop.configuration.reconnectMin),
+            cap: Duration(loop.configuration.reconnectMax), jitter: 0.5, seed: loop.generator.next()
+        )
     }
 
     /// Begins an attempt, unless one runs.
@@ -96,7 +100,7 @@ final class Dialer {
     private func dialLater() {
         guard !isStopped else { return }
         retry?.cancel()
-        let wait = backoff.next(using: &loop.generator)
+        let wait = TimeAmount(backoff.next())
         retry = loop.eventLoop.assumeIsolated().scheduleTask(in: wait) { self.dial() }
     }
 }

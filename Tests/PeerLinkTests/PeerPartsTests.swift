@@ -65,31 +65,6 @@ import Testing
     }
 }
 
-@Suite struct BackoffTests {
-    @Test("Waits double up to the limit, lie in the bound's upper half, and begin anew")
-    func bounds() {
-        var generator = SplitMix64(seed: 7)
-        var backoff = Backoff(min: .milliseconds(50), max: .seconds(1))
-        for _ in 0..<2 {
-            for bound in [50, 100, 200, 400, 800, 1_000, 1_000] as [Int64] {
-                let wait = backoff.next(using: &generator)
-                #expect(wait >= .milliseconds(bound / 2) && wait <= .milliseconds(bound))
-            }
-            backoff.reset()
-        }
-    }
-
-    @Test("Two nodes with different seeds don't wait alike")
-    func jitter() {
-        func waits(_ seed: UInt64) -> [Int64] {
-            var generator = SplitMix64(seed: seed)
-            var backoff = Backoff(min: .milliseconds(50), max: .seconds(1))
-            return (0..<5).map { _ in backoff.next(using: &generator).nanoseconds }
-        }
-        #expect(waits(1) == waits(1) && waits(1) != waits(2))
-    }
-}
-
 @Suite struct PeerAddressTests {
     @Test(
         "HOST:PORT is read, with IPv6 in brackets",

@@ -53,7 +53,8 @@ enum House {
                 "HTTPTypes", "Hummingbird", "HummingbirdCore", "Logging", "NIOCore", "NIOHTTP1",
                 "NIOHTTPTypes", "NIOHTTPTypesHTTP1", "NIOPosix", "NIOSSL", "ServiceLifecycle",
             ]),
-        "PeerLink": room(4, ["Replication"], ["Logging", "NIOCore", "NIOPosix", "NIOSSL"]),
+        "PeerLink": room(
+            4, ["Platform", "Replication"], ["Logging", "NIOCore", "NIOPosix", "NIOSSL"]),
         "ChatNode": room(
             5,
             [
