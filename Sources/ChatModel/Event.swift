@@ -94,8 +94,7 @@ package final class Audience: Sendable {
 
     /// Whether `user` hears; by binary search.
     package func contains(_ user: UserID) -> Bool {
-        let index = position(of: user)
-        return index < members.count && members[index] == user
+        members.sortedIndex(of: user) != nil
     }
 
     /// The audience with others added.
@@ -125,21 +124,23 @@ package final class Audience: Sendable {
 
     /// The audience without `user`.
     package func removing(_ user: UserID) -> Audience {
-        let index = position(of: user)
-        guard index < members.count, members[index] == user else { return self }
+        guard let index = members.sortedIndex(of: user) else { return self }
         var (rest, reaches) = (members, members.indices.map(reach))
         rest.remove(at: index)
         reaches.remove(at: index)
         return Audience(ascending: rest, reaches: reaches)
     }
+}
 
-    private func position(of user: UserID) -> Int {
+extension [UserID] {
+    /// Finds `user` by binary search. The array must ascend.
+    package func sortedIndex(of user: UserID) -> Int? {
         var low = 0
-        var high = members.count
+        var high = count
         while low < high {
             let middle = (low + high) / 2
-            if members[middle] < user { low = middle + 1 } else { high = middle }
+            if self[middle] < user { low = middle + 1 } else { high = middle }
         }
-        return low
+        return low < count && self[low] == user ? low : nil
     }
 }

@@ -119,7 +119,7 @@ package struct Hub {
     ///   when far more are named than are online, one binary search per online user.
     package mutating func publish(_ event: SharedEvent, to audience: [UserID]) {
         if audience.count > 64, audience.count / 8 > seats.count {
-            for user in onlineUsers() where Self.contains(user, in: audience) {
+            for user in onlineUsers() where audience.sortedIndex(of: user) != nil {
                 seatReceivers(user)
             }
         } else {
@@ -187,15 +187,5 @@ package struct Hub {
             deliveredCount &+= UInt64(slots.count)
         }
         if collected >= limits.collectedReceivers { flush() }
-    }
-
-    private static func contains(_ user: UserID, in sorted: [UserID]) -> Bool {
-        var low = 0
-        var high = sorted.count
-        while low < high {
-            let middle = (low + high) / 2
-            if sorted[middle] < user { low = middle + 1 } else { high = middle }
-        }
-        return low < sorted.count && sorted[low] == user
     }
 }
