@@ -41,13 +41,13 @@ package final class ChatNode: NodePort {
     let formation: Formation
     let signingKey: SigningKey
     let signer: SignedLinks
-    let mint: TokenMint
+    let tokens: Tokens
     let names: Names
-    let tickets = TicketBook()
-    let detours = Detours(limit: NodeLimits.questionsMax)
+    let tickets = Tickets()
+    let detours = PerUserQueue(limit: NodeLimits.questionsMax)
     let quotas: Quotas
     /// What a stranger's password is compared with.
-    let nobody: [UInt8]
+    let dummyCredential: [UInt8]
     let readers: FairLanes
     let hashers: FairLanes
     let blobLanes: LanePool
@@ -146,8 +146,8 @@ package final class ChatNode: NodePort {
         signingKey = SigningKey(formation.key)
         signer = SignedLinks(key: signingKey, clock: seams.clock)
         links = signer
-        mint = TokenMint(key: signingKey)
-        nobody = PasswordHash.credential(
+        tokens = Tokens(key: signingKey)
+        dummyCredential = PasswordHash.credential(
             password: "", salt: [UInt8](repeating: 0, count: PasswordHash.saltBytes),
             cost: configuration.passwordCost)
         quotas = Quotas(configuration, clock: seams.clock)

@@ -2,7 +2,7 @@ import ChatModel
 
 /// From the open socket to a known user.
 extension SessionMachine {
-    mutating func takeProof(_ proof: AuthProof, _ resume: Resume?, id: String?) {
+    mutating func handleAuth(_ proof: AuthProof, _ resume: Resume?, id: String?) {
         guard stage == .greeted else {
             refuse(id, .invalidArgument, "this socket has had its auth")
             return
@@ -18,7 +18,7 @@ extension SessionMachine {
         ask(.authenticate(proof), .proof(id: id))
     }
 
-    mutating func tookProof(_ answer: SessionAnswer, id: String?) {
+    mutating func handleIdentity(_ answer: SessionAnswer, id: String?) {
         switch answer {
         case .identity(let identity):
             guard identity.expiresAtMs > moment.wallMs else {

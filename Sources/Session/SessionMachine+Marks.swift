@@ -9,7 +9,7 @@ extension SessionMachine {
         var failure: ServiceError?
     }
 
-    mutating func takeMarks(_ marks: [MarkRequest], id: String?) {
+    mutating func handleMarks(_ marks: [MarkRequest], id: String?) {
         guard marks.count <= bounds.marks else {
             if id != nil { refuse(id, .invalidArgument, "a frame marks at most \(bounds.marks)") }
             return
@@ -86,7 +86,9 @@ extension SessionMachine {
         markRequests.removeAll { conversation == nil || $0.conversation == conversation }
     }
 
-    mutating func tookMark(_ answer: SessionAnswer, _ number: UInt64, _ request: MarkRequest) {
+    mutating func handleMarkResult(
+        _ answer: SessionAnswer, _ number: UInt64, _ request: MarkRequest
+    ) {
         guard var batch = markBatches[number] else { return }
         batch.remaining -= 1
         switch answer {

@@ -2,7 +2,7 @@ import ChatModel
 
 /// The promise of `pong`: every change up to its feed position was said on this socket before.
 extension SessionMachine {
-    mutating func takePing(id: String?) {
+    mutating func handlePing(id: String?) {
         guard let identity else { return }
         presenceMs = moment.nowMs
         tell(.refreshPresence(isActive: isActive))
@@ -20,7 +20,7 @@ extension SessionMachine {
     }
 
     /// Says what this socket was not told of the changes, then goes on or answers.
-    mutating func tookReconciliation(_ answer: SessionAnswer) {
+    mutating func handleReconciliation(_ answer: SessionAnswer) {
         guard let identity, case .changes(let changes) = answer else {
             if case .failure(let error) = answer, error.code == .unauthenticated {
                 // Fan-out may have lost the news that this device was signed out.
@@ -43,7 +43,7 @@ extension SessionMachine {
         reconcileCursor = max(reconcileCursor, changes.position)
         if changes.isComplete {
             // Collapsed entries are behind the position too: they are said before it is.
-            sayAllGaps()
+            announceAllGaps()
             reconciled = max(reconciled, reconcileCursor)
             answerPings()
         } else if isMoving {
@@ -55,7 +55,7 @@ extension SessionMachine {
 
     private mutating func answerPings() {
         isReconciling = false
-        sayAllGaps()
+        announceAllGaps()
         let ids = waitingPings
         waitingPings = []
         for id in ids { send(.pong(serverTimeMs: moment.wallMs, feed: reconciled), id: id) }

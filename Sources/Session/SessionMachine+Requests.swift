@@ -3,9 +3,9 @@ import FanOut
 
 /// What a client asks for, and what becomes of it. Resume, pings and marks have their own files.
 extension SessionMachine {
-    mutating func take(_ body: ClientFrameBody, id: String?) {
+    mutating func handle(_ body: ClientFrameBody, id: String?) {
         if case .auth(let proof, let resume) = body {
-            takeProof(proof, resume, id: id)
+            handleAuth(proof, resume, id: id)
             return
         }
         guard let identity else {
@@ -16,14 +16,15 @@ extension SessionMachine {
         switch body {
         case .auth: break
         case .message(let request): submit(request, id: id, identity)
-        case .mark(let marks): takeMarks(marks, id: id)
+        case .mark(let marks): handleMarks(marks, id: id)
         case .typing(let conversation):
             tell(.typing(conversation, identity))
             if id != nil { send(.done, id: id) }
         case .pull(let conversation, let anchor, let limit):
-            takePull(conversation, anchor, limit, id: id, identity)
-        case .search(let query): takeSearch(query, id: id, identity)
-        case .watch(let conversations, let users): takeWatch(conversations, users, id: id, identity)
+            handlePull(conversation, anchor, limit, id: id, identity)
+        case .search(let query): handleSearch(query, id: id, identity)
+        case .watch(let conversations, let users):
+            handleWatch(conversations, users, id: id, identity)
         case .unwatch(let conversations, let users):
             guard fitsWatch(conversations, users, id: id) else { return }
             tell(.unwatch(conversations: conversations, users: users))
@@ -33,7 +34,7 @@ extension SessionMachine {
             presenceMs = moment.nowMs
             tell(.refreshPresence(isActive: isActive))
             if id != nil { send(.done, id: id) }
-        case .ping: takePing(id: id)
+        case .ping: handlePing(id: id)
         }
     }
 
@@ -64,7 +65,7 @@ extension SessionMachine {
             .submit(Submission(id: id, cid: request.cid, conversation: conversation)))
     }
 
-    mutating func tookResult(
+    mutating func handleSubmitResult(
         _ answer: SessionAnswer, _ submission: Submission, _ token: QuestionToken
     ) {
         if submissions[submission.cid] == token { submissions[submission.cid] = nil }
@@ -79,7 +80,7 @@ extension SessionMachine {
 
     // MARK: Pulls and searches
 
-    private mutating func takePull(
+    private mutating func handlePull(
         _ conversation: ConversationID, _ anchor: PageAnchor, _ limit: Int?, id: String?,
         _ identity: Identity
     ) {
@@ -91,7 +92,7 @@ extension SessionMachine {
                 purpose: .pull(id: id, anchor)))
     }
 
-    private mutating func takeSearch(_ query: SearchQuery, id: String?, _ identity: Identity) {
+    private mutating func handleSearch(_ query: SearchQuery, id: String?, _ identity: Identity) {
         guard admitsRequest(id: id, isRead: true) else { return }
         waitingReads.append(
             WaitingRead(
@@ -108,7 +109,7 @@ extension SessionMachine {
         }
     }
 
-    mutating func tookPage(_ answer: SessionAnswer, id: String?, _ anchor: PageAnchor) {
+    mutating func handlePage(_ answer: SessionAnswer, id: String?, _ anchor: PageAnchor) {
         readsInFlight -= 1
         switch answer {
         case .page(let page):
@@ -119,7 +120,7 @@ extension SessionMachine {
         }
     }
 
-    mutating func tookResults(_ answer: SessionAnswer, id: String?, _ query: SearchQuery) {
+    mutating func handleSearchResults(_ answer: SessionAnswer, id: String?, _ query: SearchQuery) {
         readsInFlight -= 1
         switch answer {
         case .results(let results):
@@ -156,7 +157,7 @@ extension SessionMachine {
         return false
     }
 
-    private mutating func takeWatch(
+    private mutating func handleWatch(
         _ conversations: [ConversationID], _ users: [UserID], id: String?, _ identity: Identity
     ) {
         guard fitsWatch(conversations, users, id: id), admitsRequest(id: id) else { return }
@@ -165,7 +166,7 @@ extension SessionMachine {
     }
 
     /// `done`, one presence of each, then the changes that overtook the answer.
-    mutating func tookPresence(_ answer: SessionAnswer, id: String?) {
+    mutating func handlePresence(_ answer: SessionAnswer, id: String?) {
         watchesInFlight -= 1
         switch answer {
         case .presence(let views):

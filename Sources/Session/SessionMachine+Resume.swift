@@ -80,7 +80,7 @@ extension SessionMachine {
         ask(.changes(since: state.since, identity), .resumeChanges)
     }
 
-    mutating func tookResumeChanges(_ answer: SessionAnswer) {
+    mutating func handleResumeChanges(_ answer: SessionAnswer) {
         guard var state = resume, let identity else { return }
         guard case .changes(let changes) = answer else {
             failResume(answer)
@@ -109,7 +109,7 @@ extension SessionMachine {
         resume = state
     }
 
-    mutating func tookResumePosition(_ answer: SessionAnswer) {
+    mutating func handleResumePosition(_ answer: SessionAnswer) {
         guard var state = resume else { return }
         guard case .feedPosition(let position) = answer else {
             failResume(answer)
@@ -225,7 +225,7 @@ extension SessionMachine {
         streams[conversation].hasLeft = view.hasLeft
     }
 
-    mutating func tookTail(_ answer: SessionAnswer, _ tail: Tail) {
+    mutating func handleTail(_ answer: SessionAnswer, _ tail: Tail) {
         resume?.isAsking = false
         if case .page(let page) = answer {
             var bytes = 0
@@ -251,7 +251,7 @@ extension SessionMachine {
         reconciled = max(reconciled, state.position)
         resume = nil
         stage = .live
-        for event in state.held { hear(event) }
+        for event in state.held { deliver(event) }
         if !isCollapsing {
             for gap in gaps.take(where: { $0.dueMs == nil }) {
                 announce(gap.conversation, gap.head)

@@ -3,7 +3,7 @@ import FanOut
 
 /// What fan-out delivers, put into each conversation's stream.
 extension SessionMachine {
-    mutating func hear(_ event: SharedEvent) {
+    mutating func deliver(_ event: SharedEvent) {
         switch event.body {
         case .deviceRevoked(let device):
             if identity?.device == device { close(.deviceRevoked) }
@@ -23,10 +23,10 @@ extension SessionMachine {
         }
         guard stage == .live else { return }
         switch event.body {
-        case .entry(let entry): hear(entry, event, identity)
-        case .head(let conversation, let head): hear(head, of: conversation, event)
-        case .mark(let conversation, let mark): hear(mark, in: conversation, event)
-        case .feed(let feed): hear(feed)
+        case .entry(let entry): deliver(entry, event, identity)
+        case .head(let conversation, let head): deliver(head, of: conversation, event)
+        case .mark(let conversation, let mark): deliver(mark, in: conversation, event)
+        case .feed(let feed): deliver(feed)
         case .typing, .user: if !dropsEphemeral { sendShared(event) }
         case .presence:
             if watchesInFlight > 0, heldPresence.count < bounds.heldPresence {
@@ -47,13 +47,13 @@ extension SessionMachine {
             collapse(entry.conversation, entry.seq)
         case .head(let conversation, let head): collapse(conversation, head)
         case .mark: _ = resume?.hold(event, max: bounds.heldEvents)
-        case .feed(let feed): hear(feed)
+        case .feed(let feed): deliver(feed)
         // Names are said again once the client is up to date.
         case .typing, .presence, .user, .deviceRevoked, .accountDisabled, .closed: break
         }
     }
 
-    private mutating func hear(_ entry: Entry, _ event: SharedEvent, _ identity: Identity) {
+    private mutating func deliver(_ entry: Entry, _ event: SharedEvent, _ identity: Identity) {
         let conversation = entry.conversation
         var stream = streams[conversation]
         guard entry.seq > stream.streamed else { return }
@@ -88,7 +88,7 @@ extension SessionMachine {
     }
 
     /// Whoever hears of a head alone is a member, also after having left.
-    private mutating func hear(
+    private mutating func deliver(
         _ head: EntrySequence, of conversation: ConversationID, _ event: SharedEvent
     ) {
         streams[conversation].hasLeft = false
@@ -110,11 +110,11 @@ extension SessionMachine {
     private mutating func hasRoomForGap() -> Bool {
         if gaps.count < bounds.gaps { return true }
         guard stage == .live else { return false }
-        sayAllGaps()
+        announceAllGaps()
         return true
     }
 
-    private mutating func hear(
+    private mutating func deliver(
         _ mark: MarkView, in conversation: ConversationID, _ event: SharedEvent
     ) {
         // What is dropped here, the next ping's reconciliation repeats.
@@ -124,7 +124,7 @@ extension SessionMachine {
 
     /// The feed says that the user may read up to `head`: if the entries do not come soon, the
     /// fan-out has dropped them.
-    private mutating func hear(_ feed: FeedEvent) {
+    private mutating func deliver(_ feed: FeedEvent) {
         let head = feed.leftSeq ?? feed.head
         let stream = streams[feed.conversation]
         guard head > stream.announced, !stream.hasLeft else { return }
@@ -181,7 +181,7 @@ extension SessionMachine {
     }
 
     /// Before a pong, and when the table is full, whatever the backlog: gaps are small.
-    mutating func sayAllGaps() {
+    mutating func announceAllGaps() {
         for gap in gaps.take(where: { _ in true }) { announce(gap.conversation, gap.head) }
     }
 

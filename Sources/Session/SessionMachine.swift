@@ -139,7 +139,7 @@ package struct SessionMachine {
     ) -> [SessionAction] {
         heardMs = max(heardMs, moment.nowMs)
         guard begin(moment), admitsFrame(id: frame.id) else { return finish() }
-        if let body = frame.body { take(body, id: frame.id) }
+        if let body = frame.body { handle(body, id: frame.id) }
         return finish()
     }
 
@@ -164,7 +164,7 @@ package struct SessionMachine {
         _ event: SharedEvent, at moment: SessionMoment
     ) -> [SessionAction] {
         guard begin(moment) else { return finish() }
-        hear(event)
+        deliver(event)
         return finish()
     }
 
@@ -176,17 +176,17 @@ package struct SessionMachine {
             return finish()
         }
         switch purpose {
-        case .proof(let id): tookProof(answer, id: id)
-        case .resumeChanges: tookResumeChanges(answer)
-        case .resumePosition: tookResumePosition(answer)
-        case .tail(let tail): tookTail(answer, tail)
-        case .submit(let submission): tookResult(answer, submission, token)
+        case .proof(let id): handleIdentity(answer, id: id)
+        case .resumeChanges: handleResumeChanges(answer)
+        case .resumePosition: handleResumePosition(answer)
+        case .tail(let tail): handleTail(answer, tail)
+        case .submit(let submission): handleSubmitResult(answer, submission, token)
         case .answeredSubmit: break
-        case .mark(let batch, let request): tookMark(answer, batch, request)
-        case .pull(let id, let anchor): tookPage(answer, id: id, anchor)
-        case .search(let id, let query): tookResults(answer, id: id, query)
-        case .watch(let id): tookPresence(answer, id: id)
-        case .reconcile: tookReconciliation(answer)
+        case .mark(let batch, let request): handleMarkResult(answer, batch, request)
+        case .pull(let id, let anchor): handlePage(answer, id: id, anchor)
+        case .search(let id, let query): handleSearchResults(answer, id: id, query)
+        case .watch(let id): handlePresence(answer, id: id)
+        case .reconcile: handleReconciliation(answer)
         }
         return finish()
     }

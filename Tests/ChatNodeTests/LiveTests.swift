@@ -231,7 +231,7 @@ import Testing
         let people = try People(seed: 6)
         let world = people.world
         _ = people.socket(1, people.ann)
-        let token = try #require(world.node?.mint.token(for: people.ann))
+        let token = try #require(world.node?.tokens.token(for: people.ann))
         let before = world.call { $0.authenticate(.token(token), answer: $1) }
         #expect((try? before?.get())?.user == people.ann.user)
         let done = world.call {

@@ -17,7 +17,7 @@ import Testing
         let inbox = Inbox()
         world.node?.tell(.attach(ann), from: SessionEndpoint(loop: inbox, slot: 1))
         let blob = BlobID(high: 1, low: 2)
-        let stolen = try #require(world.node?.mint.token(for: ann))
+        let stolen = try #require(world.node?.tokens.token(for: ann))
         let place = MediaPlace.message(ConversationID(high: 3, low: 4), 5)
         let link = try #require(world.node?.links.url(for: blob, in: place))
         let proof = try #require(world.node?.secret(for: "operator"))
@@ -41,7 +41,7 @@ import Testing
         #expect(world.node?.secret(for: "operator") != proof)
         #expect(inbox.bodies(1).contains(.closed(.deviceRevoked)))
         #expect(told.value == 1)
-        let fresh = try #require(world.node?.mint.token(for: ann))
+        let fresh = try #require(world.node?.tokens.token(for: ann))
         #expect(isGood(fresh))
         for isSudden in [false, true] {
             if isSudden { world.cutPower(seed: 5) } else { world.stop() }

@@ -85,7 +85,7 @@ extension ChatNode {
                 else { return refuse(answer, Self.tooManyTries) }
                 // A stranger costs as much time as a wrong password, so names cannot be probed.
                 let isGood = PasswordHash.verify(
-                    password: request.password, credential: credential ?? nobody)
+                    password: request.password, credential: credential ?? dummyCredential)
                 guard isGood, credential != nil else {
                     return refuse(
                         answer,
@@ -131,7 +131,7 @@ extension ChatNode {
         let nowMs = seams.clock.wallMilliseconds()
         let identity =
             switch proof {
-            case .token(let token): mint.identity(of: token, nowMs: nowMs)
+            case .token(let token): tokens.identity(of: token, nowMs: nowMs)
             case .ticket(let ticket): tickets.use(ticket, nowMs: monotonicMs)
             }
         guard let identity, identity.key == signingKey.number else {
@@ -226,12 +226,12 @@ extension ChatNode {
     private func signedIn(_ user: UserID, _ device: DeviceID, answer: @escaping Answer<SignedIn>) {
         let expiresAtMs = seams.clock.wallMilliseconds() + configuration.limits.tokenMs
         let identity = Identity(user: user, device: device, expiresAtMs: expiresAtMs)
-        read(fresh(user), for: .device(device), answer) { [mint] queries in
+        read(fresh(user), for: .device(device), answer) { [tokens] queries in
             guard let view = try queries.user(user) else {
                 throw ServiceError(.notFound, "no such user")
             }
             return SignedIn(
-                user: view, device: device, token: mint.token(for: identity),
+                user: view, device: device, token: tokens.token(for: identity),
                 expiresAtMs: expiresAtMs)
         }
     }

@@ -3,7 +3,7 @@ import Synchronization
 
 /// Changes that must be looked up before they can be proposed, in order for each user: while one is
 /// under way the user's later changes wait behind it.
-final class Detours: Sendable {
+final class PerUserQueue: Sendable {
     /// A change; it calls what it is given when the next one may begin.
     typealias Job = @Sendable (_ done: @escaping @Sendable () -> Void) -> Void
 
@@ -16,7 +16,7 @@ final class Detours: Sendable {
     private let state = Mutex(State())
     private let limit: Int
 
-    /// Detours that let `limit` changes wait.
+    /// A queue that lets `limit` changes wait.
     init(limit: Int) { self.limit = limit }
 
     func isUnderWay(_ user: UserID) -> Bool { state.withLock { $0.queues[user] != nil } }

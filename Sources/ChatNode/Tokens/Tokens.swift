@@ -1,0 +1,50 @@
+import Bytes
+import ChatModel
+import Secrets
+import Session
+
+/// What the node's own tokens are for; a token of one purpose is no token of another.
+enum TokenPurpose: UInt8 {
+    case session = 1
+    case ticket = 2
+    case media = 3
+}
+
+/// Makes and checks session tokens: `{user 16, device 16, expiry u64}` under the node's key.
+struct Tokens: Sendable {
+    let key: SigningKey
+
+    func token(for identity: Identity) -> String {
+        SealedToken.seal(
+            purpose: TokenPurpose.session.rawValue, payload: Self.encode(identity), key: key.bytes)
+    }
+
+    func identity(of token: String, nowMs: Milliseconds) -> Identity? {
+        // First the number: with a key that comes meanwhile the token is refused.
+        let number = key.number
+        guard
+            let payload = SealedToken.open(
+                token, purpose: TokenPurpose.session.rawValue, key: key.bytes),
+            var identity = Self.decode(payload), identity.expiresAtMs > nowMs
+        else { return nil }
+        identity.key = number
+        return identity
+    }
+
+    static func encode(_ identity: Identity) -> [UInt8] {
+        var writer = ByteWriter(capacity: 40)
+        writer.write(raw: identity.user.bytes)
+        writer.write(raw: identity.device.bytes)
+        writer.write(fixed: identity.expiresAtMs)
+        return writer.bytes
+    }
+
+    static func decode(_ payload: [UInt8]) -> Identity? {
+        try? ByteReader.readAll(payload) { reader -> Identity? in
+            guard let user = UserID(bytes: try reader.readRaw(16)),
+                let device = DeviceID(bytes: try reader.readRaw(16))
+            else { return nil }
+            return Identity(user: user, device: device, expiresAtMs: try reader.readFixed())
+        }
+    }
+}
