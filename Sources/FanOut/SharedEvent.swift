@@ -38,18 +38,9 @@ package final class SharedEvent: Sendable {
 
 /// The kinds of events and what they carry.
 package enum EventBody: Equatable, Sendable {
-    /// A new entry of a conversation.
-    case entry(Entry)
-    /// A conversation has come up to here by more entries at once than are told one by one.
-    case head(ConversationID, EntrySequence)
-    /// A member's marks moved.
-    case mark(ConversationID, MarkView)
-    /// A member types.
-    case typing(ConversationID, UserID)
-    /// A watched user came, went or was seen.
-    case presence(PresenceView)
-    /// Somebody who shares a conversation with the receiver has another name or picture.
-    case user(UserView)
+    /// A frame for the client: `entry`, `mark`, `typing`, `presence`, `user`, or a `gap` when too
+    /// many entries came at once to deliver each.
+    case frame(ServerFrame)
     /// A user's feed moved: no frame, but the session learns what its socket must have heard.
     case feed(FeedEvent)
     /// A device was signed out for good.
@@ -61,23 +52,7 @@ package enum EventBody: Equatable, Sendable {
 
     /// The frame that carries the event; nil for those that only the session reads.
     package var frame: ServerFrame? {
-        switch self {
-        case .entry(let entry): .entry(entry)
-        case .head(let conversation, let head): .gap(conversation, head: head)
-        case .mark(let conversation, let mark): .mark(conversation, mark)
-        case .typing(let conversation, let user): .typing(conversation, user)
-        case .presence(let view): .presence(view)
-        case .user(let view): .user(view)
-        case .feed, .deviceRevoked, .accountDisabled, .closed: nil
-        }
-    }
-
-    /// True for what may be dropped without being repaired.
-    package var isEphemeral: Bool {
-        switch self {
-        case .typing, .presence: true
-        case .entry, .head, .mark, .user, .feed, .deviceRevoked, .accountDisabled, .closed: false
-        }
+        if case .frame(let frame) = self { frame } else { nil }
     }
 }
 

@@ -28,8 +28,8 @@ extension SessionMachine {
     }
 
     mutating func sendShared(_ event: SharedEvent) {
-        guard stage != .closed else { return }
-        unsentEstimate += WireSize.of(event.body)
+        guard stage != .closed, let frame = event.body.frame else { return }
+        unsentEstimate += WireSize.of(frame)
         actions.append(.sendShared(event))
     }
 

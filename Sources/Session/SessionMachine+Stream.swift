@@ -23,33 +23,33 @@ extension SessionMachine {
         }
         guard stage == .live else { return }
         switch event.body {
-        case .entry(let entry): deliver(entry, event, identity)
-        case .head(let conversation, let head): deliver(head, of: conversation, event)
-        case .mark(let conversation, let mark): deliver(mark, in: conversation, event)
+        case .frame(.entry(let entry)): deliver(entry, event, identity)
+        case .frame(.gap(let conversation, let head)): deliver(head, of: conversation, event)
+        case .frame(.mark(let conversation, let mark)): deliver(mark, in: conversation, event)
         case .feed(let feed): deliver(feed)
-        case .typing, .user: if !dropsEphemeral { sendShared(event) }
-        case .presence:
+        case .frame(.typing), .frame(.user): if !dropsEphemeral { sendShared(event) }
+        case .frame(.presence):
             if watchesInFlight > 0, heldPresence.count < bounds.heldPresence {
                 heldPresence.append(event)
             } else if !dropsEphemeral {
                 sendShared(event)
             }
-        case .deviceRevoked, .accountDisabled, .closed: break
+        case .frame, .deviceRevoked, .accountDisabled, .closed: break
         }
     }
 
     /// During a resume durable events wait; what finds no room becomes a gap.
     private mutating func hold(_ event: SharedEvent) {
         switch event.body {
-        case .entry(let entry):
+        case .frame(.entry(let entry)):
             let isOverflowing = gaps[entry.conversation].map { $0.dueMs == nil } ?? false
             if !isOverflowing, resume?.hold(event, max: bounds.heldEvents) == true { return }
             collapse(entry.conversation, entry.seq)
-        case .head(let conversation, let head): collapse(conversation, head)
-        case .mark: _ = resume?.hold(event, max: bounds.heldEvents)
+        case .frame(.gap(let conversation, let head)): collapse(conversation, head)
+        case .frame(.mark): _ = resume?.hold(event, max: bounds.heldEvents)
         case .feed(let feed): deliver(feed)
         // Names are said again once the client is up to date.
-        case .typing, .presence, .user, .deviceRevoked, .accountDisabled, .closed: break
+        case .frame, .deviceRevoked, .accountDisabled, .closed: break
         }
     }
 

@@ -1,5 +1,4 @@
 package import ChatModel
-import FanOut
 
 /// Estimates of encoded sizes, in bytes: what the session must know of a backlog between two
 /// reports of the true one. JSON's escapes can make text longer, up to six times.
@@ -16,8 +15,8 @@ enum WireSize {
         of(hit.entry) + hit.snippet.utf8.count + hit.highlights.count * 32
     }
 
-    static func of(_ body: EventBody) -> Int {
-        switch body {
+    static func of(_ frame: ServerFrame) -> Int {
+        switch frame {
         case .entry(let entry): of(entry)
         case .user(let user): 320 + user.displayName.utf8.count
         default: small

@@ -50,8 +50,8 @@ import Testing
                 if case .feed = $0 { false } else { true }
             }
             #expect(heard.count == 2)
-            #expect(heard.last == .head(group, 40))
-            guard case .entry(let entry)? = heard.first else { throw Missing() }
+            #expect(heard.last == .frame(.gap(group, head: 40)))
+            guard case .frame(.entry(let entry))? = heard.first else { throw Missing() }
             #expect(entry.seq == EntrySequence(number + 1), "their own joining")
         }
         world.stop()
@@ -128,7 +128,7 @@ import Testing
             world.pass(.milliseconds(17))
         }
         let seconds = Int(world.clock.wallMilliseconds() - startMs) / 1_000
-        let told = inbox.bodies(1).filter { $0 == .typing(group, ann.user) }.count
+        let told = inbox.bodies(1).filter { $0 == .frame(.typing(group, ann.user)) }.count
         #expect((2 * seconds...2 * seconds + 22).contains(told))
         world.stop()
     }

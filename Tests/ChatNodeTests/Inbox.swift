@@ -20,13 +20,13 @@ final class Inbox: DeliveryLoop {
 
     func texts(_ slot: UInt64) -> [String] {
         bodies(slot).compactMap { body in
-            guard case .entry(let entry) = body, case .message(let message) = entry.body
+            guard case .frame(.entry(let entry)) = body, case .message(let message) = entry.body
             else { return nil }
             return message.content.text
         }
     }
 
     func presence(_ slot: UInt64) -> [PresenceView] {
-        bodies(slot).compactMap { if case .presence(let view) = $0 { view } else { nil } }
+        bodies(slot).compactMap { if case .frame(.presence(let view)) = $0 { view } else { nil } }
     }
 }

@@ -76,7 +76,7 @@ import Testing
         people.world.pass(.seconds(1))
         func edits(_ slot: UInt64) -> [String] {
             people.inbox.bodies(slot).compactMap { body in
-                guard case .entry(let entry) = body, case .edit(_, let content) = entry.body
+                guard case .frame(.entry(let entry)) = body, case .edit(_, let content) = entry.body
                 else { return nil }
                 return content.text
             }

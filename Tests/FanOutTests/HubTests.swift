@@ -29,7 +29,7 @@ struct HubTests {
     private let device = DeviceID(high: 2, low: 2)
 
     private func typing(_ number: UInt64) -> SharedEvent {
-        SharedEvent(.typing(conversation(number), user(number)))
+        SharedEvent(.frame(.typing(conversation(number), user(number))))
     }
 
     @Test("Every socket of the audience hears an event once, one batch per loop and flush")
@@ -179,14 +179,14 @@ struct HubTests {
                     sockets[index].watches.remove(where_)
                 }
             case 3:
-                let event = SharedEvent(.typing(where_, someone))
+                let event = SharedEvent(.frame(.typing(where_, someone)))
                 hub.publish(event, toWatchersOf: where_, except: someone)
                 for index in sockets.indices
                 where sockets[index].watches.contains(where_) && sockets[index].user != someone {
                     sockets[index].expected.append(event.body)
                 }
             default:
-                let event = SharedEvent(.typing(where_, someone))
+                let event = SharedEvent(.frame(.typing(where_, someone)))
                 let audience = (0..<20).map { user($0) }.filter { _ in Bool.random(using: &random) }
                 hub.publish(event, to: audience)
                 for index in sockets.indices where audience.contains(sockets[index].user) {
@@ -208,7 +208,8 @@ struct HubTests {
 struct SharedEventTests {
     @Test("An encoding is made once and shared")
     func once() {
-        let event = SharedEvent(.typing(ConversationID(high: 1, low: 1), UserID(high: 1, low: 1)))
+        let event = SharedEvent(
+            .frame(.typing(ConversationID(high: 1, low: 1), UserID(high: 1, low: 1))))
         var made = 0
         func encode() -> [UInt8] {
             event.encoding(0) {
@@ -229,7 +230,6 @@ struct SharedEventTests {
         let feed = FeedEvent(user: user, position: 1, conversation: conversation, head: 1, m: 1)
         #expect(EventBody.feed(feed).frame == nil)
         #expect(EventBody.deviceRevoked(DeviceID(high: 1, low: 1)).frame == nil)
-        #expect(EventBody.typing(conversation, user).frame == .typing(conversation, user))
-        #expect(EventBody.typing(conversation, user).isEphemeral)
+        #expect(EventBody.frame(.typing(conversation, user)).frame == .typing(conversation, user))
     }
 }

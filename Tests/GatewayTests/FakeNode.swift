@@ -141,7 +141,7 @@ final class FakeNode: NodePort {
                         Sent(
                             conversation: conversation, seq: entry.seq, m: entry.m,
                             atMs: entry.atMs, cid: message.cid, isDuplicate: false))))
-            publish(.entry(entry))
+            publish(.frame(.entry(entry)))
         case .createDirect, .createGroup:
             reply(answer, .success(.conversation(Self.conversation, isNew: true)))
         default:
@@ -305,7 +305,7 @@ final class FakeNode: NodePort {
                 state.detaches += 1
                 if isClean { state.cleanDetaches += 1 }
             }
-        case .typing(let id, let identity): publish(.typing(id, identity.user))
+        case .typing(let id, let identity): publish(.frame(.typing(id, identity.user)))
         case .refreshPresence, .unwatch, .missesProfiles: break
         }
     }

@@ -7,14 +7,14 @@ import Testing
 @Suite(.timeLimit(.minutes(2)))
 struct SlowReaderTests {
     static func entry(_ seq: EntrySequence, bytes: Int) -> EventBody {
-        .entry(
-            Entry(
-                conversation: FakeNode.conversation, seq: seq, m: seq, cid: nil,
-                from: FakeNode.user("writer"), atMs: FakeHost.wallMs,
-                body: .message(
-                    Message(
-                        content: MessageContent(text: String(repeating: "x", count: bytes)),
-                        revision: seq))))
+        let entry = Entry(
+            conversation: FakeNode.conversation, seq: seq, m: seq, cid: nil,
+            from: FakeNode.user("writer"), atMs: FakeHost.wallMs,
+            body: .message(
+                Message(
+                    content: MessageContent(text: String(repeating: "x", count: bytes)),
+                    revision: seq)))
+        return .frame(.entry(entry))
     }
 
     @Test("who stops reading gets a gap up to the head, and nobody else waits")

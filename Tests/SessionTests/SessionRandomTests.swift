@@ -56,15 +56,15 @@ private struct FakeNode {
         let seq = EntrySequence(logs[number].count + 1)
         let entry = Make.entry(UInt64(number), seq, from: from, cid: cid, text: "\(number)/\(seq)")
         logs[number].append(entry)
-        if Self.large.contains(number) { return (entry, [.entry(entry)]) }
-        return (entry, [.entry(entry), touch(number)])
+        if Self.large.contains(number) { return (entry, [.frame(.entry(entry))]) }
+        return (entry, [.frame(.entry(entry)), touch(number)])
     }
 
     mutating func moveMark(_ number: Int) -> [EventBody] {
         if Self.large.contains(number) { return [] }
         reads[number] = EntrySequence(logs[number].count)
         let mark = MarkView(user: Make.bob, delivered: reads[number], read: reads[number])
-        return [.mark(Self.conversation(number), mark), touch(number)]
+        return [.frame(.mark(Self.conversation(number), mark)), touch(number)]
     }
 
     func changes(since: FeedPosition, max: Int) -> FeedChanges {

@@ -54,6 +54,8 @@ struct Socket {
         perform(machine.received(ClientFrame(id: id, body: body), at: moment))
     }
 
+    mutating func hear(_ frame: ServerFrame) { hear(.frame(frame)) }
+
     mutating func hear(_ body: EventBody) {
         perform(machine.delivered(SharedEvent(body), at: moment))
     }

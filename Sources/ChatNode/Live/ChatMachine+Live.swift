@@ -72,7 +72,7 @@ extension ChatMachine {
 
     /// The members of a small conversation hear it, of a large one those who watch it.
     func type(_ conversation: ConversationID, _ user: UserID, _ audience: Audience?) {
-        let event = SharedEvent(.typing(conversation, user))
+        let event = SharedEvent(.frame(.typing(conversation, user)))
         if let audience {
             hub.publish(event, to: audience.removing(user).members)
         } else {
@@ -131,7 +131,7 @@ extension ChatMachine {
         let queries = ChatQueries(tree.snapshot())
         for user in users {
             guard let view = try? queries.user(user) else { continue }
-            hub.publish(SharedEvent(.user(view)), to: audience)
+            hub.publish(SharedEvent(.frame(.user(view))), to: audience)
         }
     }
 
@@ -146,6 +146,6 @@ extension ChatMachine {
     }
 
     func publish(_ change: PresenceView) {
-        hub.publish(SharedEvent(.presence(change)), toWatchersOf: change.user)
+        hub.publish(SharedEvent(.frame(.presence(change))), toWatchersOf: change.user)
     }
 }

@@ -35,12 +35,13 @@ extension ChatMachine {
     private func tellNewcomer(_ event: Event) {
         guard case .entry(let entry, _) = event, case .membership(let user, _, _) = entry.body
         else { return }
-        hub.publish(SharedEvent(.entry(entry)), to: user)
+        hub.publish(SharedEvent(.frame(.entry(entry))), to: user)
     }
 
     private func tellHead(_ event: Event) {
         guard case .entry(let entry, let audience) = event else { return }
-        hub.publish(SharedEvent(.head(entry.conversation, entry.seq)), to: audience.members)
+        hub.publish(
+            SharedEvent(.frame(.gap(entry.conversation, head: entry.seq))), to: audience.members)
     }
 
     /// Whoever caused an event is charged for each socket and feed that hears of it.
@@ -66,13 +67,13 @@ extension ChatMachine {
         case .entry(let entry, let audience):
             if entry.body.withoutContent != nil, let target = entry.body.target {
                 let (readers, newcomers) = audience.split(at: target)
-                hub.publish(SharedEvent(.entry(entry)), to: readers)
+                hub.publish(SharedEvent(.frame(.entry(entry))), to: readers)
                 if !newcomers.isEmpty {
-                    hub.publish(SharedEvent(.entry(entry.withoutContent)), to: newcomers)
+                    hub.publish(SharedEvent(.frame(.entry(entry.withoutContent))), to: newcomers)
                 }
                 break
             }
-            hub.publish(SharedEvent(.entry(entry)), to: audience.members)
+            hub.publish(SharedEvent(.frame(.entry(entry))), to: audience.members)
             if case .membership(let user, let change, _) = entry.body,
                 change == .left || change == .removed
             {
@@ -81,7 +82,7 @@ extension ChatMachine {
             }
         case .mark(let conversation, let user, let delivered, let read, let audience):
             let mark = MarkView(user: user, delivered: delivered, read: read)
-            let shared = SharedEvent(.mark(conversation, mark))
+            let shared = SharedEvent(.frame(.mark(conversation, mark)))
             if let audience {
                 hub.publish(shared, to: audience.members)
             } else {
