@@ -4,13 +4,9 @@ package enum Event: Sendable {
     /// A new entry, for everyone who may read it.
     case entry(Entry, audience: Audience)
     /// A member's marks moved. Without an audience only the member's own sockets hear of it.
-    case mark(
-        conversation: ConversationID, user: UserID, delivered: EntrySequence, read: EntrySequence,
-        audience: Audience?)
+    case mark(ConversationID, MarkView, audience: Audience?)
     /// A user's feed has a new position.
-    case feed(
-        user: UserID, position: FeedPosition, conversation: ConversationID, head: EntrySequence,
-        m: MessageNumber, leftSeq: EntrySequence?)
+    case feed(FeedEvent)
     /// A conversation has cross-partition work up to `change`.
     case work(conversation: ConversationID, kind: WorkKind, change: UInt64)
     /// A device is signed out: its sockets close and its tokens end.
@@ -23,6 +19,35 @@ package enum Event: Sendable {
     case map(ClusterMap)
     /// The cluster signs with another key.
     case key(ClusterKey)
+}
+
+/// That a user's feed reached a position, and by which conversation.
+package struct FeedEvent: Equatable, Sendable {
+    /// Whose feed.
+    package var user: UserID
+    /// The feed's position after the change.
+    package var position: FeedPosition
+    /// The conversation that changed.
+    package var conversation: ConversationID
+    /// Its head as the user may read it.
+    package var head: EntrySequence
+    /// Its message count.
+    package var m: MessageNumber
+    /// Set when the user is no longer a member: their own last membership entry.
+    package var leftSeq: EntrySequence?
+
+    /// A movement of a feed.
+    package init(
+        user: UserID, position: FeedPosition, conversation: ConversationID, head: EntrySequence,
+        m: MessageNumber, leftSeq: EntrySequence? = nil
+    ) {
+        self.user = user
+        self.position = position
+        self.conversation = conversation
+        self.head = head
+        self.m = m
+        self.leftSeq = leftSeq
+    }
 }
 
 /// Who hears of an entry: an immutable list that all its events share by reference.

@@ -55,32 +55,3 @@ package enum EventBody: Equatable, Sendable {
         if case .frame(let frame) = self { frame } else { nil }
     }
 }
-
-/// That a user's feed reached a position, and by which conversation.
-package struct FeedEvent: Equatable, Sendable {
-    /// Whose feed.
-    package var user: UserID
-    /// The feed's position after the change.
-    package var position: FeedPosition
-    /// The conversation that changed.
-    package var conversation: ConversationID
-    /// Its head as the user may read it.
-    package var head: EntrySequence
-    /// Its message count.
-    package var m: MessageNumber
-    /// Set when the user is no longer a member: their own last membership entry.
-    package var leftSeq: EntrySequence?
-
-    /// A movement of a feed.
-    package init(
-        user: UserID, position: FeedPosition, conversation: ConversationID, head: EntrySequence,
-        m: MessageNumber, leftSeq: EntrySequence? = nil
-    ) {
-        self.user = user
-        self.position = position
-        self.conversation = conversation
-        self.head = head
-        self.m = m
-        self.leftSeq = leftSeq
-    }
-}

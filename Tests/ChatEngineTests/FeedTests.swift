@@ -48,9 +48,9 @@ import Testing
         try world.run(touch(1, 4))
         #expect(world.rows == before && world.events.isEmpty)
         try world.run(touch(1, 6))
-        guard case .feed(user, 4, Make.conversation(1), 1, 1, nil)? = world.events.first else {
-            throw Stop()
-        }
+        let feed = FeedEvent(
+            user: user, position: 4, conversation: Make.conversation(1), head: 1, m: 1)
+        guard case .feed(feed)? = world.events.first else { throw Stop() }
         #expect(world.rows.keyspaces[4].count == 7)
     }
 

@@ -60,10 +60,10 @@ import Testing
             try world.workOff()
             try world.run(
                 .mark(conversation: group, user: members[1], delivered: 2, read: 1))
-            guard case .mark(_, let user, 2, 1, let audience)? = world.events.first else {
+            guard case .mark(_, let mark, let audience)? = world.events.first else {
                 throw Stop()
             }
-            #expect(user == members[1])
+            #expect(mark == MarkView(user: members[1], delivered: 2, read: 1))
             #expect(audience?.members == (size == 3 ? members.sorted() : nil))
             #expect(world.events.count == (size == 3 ? 2 : 1))
             #expect(

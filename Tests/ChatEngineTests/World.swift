@@ -129,8 +129,8 @@ struct Told: CustomStringConvertible {
     var description: String {
         switch event {
         case .entry(let entry, let audience): "\(entry) \(audience.members)"
-        case .mark(let conversation, let user, let delivered, let read, let audience):
-            "\(conversation) \(user) \(delivered) \(read) \(audience?.members ?? [])"
+        case .mark(let conversation, let mark, let audience):
+            "\(conversation) \(mark) \(audience?.members ?? [])"
         default: "\(event)"
         }
     }

@@ -144,10 +144,8 @@ extension Applier {
         let isShared = head.isSmall(limits)
         let audience = isShared ? try audience(conversation) : nil
         rows.put(.conversations, KeySchema.marks(conversation, user), after)
-        events.append(
-            .mark(
-                conversation: conversation, user: user, delivered: after.delivered,
-                read: after.read, audience: audience))
+        let mark = MarkView(user: user, delivered: after.delivered, read: after.read)
+        events.append(.mark(conversation, mark, audience: audience))
         if isShared { noteChange(conversation, &head) }
         return .done
     }

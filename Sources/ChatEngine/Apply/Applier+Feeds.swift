@@ -29,10 +29,10 @@ extension Applier {
         }
         rows.put(.feeds, KeySchema.feedIndex(user, position, touch.conversation), [])
         rows.put(.feeds, KeySchema.feedHead(user), position)
-        events.append(
-            .feed(
-                user: user, position: position, conversation: touch.conversation,
-                head: touch.head, m: touch.m, leftSeq: touch.leftSeq))
+        let feed = FeedEvent(
+            user: user, position: position, conversation: touch.conversation, head: touch.head,
+            m: touch.m, leftSeq: touch.leftSeq)
+        events.append(.feed(feed))
         return .done
     }
 

@@ -53,8 +53,8 @@ extension ChatMachine {
         switch event {
         case .entry(let entry, let audience):
             (author, members) = (entry.from, audience.members.count)
-        case .mark(_, let user, _, _, let audience):
-            (author, members) = (user, audience?.members.count ?? 1)
+        case .mark(_, let mark, let audience):
+            (author, members) = (mark.user, audience?.members.count ?? 1)
         default: return
         }
         let feeds = members <= smallGroupMembers ? members : 0
@@ -80,19 +80,14 @@ extension ChatMachine {
                 hub.endWatching(entry.conversation, by: user)
                 recheckWatches(user, audience)
             }
-        case .mark(let conversation, let user, let delivered, let read, let audience):
-            let mark = MarkView(user: user, delivered: delivered, read: read)
+        case .mark(let conversation, let mark, let audience):
             let shared = SharedEvent(.frame(.mark(conversation, mark)))
             if let audience {
                 hub.publish(shared, to: audience.members)
             } else {
-                hub.publish(shared, to: user)
+                hub.publish(shared, to: mark.user)
             }
-        case .feed(let user, let position, let conversation, let head, let m, let leftSeq):
-            let feed = FeedEvent(
-                user: user, position: position, conversation: conversation, head: head, m: m,
-                leftSeq: leftSeq)
-            hub.publish(SharedEvent(.feed(feed)), to: user)
+        case .feed(let feed): hub.publish(SharedEvent(.feed(feed)), to: feed.user)
         case .work(let conversation, _, _): node?.hasWork(conversation)
         case .deviceRevoked(let user, let device):
             hub.publish(SharedEvent(.deviceRevoked(device)), to: user)

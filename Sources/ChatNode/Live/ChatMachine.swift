@@ -127,7 +127,7 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
                 // A change to an earlier one is looked up.
                 appended[entry.conversation] =
                     entry.body.target == nil ? .some(known.map { $0 + [entry] }) : .some(nil)
-            case .mark(let conversation, _, _, _, _):
+            case .mark(let conversation, _, _):
                 if tails.holds(conversation), appended[conversation] == nil {
                     appended[conversation] = .some([])
                 }
