@@ -44,7 +44,7 @@ package final class ChatNode: NodePort {
     let tokens: Tokens
     let names: Names
     let tickets = Tickets()
-    let detours = PerUserQueue(limit: NodeLimits.questionsMax)
+    let userQueues = PerUserQueue(limit: NodeLimits.questionsMax)
     let quotas: Quotas
     /// What a stranger's password is compared with.
     let dummyCredential: [UInt8]

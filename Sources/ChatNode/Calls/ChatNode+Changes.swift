@@ -34,10 +34,10 @@ extension ChatNode {
             return recall(request, user, orRefuse: refusal, answer)
         }
         let needsLookUp = Self.needsLookUp(request)
-        if !needsLookUp, !detours.isUnderWay(user) {
+        if !needsLookUp, !userQueues.isUnderWay(user) {
             return propose(command(request, user, Found()), answer: answer)
         }
-        let isQueued = detours.run(user) { [self] done in
+        let isQueued = userQueues.run(user) { [self] done in
             guard needsLookUp else {
                 propose(command(request, user, Found()), answer: answer)
                 return done()
