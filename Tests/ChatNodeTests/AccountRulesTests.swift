@@ -1,0 +1,66 @@
+import ChatModel
+import Session
+import Simulation
+import Testing
+
+@testable import ChatNode
+
+/// Which names a node takes, what its identifiers reveal, and how long devices stay signed in.
+@Suite struct AccountRulesTests {
+    private static let dayMs: Int64 = 86_400_000
+
+    private func refusal<Value>(_ result: Result<Value, ServiceError>?) -> ErrorCode? {
+        guard case .failure(let error)? = result else { return nil }
+        return error.code
+    }
+
+    @Test("Names, titles and file names that break lines or reverse the text are refused")
+    func harmfulNames() throws {
+        let world = SimulatedNode(seed: 81)
+        try #require(world.boot())
+        let ann = try #require(world.register("ann"))
+        for name in ["Ann\nBea", "\u{1B}[2J", "a\u{202E}fdp.exe"] {
+            let profile = ProfileRequest(displayName: name)
+            let renamed = world.call { $0.updateProfile(ann, profile, answer: $1) }
+            #expect(refusal(renamed) == .invalidArgument)
+            let founded = world.change(.createGroup(members: [], title: name, cid: nil), by: ann)
+            #expect(refusal(founded) == .invalidArgument)
+            let file = MediaReference(blob: BlobID(high: 1, low: 2), name: name, type: "", size: 1)
+            let content = MessageContent(text: "look", media: [file])
+            let cid = ClientMessageID(high: 0x8000, low: 1)
+            let sent = world.change(
+                .message(.send(.user(ann.user), cid: cid, content: content)), by: ann)
+            #expect(refusal(sent) == .invalidArgument)
+        }
+        world.stop()
+    }
+
+    @Test("One name has different identifiers on two servers")
+    func identifiers() throws {
+        var users: Set<UserID> = []
+        for seed in [82, 84] as [UInt64] {
+            let world = SimulatedNode(seed: seed)
+            try #require(world.boot())
+            let ann = try #require(world.register("ann"))
+            users.insert(ann.user)
+            world.stop()
+        }
+        #expect(users.count == 2)
+    }
+
+    @Test("An unused device is signed out after 180 days, and not before", arguments: [179, 181])
+    func unusedDevice(days: Int) throws {
+        let world = SimulatedNode(seed: 85)
+        try #require(world.boot())
+        let ann = try #require(world.register("ann"))
+        let token = try #require(world.node?.tokens.token(for: ann))
+        world.machineClock.jump(milliseconds: Int64(days) * Self.dayMs)
+        let identity = world.call { $0.authenticate(.token(token), answer: $1) }
+        if days < 180 {
+            #expect((try? identity?.get())?.user == ann.user)
+        } else {
+            #expect(refusal(identity) == .unauthenticated)
+        }
+        world.stop()
+    }
+}
