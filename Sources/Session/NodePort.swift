@@ -11,12 +11,27 @@ package struct Identity: Equatable, Sendable {
     package var expiresAtMs: Milliseconds
     /// Which of the cluster's keys proved it.
     package var key: UInt64 = 0
+    /// The rows that are known to be up to date for this one HTTP request, beside the user's own.
+    /// Nil on a socket, where each question needs its own read barrier.
+    package var confirmed: ReadScope?
 
     /// An identity.
     package init(user: UserID, device: DeviceID, expiresAtMs: Milliseconds) {
         self.user = user
         self.device = device
         self.expiresAtMs = expiresAtMs
+    }
+}
+
+/// The rows that a request reads.
+package enum ReadScope: Equatable, Sendable {
+    case slots([Slot])
+    case all
+
+    /// What a search reads. Any shard may know the name behind `from:`.
+    package static func search(_ text: String, in conversation: ConversationID?) -> ReadScope {
+        guard let conversation, !text.lowercased().contains("from") else { return .all }
+        return .slots([conversation.slot])
     }
 }
 
@@ -35,7 +50,9 @@ package protocol NodePort: Sendable {
     func signOut(_ identity: Identity, device: DeviceID, answer: @escaping Answer<Void>)
     func issueTicket(_ identity: Identity, answer: @escaping Answer<Ticket>)
     /// Checks a token or a single-use ticket against its signature, life and the revoked devices.
-    func authenticate(_ proof: AuthProof, answer: @escaping Answer<Identity>)
+    /// Its read barrier also covers `scope`, so that the question that follows needs none.
+    func authenticate(
+        _ proof: AuthProof, reading scope: ReadScope?, answer: @escaping Answer<Identity>)
     func updateProfile(
         _ identity: Identity, _ request: ProfileRequest, answer: @escaping Answer<UserView>)
 

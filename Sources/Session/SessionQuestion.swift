@@ -33,7 +33,7 @@ extension NodePort {
     ) {
         switch question {
         case .authenticate(let proof):
-            authenticate(proof) { answer($0.wrapped(SessionAnswer.identity)) }
+            authenticate(proof, reading: nil) { answer($0.wrapped(SessionAnswer.identity)) }
         case .changes(let feed, let identity):
             changes(since: feed, for: identity) { answer($0.wrapped(SessionAnswer.changes)) }
         case .feedPosition(let identity):

@@ -103,7 +103,9 @@ final class FakeNode: NodePort {
             answer, .success(Ticket(ticket: "ticket", expiresAtMs: FakeHost.wallMs + 60_000)))
     }
 
-    func authenticate(_ proof: AuthProof, answer: @escaping Answer<Identity>) {
+    func authenticate(
+        _ proof: AuthProof, reading scope: ReadScope?, answer: @escaping Answer<Identity>
+    ) {
         switch proof {
         case .token(let token) where token.hasPrefix("good-"):
             reply(answer, .success(Self.identity(String(token.dropFirst(5)))))

@@ -127,7 +127,9 @@ extension ChatNode {
     }
 
     /// Whose token or ticket it is, when it is good and its device was not signed out.
-    package func authenticate(_ proof: AuthProof, answer: @escaping Answer<Identity>) {
+    package func authenticate(
+        _ proof: AuthProof, reading scope: ReadScope? = nil, answer: @escaping Answer<Identity>
+    ) {
         let nowMs = seams.clock.wallMilliseconds()
         let identity =
             switch proof {
@@ -140,12 +142,20 @@ extension ChatNode {
                 ServiceError(.unauthenticated, "the token or ticket is not or no longer good"))
         }
         // A device that was signed out on any node is out on all of them at once.
-        read(fresh(identity.user), for: .device(identity.device), answer) { [self] queries in
+        let freshness: Freshness =
+            switch scope {
+            case nil: fresh(identity.user)
+            case .slots(let slots): fresh(.slots(slots + [identity.user.slot]))
+            case .all: .all
+            }
+        read(freshness, for: .device(identity.device), answer) { [self] queries in
             let isNews = try queries.isUseNews(identity.user, identity.device, nowMs: nowMs)
             guard let isNews else {
                 throw ServiceError(.unauthenticated, "this device was signed out")
             }
             if isNews { noteUse(of: identity) }
+            var identity = identity
+            identity.confirmed = scope
             return identity
         }
     }
@@ -176,7 +186,7 @@ extension ChatNode {
             return change(identity, request, credential: nil, answer: answer)
         }
         let device = Asker.device(identity.device)
-        read(fresh(identity.user), for: device, answer) { [self] queries in
+        read(fresh(identity.user, for: identity), for: device, answer) { [self] queries in
             let current = try queries.credential(identity.user)
             // A device is a place of its own: strangers' tries don't keep its user from this.
             let place = "\(identity.device)"
@@ -226,7 +236,8 @@ extension ChatNode {
     private func signedIn(_ user: UserID, _ device: DeviceID, answer: @escaping Answer<SignedIn>) {
         let expiresAtMs = seams.clock.wallMilliseconds() + configuration.limits.tokenMs
         let identity = Identity(user: user, device: device, expiresAtMs: expiresAtMs)
-        read(fresh(user), for: .device(device), answer) { [tokens] queries in
+        // The device was just opened or checked here, so these rows have its user.
+        read(.any, for: .device(device), answer) { [tokens] queries in
             guard let view = try queries.user(user) else {
                 throw ServiceError(.notFound, "no such user")
             }

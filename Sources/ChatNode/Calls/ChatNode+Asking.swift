@@ -25,8 +25,29 @@ extension ChatNode {
     func fresh<Kind>(_ ids: Identifier<Kind>...) -> Freshness { fresh(ids) }
 
     /// The shards of identifiers.
-    func fresh<Kind>(_ ids: [Identifier<Kind>]) -> Freshness {
-        .of(Set(ids.map { shards.shard(of: $0.slot) }).sorted())
+    func fresh<Kind>(_ ids: [Identifier<Kind>]) -> Freshness { fresh(.slots(ids.map(\.slot))) }
+
+    /// The shards of a scope, less those that the request of `identity` has confirmed already.
+    func fresh(_ scope: ReadScope, for identity: Identity? = nil) -> Freshness {
+        if cluster.isAlone { return .any }
+        var wanted = owners(of: scope)
+        if let identity, let confirmed = identity.confirmed {
+            wanted.subtract(owners(of: confirmed))
+            wanted.remove(shards.shard(of: identity.user.slot))
+        }
+        return wanted.isEmpty ? .any : .of(wanted.sorted())
+    }
+
+    /// The same for one identifier.
+    func fresh<Kind>(_ id: Identifier<Kind>, for identity: Identity?) -> Freshness {
+        fresh(.slots([id.slot]), for: identity)
+    }
+
+    private func owners(of scope: ReadScope) -> Set<GroupID> {
+        switch scope {
+        case .slots(let slots): Set(slots.map(shards.shard))
+        case .all: Set(shards.all)
+        }
     }
 
     /// Answers with what `body` finds in rows that are new enough, on a read lane, when it is the

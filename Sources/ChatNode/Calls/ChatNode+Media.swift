@@ -42,6 +42,7 @@ extension ChatNode {
     /// shows it, as that is at this moment on any node.
     package func openBlob(_ access: BlobAccess, answer: @escaping Answer<any BlobPort>) {
         let blob: BlobID
+        let freshness: Freshness
         var place: MediaPlace?
         var asker: UserID?
         var expiresAtMs: Milliseconds?
@@ -55,10 +56,11 @@ extension ChatNode {
                 return refuse(answer, error)
             }
             (blob, place, expiresAtMs) = (link.blob, link.place, link.expiresAtMs)
-        case .user(let own, let identity): (blob, asker) = (own, identity.user)
+            freshness = fresh(.slots([blob.slot, place?.slot].compactMap { $0 }))
+        case .user(let own, let identity):
+            (blob, asker) = (own, identity.user)
+            freshness = fresh(own, for: identity)
         }
-        let slots = [blob.slot, place?.slot].compactMap { $0 }
-        let freshness = Freshness.of(Set(slots.map(shards.shard)).sorted())
         read(freshness, for: asker.map(Asker.user) ?? .node, answer) {
             [self, place, asker, expiresAtMs] queries in
             let none = ServiceError(.notFound, "no such blob")

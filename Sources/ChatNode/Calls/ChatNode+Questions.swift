@@ -12,7 +12,8 @@ extension ChatNode {
     package func users(
         _ ids: [UserID], for identity: Identity, answer: @escaping Answer<[UserView]>
     ) {
-        read(fresh(ids), for: .user(identity.user), answer) { queries in
+        read(fresh(.slots(ids.map(\.slot)), for: identity), for: .user(identity.user), answer) {
+            queries in
             try ids.compactMap { try queries.user($0) }
         }
     }
@@ -26,7 +27,8 @@ extension ChatNode {
 
     /// The asker's signed-in devices.
     package func devices(_ identity: Identity, answer: @escaping Answer<[DeviceView]>) {
-        read(fresh(identity.user), for: .device(identity.device), answer) { queries in
+        read(fresh(identity.user, for: identity), for: .device(identity.device), answer) {
+            queries in
             try queries.devices(identity.user)
         }
     }
@@ -35,7 +37,7 @@ extension ChatNode {
     package func conversation(
         _ id: ConversationID, for identity: Identity, answer: @escaping Answer<ConversationView>
     ) {
-        read(fresh(id), for: .user(identity.user), answer) { queries in
+        read(fresh(id, for: identity), for: .user(identity.user), answer) { queries in
             guard let view = try queries.conversation(id, asker: identity.user) else {
                 throw Self.noConversation
             }
@@ -49,7 +51,7 @@ extension ChatNode {
         for identity: Identity, haveLeft: Bool, cursor: String?, limit: Int,
         answer: @escaping Answer<ListView<ConversationView>>
     ) {
-        read(.all, for: .user(identity.user), answer) { queries in
+        read(fresh(.all, for: identity), for: .user(identity.user), answer) { queries in
             try queries.conversations(
                 of: identity.user, cursor: cursor, limit: limit, haveLeft: haveLeft)
         }
@@ -60,7 +62,7 @@ extension ChatNode {
         of id: ConversationID, for identity: Identity, cursor: String?, limit: Int,
         answer: @escaping Answer<ListView<MemberView>>
     ) {
-        read(fresh(id), for: .user(identity.user), answer) { queries in
+        read(fresh(id, for: identity), for: .user(identity.user), answer) { queries in
             let members = try queries.members(
                 of: id, asker: identity.user, cursor: cursor, limit: limit)
             guard let members else { throw Self.noConversation }
@@ -73,7 +75,7 @@ extension ChatNode {
         of id: ConversationID, for identity: Identity, cursor: String?, limit: Int,
         answer: @escaping Answer<ListView<MarkView>>
     ) {
-        read(fresh(id), for: .user(identity.user), answer) { queries in
+        read(fresh(id, for: identity), for: .user(identity.user), answer) { queries in
             let marks = try queries.marks(
                 of: id, asker: identity.user, cursor: cursor, limit: limit)
             guard let marks else { throw Self.noConversation }
@@ -86,7 +88,7 @@ extension ChatNode {
         _ id: ConversationID, _ anchor: PageAnchor, limit: Int, for identity: Identity,
         answer: @escaping Answer<PageView>
     ) {
-        read(fresh(id), for: .user(identity.user), answer) { queries in
+        read(fresh(id, for: identity), for: .user(identity.user), answer) { queries in
             let page = try queries.page(
                 of: id, asker: identity.user, anchor: anchor, limit: limit)
             guard let page else { throw Self.noConversation }
@@ -130,7 +132,7 @@ extension ChatNode {
 
     /// The asker's newest feed position.
     package func feedPosition(for identity: Identity, answer: @escaping Answer<FeedPosition>) {
-        read(fresh(identity.user), for: .user(identity.user), answer) { queries in
+        read(fresh(identity.user, for: identity), for: .user(identity.user), answer) { queries in
             try queries.feedPosition(identity.user)
         }
     }

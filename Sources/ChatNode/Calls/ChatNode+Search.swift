@@ -31,16 +31,11 @@ extension ChatNode {
                 return refuse(answer, error)
             }
         }
-        var freshness = Freshness.all
-        var wanted = shards.all.filter { $0 != ShardMap.meta }
-        if let conversation = query.conversation {
-            wanted = [shards.shard(of: conversation.slot)]
-            // Whether somebody has the name behind `from:`, any shard may know.
-            let isNamed = query.text.lowercased().contains("from")
-            freshness =
-                isNamed ? .all : .of(Set(wanted + [shards.shard(of: identity.user.slot)]).sorted())
-        }
-        confirm(freshness) { [self, wanted, cursor] error in
+        let wanted =
+            query.conversation.map { [shards.shard(of: $0.slot)] }
+            ?? shards.all.filter { $0 != ShardMap.meta }
+        confirm(fresh(.search(query.text, in: query.conversation), for: identity)) {
+            [self, cursor] error in
             if let error { return refuse(answer, error) }
             let isAsked = indexer.look(wanted) { [self] views in
                 let isQueued = searchers.run(for: asker) { [self] in

@@ -171,7 +171,10 @@ extension Routes {
     @Sendable private func users(
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
-        let identity = try await identity(request)
+        // Any shard may have a name.
+        let named: [UserID]? = try? identifiers(request, "ids", max: limits.pageMax)
+        let scope = named.map { ReadScope.slots($0.map(\.slot)) } ?? .all
+        let identity = try await identity(request, reading: scope)
         let found: [UserView]
         if let name = query(request, "username") {
             found = try await answer { node.user(named: name, for: identity, answer: $0) }
@@ -186,8 +189,7 @@ extension Routes {
     @Sendable private func user(
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
-        let identity = try await identity(request)
-        let id: UserID = try context.identifier("user")
+        let (identity, id): (_, UserID) = try await identity(request, context, reading: "user")
         let found = try await answer { node.users([id], for: identity, answer: $0) }
         guard let user = found.first else {
             throw ServiceError(.notFound, "there is no such user")

@@ -27,7 +27,7 @@ extension Routes {
     @Sendable private func conversations(
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
-        let identity = try await identity(request)
+        let identity = try await identity(request, reading: .all)
         let limit = try limit(request, max: limits.pageMax, default: limits.pageDefault)
         let haveLeft = query(request, "left") ?? "false"
         guard ["true", "false"].contains(haveLeft) else {
@@ -44,7 +44,7 @@ extension Routes {
     @Sendable private func createConversation(
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
-        let identity = try await identity(request)
+        var identity = try await identity(request)
         let change = try HTTPBodyDecoder.conversation(
             try await body(request), try bodyEncoding(request), limits)
         guard
@@ -52,6 +52,8 @@ extension Routes {
         else {
             throw ServiceError(.internal, "the node answered something else")
         }
+        // This node has just applied the change.
+        identity.confirmed = .slots([id.slot])
         let view = try await answer { node.conversation(id, for: identity, answer: $0) }
         return reply(request, isNew ? .created : .ok, by: identity) { $0.conversation(view) }
     }
@@ -59,8 +61,8 @@ extension Routes {
     @Sendable private func conversation(
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
-        let identity = try await identity(request)
-        let id: ConversationID = try context.identifier("conversation")
+        let (identity, id): (_, ConversationID) = try await identity(
+            request, context, reading: "conversation")
         let view = try await answer { node.conversation(id, for: identity, answer: $0) }
         return reply(request, by: identity) { $0.conversation(view) }
     }
@@ -68,8 +70,8 @@ extension Routes {
     @Sendable private func patchConversation(
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
-        let identity = try await identity(request)
-        let id: ConversationID = try context.identifier("conversation")
+        let (identity, id): (_, ConversationID) = try await identity(
+            request, context, reading: "conversation")
         let patch = try HTTPBodyDecoder.conversationPatch(
             try await body(request), try bodyEncoding(request), limits)
         // A refusal leaves everything as it was: so first what owners alone may do.
@@ -89,8 +91,8 @@ extension Routes {
     @Sendable private func members(
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
-        let identity = try await identity(request)
-        let id: ConversationID = try context.identifier("conversation")
+        let (identity, id): (_, ConversationID) = try await identity(
+            request, context, reading: "conversation")
         let limit = try limit(request, max: limits.membersPerCall, default: 100)
         let list = try await answer {
             node.members(
@@ -102,8 +104,8 @@ extension Routes {
     @Sendable private func marks(
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
-        let identity = try await identity(request)
-        let id: ConversationID = try context.identifier("conversation")
+        let (identity, id): (_, ConversationID) = try await identity(
+            request, context, reading: "conversation")
         let limit = try limit(request, max: limits.membersPerCall, default: 100)
         let list = try await answer {
             node.marks(
@@ -136,8 +138,8 @@ extension Routes {
     @Sendable private func entries(
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
-        let identity = try await identity(request)
-        let id: ConversationID = try context.identifier("conversation")
+        let (identity, id): (_, ConversationID) = try await identity(
+            request, context, reading: "conversation")
         let limit = try limit(request, max: limits.pageMax, default: limits.pageDefault)
         var anchors: [PageAnchor] = []
         if let seq = try number(request, "before") { anchors.append(.before(seq)) }

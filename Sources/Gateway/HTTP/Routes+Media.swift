@@ -79,7 +79,7 @@ extension Routes {
             let link = MediaLink(blob: id, place: try place(request), expiresAtMs: expiry)
             access = .signed(link, signature: signature)
         } else {
-            access = .user(id, try await identity(request))
+            access = .user(id, try await identity(request, reading: .slots([id.slot])))
         }
         let port = try await answer { node.openBlob(access, answer: $0) }
         return Self.deliver(request, port, nowMs: host.wallMilliseconds())

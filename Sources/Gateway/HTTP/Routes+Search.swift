@@ -11,8 +11,10 @@ extension Routes {
     @Sendable private func search(
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
-        let identity = try await identity(request)
         let form = FormQuery(request.uri.query)
+        let scope = ReadScope.search(
+            form["q"] ?? "", in: ConversationID(form["conversation"] ?? ""))
+        let identity = try await identity(request, reading: scope)
         var fields = SearchFields()
         fields.text = form["q"] ?? ""
         fields.conversation = form["conversation"] ?? ""

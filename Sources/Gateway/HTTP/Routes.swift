@@ -124,12 +124,24 @@ struct Routes: Sendable {
         }
     }
 
-    /// Who asks, by the bearer token.
-    func identity(_ request: Request) async throws -> Identity {
+    /// Who asks, by the bearer token. `scope` is what the route will read.
+    func identity(_ request: Request, reading scope: ReadScope = .slots([])) async throws
+        -> Identity
+    {
         guard let token = Self.bearerToken(request) else {
             throw ServiceError(.unauthenticated, "Authorization: Bearer TOKEN is missing")
         }
-        return try await answer { node.authenticate(.token(token), answer: $0) }
+        return try await answer { node.authenticate(.token(token), reading: scope, answer: $0) }
+    }
+
+    /// Who asks, and the identifier in the path whose rows the route will read.
+    func identity<Kind>(
+        _ request: Request, _ context: GatewayContext, reading name: String
+    ) async throws -> (Identity, Identifier<Kind>) {
+        // A bad token is refused before a bad path.
+        let id: Identifier<Kind>? = try? context.identifier(name)
+        let identity = try await identity(request, reading: .slots(id.map { [$0.slot] } ?? []))
+        return (identity, try id ?? context.identifier(name))
     }
 
     /// The token of `Authorization: Bearer TOKEN`.
