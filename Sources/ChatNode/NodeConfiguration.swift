@@ -109,8 +109,9 @@ enum NodeLimits {
     static let dirtyConversationsMax = 65_536
     /// Feed touches proposed and not yet applied.
     static let touchesInFlightMax = 4_096
-    /// Changed names that a client hears of when it comes back; so many of each shard are looked
-    /// at.
+    /// Changed names of each shard that are looked at when a client comes back.
+    static let profileScanMax = 2_000
+    /// Those of them that it hears of.
     static let profilesMax = 200
     /// By so much clocks of nodes may differ there.
     static let profileSlackMs: Milliseconds = 600_000

@@ -1,6 +1,6 @@
-import ChatEngine
-import ChatModel
-import LSMTree
+package import ChatEngine
+package import ChatModel
+package import LSMTree
 import Synchronization
 
 /// Conversations that a member's feed may not list yet: new ones, and those that somebody joined.
@@ -18,7 +18,7 @@ package final class UnlistedConversations: Sendable {
 
         /// All that there may be; not complete when there are too many, or when others look for
         /// them just now.
-        func all(
+        package func all(
             _ queries: ChatQueries<Snapshot>, nowNs: UInt64
         ) throws -> (conversations: [ConversationID], isComplete: Bool) {
             try conversations.all(queries, wanted, nowNs)

@@ -12,6 +12,7 @@ extension SessionMachine {
             return
         }
         guard admitsRequest(id: id) else { return }
+        repeatMissedProfiles()
         waitingPings.append(id)
         guard !isReconciling else { return }
         isReconciling = true

@@ -258,8 +258,13 @@ extension SessionMachine {
             }
         }
         releaseAllAnswers()
-        if let sinceMs = state.usersMs, let identity {
-            actions.append(.tell(.missesProfiles(since: sinceMs, identity)))
-        }
+        missedProfilesMs = state.usersMs ?? missedProfilesMs
+        repeatMissedProfiles()
+    }
+
+    mutating func repeatMissedProfiles() {
+        guard let identity, let sinceMs = missedProfilesMs, !dropsEphemeral else { return }
+        missedProfilesMs = nil
+        actions.append(.tell(.missesProfiles(since: sinceMs, identity)))
     }
 }

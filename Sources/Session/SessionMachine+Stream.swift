@@ -14,6 +14,9 @@ extension SessionMachine {
         case .closed(let code):
             close(code, waitMs: code.isResumable ? bounds.crowdedMs : 0)
             return
+        case .frame(.user) where stage == .resuming || dropsEphemeral:
+            missedProfilesMs = missedProfilesMs ?? moment.wallMs
+            return
         default: break
         }
         guard let identity else { return }
@@ -48,7 +51,6 @@ extension SessionMachine {
         case .frame(.gap(let conversation, let head)): collapse(conversation, head)
         case .frame(.mark): _ = resume?.hold(event, max: bounds.heldEvents)
         case .feed(let feed): deliver(feed)
-        // Names are said again once the client is up to date.
         case .frame, .deviceRevoked, .accountDisabled, .closed: break
         }
     }

@@ -75,6 +75,8 @@ package struct SessionMachine {
     var openedMs: Milliseconds = 0
     var heardMs: Milliseconds = 0
     var presenceMs: Milliseconds = 0
+    /// Since when changed names were dropped; they are repeated once there is room.
+    var missedProfilesMs: Milliseconds?
     var isActive = true
     var bucket: TokenBucket
     var refusedFrames = 0

@@ -38,10 +38,7 @@ def test_a_new_name_is_told(sites: list[Site], name: str) -> None:
     stranger = Member(sites[1])
     room = ada.direct(friend)
     ada.say(room, "Hello")
-    group = ada.group(colleague)
-    for person in (ada, colleague):
-        person.await_listed(group)
-    ada.await_listed(room)
+    ada.group(colleague)
     sockets = [person.connect() for person in (friend, colleague, ada)]
     strange = stranger.connect()
     rename(ada, name)

@@ -11,10 +11,12 @@ extension ChatQueries {
     }
 
     /// Those of `others` who share any conversation with a user: they see each other's names.
+    /// `unlisted` are conversations that may not have reached the user's list yet.
     package func acquaintances(
-        of user: UserID, among others: Set<UserID>
+        of user: UserID, among others: Set<UserID>, besides unlisted: [ConversationID] = []
     ) throws -> Set<UserID> {
-        try company(of: user, among: others, isShared: { $0.kind == .group || $0.m > 0 }) {
+        try company(of: user, among: others, unlisted, isShared: { $0.kind == .group || $0.m > 0 })
+        {
             $0.left == nil
         }
     }
@@ -22,15 +24,16 @@ extension ChatQueries {
     /// Goes through at most ``ChatQueries/scanMax`` of the user's conversations, and once however
     /// many are asked about.
     private func company(
-        of user: UserID, among others: Set<UserID>, isShared: (HeadRow) -> Bool,
+        of user: UserID, among others: Set<UserID>, _ unlisted: [ConversationID] = [],
+        isShared: (HeadRow) -> Bool,
         _ counts: (MemberRow) -> Bool
     ) throws -> Set<UserID> {
         var strangers = others
         guard !strangers.isEmpty else { return [] }
-        try scanFeed(of: user) { conversation, leftSeq in
-            guard leftSeq == nil, let head = try view.head(conversation), isShared(head),
-                try view.member(conversation, user) != nil
-            else { return true }
+        func visit(_ conversation: ConversationID) throws {
+            guard try view.member(conversation, user) != nil,
+                let head = try view.head(conversation), isShared(head)
+            else { return }
             // Rows side by side cost little; past members have some, too, and there may be many.
             var left = strangers.count * 4
             var isWhole = true
@@ -45,8 +48,12 @@ extension ChatQueries {
                     try !(view.anyMember(conversation, $0).map(counts) ?? false)
                 }
             }
+        }
+        try scanFeed(of: user) { conversation, leftSeq in
+            if leftSeq == nil { try visit(conversation) }
             return !strangers.isEmpty
         }
+        for conversation in unlisted where !strangers.isEmpty { try visit(conversation) }
         return others.subtracting(strangers)
     }
 

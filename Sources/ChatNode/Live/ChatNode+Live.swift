@@ -1,5 +1,6 @@
 import ChatEngine
 package import ChatModel
+import ChatSearch
 package import FanOut
 import Platform
 import Presence
@@ -116,7 +117,12 @@ extension ChatNode {
     func tellProfile(of user: UserID, _ online: [UserID]) {
         _ = readers.run(for: .user(user)) { [self] in
             let known = quotas.work.measure(.user(user)) {
-                attempt { try $0.acquaintances(of: user, among: Set(online)) }
+                let look = touches.unlisted.look()
+                return attempt { queries in
+                    let unlisted = try look.all(queries, nowNs: seams.clock.monotonicNanoseconds())
+                    return try queries.acquaintances(
+                        of: user, among: Set(online), besides: unlisted.conversations)
+                }
             }
             guard case .success(let users) = known else { return }
             let audience = users.union([user]).sorted()
@@ -133,7 +139,7 @@ extension ChatNode {
                     // Clocks of nodes differ, and rows may be here later than on the one before.
                     let changed = try queries.changedProfiles(
                         since: ms - min(ms, NodeLimits.profileSlackMs),
-                        shards: shards.all.map { UInt16($0) }, limit: NodeLimits.profilesMax)
+                        shards: shards.all.map { UInt16($0) }, limit: NodeLimits.profileScanMax)
                     return try queries.acquaintances(of: user, among: Set(changed))
                 }
             }

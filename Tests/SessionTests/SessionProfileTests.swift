@@ -1,0 +1,17 @@
+import ChatModel
+import Session
+import Testing
+
+/// Changed names are late at worst, not lost.
+@Suite struct SessionProfileTests {
+    @Test("A name that changes during the first connect is repeated after it")
+    func duringConnect() {
+        var socket = Socket()
+        let identity = socket.identity
+        socket.say(.auth(.token("good"), resume: nil))
+        socket.answer(.identity(identity))
+        socket.hear(.user(UserView(id: identity.user, username: "a", displayName: "A", avatar: "")))
+        socket.answer(.changes(FeedChanges(changed: [], position: 10, isComplete: true)))
+        #expect(socket.notices.contains(.missesProfiles(since: socket.moment.wallMs, identity)))
+    }
+}
