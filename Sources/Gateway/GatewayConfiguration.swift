@@ -42,8 +42,12 @@ package struct GatewayConfiguration: Sendable {
     package var pageBytesMax = 512 << 10
     /// Until the first request's head is here.
     package var headerTimeout = TimeAmount.seconds(10)
-    /// A kept connection without a request, or one whose client takes nothing of its answers.
+    /// A kept connection without a request.
     package var idleTimeout = TimeAmount.seconds(75)
+    /// A connection whose client takes nothing of its answers.
+    package var stallTimeout = TimeAmount.seconds(15)
+    /// Bytes of answers that may wait for all HTTP clients together.
+    package var waitingBytesMax = 128 << 20
     /// So long whoever asks too much waits for being told so: it slows those down who don't listen.
     package var refusalPause = TimeAmount.seconds(1)
     /// What a graceful stop waits for before it cuts connections off.

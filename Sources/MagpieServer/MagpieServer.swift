@@ -135,6 +135,7 @@ package struct MagpieServer: Sendable {
         gateway.plain = configuration.plainListen.map { (ListenAddress.here($0.host), $0.port) }
         gateway.rateFactor = configuration.isRateLimited ? configuration.rateFactor : nil
         gateway.connectionsMax = min(gateway.connectionsMax, opener.connectionsMax)
+        gateway.waitingBytesMax = (configuration.memoryMegabytes << 20) / 4
         gateway.staticFiles = WebClient.files
         return gateway
     }

@@ -170,7 +170,7 @@ struct KeptConnectionTests {
     func unreadAnswers() async throws {
         let size = 16 << 20
         try await withGateway(configure: {
-            $0.idleTimeout = .seconds(1)
+            $0.stallTimeout = .seconds(2)
             $0.staticFiles["/big"] = StaticFile(
                 bytes: ByteBuffer(repeating: 120, count: size), type: "text/plain", tag: "v1")
         }) { gateway in
@@ -178,7 +178,7 @@ struct KeptConnectionTests {
             let stuck = try await gateway.connect()
             try await stuck.pause()
             stuck.send(request + "\r\n" + request + "\r\n")
-            try await gateway.pass(milliseconds: 3_500)
+            try await gateway.pass(milliseconds: 6_000)
             // It may know already that it was closed.
             try? await stuck.resume()
             #expect(await stuck.readToEnd().utf8.count < size)
@@ -197,6 +197,32 @@ struct KeptConnectionTests {
             }
             #expect(await slow.readToEnd().utf8.count > size)
             for connection in [stuck, slow] { connection.close() }
+        }
+    }
+
+    @Test("when too many answers wait, connections are closed until the rest fit")
+    func waitingAnswers() async throws {
+        let size = 16 << 20
+        try await withGateway(configure: {
+            ($0.stallTimeout, $0.idleTimeout) = (.hours(1), .hours(1))
+            $0.waitingBytesMax = 1 << 20
+            $0.staticFiles["/big"] = StaticFile(
+                bytes: ByteBuffer(repeating: 120, count: size), type: "text/plain", tag: "v1")
+        }) { gateway in
+            let connections = [try await gateway.connect(), try await gateway.connect()]
+            for connection in connections {
+                try await connection.pause()
+                connection.send("GET /big HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n")
+            }
+            // Both answers are written by the time that later requests have theirs.
+            for _ in 0..<10 { _ = try await gateway.request("GET", "/healthz") }
+            var whole = 0
+            for connection in connections {
+                try? await connection.resume()
+                if await connection.readToEnd().utf8.count > size { whole += 1 }
+                connection.close()
+            }
+            #expect(whole == 1)
         }
     }
 

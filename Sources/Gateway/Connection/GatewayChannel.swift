@@ -76,12 +76,11 @@ struct GatewayChannel: ServerChildChannel, HTTPChannelHandler {
         let encoder = HTTPResponseEncoder()
         let decoder = configuration.makeDecoder()
         try pipeline.addHandlers([encoder, decoder])
-        let idle = configuration.idleTimeout
         let entrance = EntranceHandler(
             reception: reception, isSecure: isSecure, isFull: isFull,
             neighbours: EntranceHandler.Neighbours(encoder: encoder, decoder: decoder),
             becomeHTTP: {
-                let (asynchronous, removable) = try Self.addHTTP(channel, logger, idle, isSecure)
+                let (asynchronous, removable) = try addHTTP(channel, logger, isSecure)
                 http.succeed(asynchronous)
                 return removable
             }, becomeSocket: { http.succeed(nil) })
@@ -89,13 +88,15 @@ struct GatewayChannel: ServerChildChannel, HTTPChannelHandler {
     }
 
     /// Returns Hummingbird's channel, and the handlers before it.
-    private static func addHTTP(
-        _ channel: any Channel, _ logger: Logger, _ idle: TimeAmount, _ isSecure: Bool
+    private func addHTTP(
+        _ channel: any Channel, _ logger: Logger, _ isSecure: Bool
     ) throws -> (HTTP, [any RemovableChannelHandler]) {
         let codec = HTTP1ToHTTPServerCodec(secure: isSecure)
         let connection = HTTPConnectionStateHandler(
-            idleTimeout: .nanoseconds(idle.nanoseconds), logger: logger)
-        let stall = StallHandler(interval: idle)
+            idleTimeout: .nanoseconds(configuration.idleTimeout.nanoseconds), logger: logger)
+        // In small steps, so that a client on a slow line is seen to take something in time.
+        try channel.syncOptions?.setOption(.tcpOption(Self.unsentMark), value: 64 << 10)
+        let stall = StallHandler(interval: configuration.stallTimeout, answers: reception.answers)
         try channel.pipeline.syncOperations.addHandler(stall, position: .first)
         try channel.pipeline.syncOperations.addHandlers([codec, connection])
         let asynchronous = try HTTP(

@@ -30,6 +30,7 @@ final class Reception: Sendable {
     private let opening: @Sendable () -> String
     /// What each network takes.
     let crowd: Crowd
+    let answers: WaitingAnswers
     private let state: Mutex<State>
 
     init(
@@ -40,6 +41,7 @@ final class Reception: Sendable {
         self.logger = logger
         self.opening = opening
         crowd = Crowd(configuration)
+        answers = WaitingAnswers(bytesMax: configuration.waitingBytesMax)
         state = Mutex(
             State(
                 policy: configuration.policy,
