@@ -56,7 +56,7 @@ package final class ChatNode: NodePort {
     private let lanes: NodeLanes
     let shards: ShardMap
     /// The newest pages of conversations in use.
-    let tails = TailCache()
+    let tails: TailCache
     let disk: DiskWatch
     /// What the apply lane tells the search index.
     let touches: SearchTouches
@@ -151,6 +151,7 @@ package final class ChatNode: NodePort {
             password: "", salt: [UInt8](repeating: 0, count: PasswordHash.saltBytes),
             cost: configuration.passwordCost)
         quotas = Quotas(configuration, clock: seams.clock)
+        tails = TailCache(bytesMax: configuration.memoryBudget / 16)
         machine = ChatMachine(
             store: store, shards: shards, tails: tails, touches: touches,
             configuration: configuration, clock: seams.clock, meters: meters, shares: quotas.work)
