@@ -8,6 +8,7 @@ import Synchronization
 final class Crowd: Sendable {
     private let connectionsMax: Int
     private let open = Mutex<[String: Int]>([:])
+    private let crowded = Atomic<UInt64>(0)
     private let arrivals: RateLimiter<String>?
     private let requests: RateLimiter<String>?
 
@@ -25,7 +26,7 @@ final class Crowd: Sendable {
 
     /// Refusals since the start.
     var refusals: (connections: UInt64, requests: UInt64) {
-        (arrivals?.refusals ?? 0, requests?.refusals ?? 0)
+        ((arrivals?.refusals ?? 0) + crowded.load(ordering: .relaxed), requests?.refusals ?? 0)
     }
 
     /// Counts a connection; false when the network has too many.
@@ -35,7 +36,10 @@ final class Crowd: Sendable {
         if arrivals?.take(network, nowMs: nowMs) != nil { return false }
         return open.withLock { open in
             let count = open[network] ?? 0
-            guard count < connectionsMax else { return false }
+            guard count < connectionsMax else {
+                crowded.add(1, ordering: .relaxed)
+                return false
+            }
             open[network] = count + 1
             return true
         }
