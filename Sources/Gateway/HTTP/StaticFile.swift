@@ -25,7 +25,8 @@ package struct StaticFile: Sendable {
     private static let pagePolicy =
         "default-src 'self'; img-src 'self' blob: data:; media-src 'self' blob:; "
         + "connect-src 'self' ws: wss:; style-src 'self' 'unsafe-inline'; object-src 'none'; "
-        + "base-uri 'none'; frame-ancestors 'none'"
+        + "base-uri 'none'; frame-ancestors 'none'; frame-src 'none'; form-action 'self'; "
+        + "require-trusted-types-for 'script'"
 
     /// The file, compressed where the browser takes it, or 304.
     func response(to request: Request, isSecure: Bool) -> Response {
