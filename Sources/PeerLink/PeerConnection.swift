@@ -56,7 +56,7 @@ final class PeerConnection: ChannelInboundHandler {
     }
 
     /// Where the peer is, without its port, which changes with every connection.
-    private var place: String {
+    var place: String {
         switch role {
         case .dialed(let node, let address): "node \(node) at \(address)"
         case .accepted: context?.remoteAddress?.ipAddress ?? "an unknown address"

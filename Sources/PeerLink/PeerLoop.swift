@@ -137,8 +137,8 @@ final class PeerLoop: @unchecked Sendable {
 
     // MARK: Connections come and go
 
-    /// Prepares a connection that came in. Too many strangers: the oldest goes, since nodes say at
-    /// once who they are.
+    /// Prepares a connection that came in. Too many strangers: the oldest from the address with the
+    /// most goes. A node dials once and says at once who it is, so a flood displaces only itself.
     func accept(_ channel: any Channel) throws {
         eventLoop.assertInEventLoop()
         let strangers = connections.values.filter(\.isStranger)
@@ -147,7 +147,10 @@ final class PeerLoop: @unchecked Sendable {
                 nil,
                 "\(strangers.count) connections on the peer port have not said who they are, and "
                     + "give way to new ones: keep clients away from this port")
-            strangers.min { $0.startedAt < $1.startedAt }?.close()
+            let counts = Dictionary(strangers.map { ($0.place, 1) }, uniquingKeysWith: +)
+            let most = counts.values.max()
+            let crowd = strangers.filter { counts[$0.place] == most }
+            crowd.min { $0.startedAt < $1.startedAt }?.close()
         }
         guard let connection = makeConnection(.accepted) else {
             channel.close(promise: nil)

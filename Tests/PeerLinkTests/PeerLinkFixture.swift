@@ -148,7 +148,7 @@ final class RawPeer {
     deinit { channel.close(promise: nil) }
 
     /// Dials a node.
-    static func dial(_ port: Int) async throws -> RawPeer {
+    static func dial(_ port: Int, from host: String = "127.0.0.1") async throws -> RawPeer {
         let (stream, continuation) = AsyncStream<[UInt8]>.makeStream()
         let channel = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
             .channelInitializer { channel in
@@ -156,6 +156,7 @@ final class RawPeer {
                     try channel.pipeline.syncOperations.addHandler(Collector(continuation))
                 }
             }
+            .bind(to: SocketAddress(ipAddress: host, port: 0))
             .connect(host: "127.0.0.1", port: port).get()
         return RawPeer(channel: channel, chunks: stream)
     }

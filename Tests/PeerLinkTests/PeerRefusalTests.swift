@@ -205,6 +205,20 @@ import Testing
         #expect(refusal.code == .unknownNode)
     }
 
+    @Test("A flood from another address does not displace a node that has yet to speak")
+    func flood() async throws {
+        let node = try makeNode {
+            $0.strangersMax = 3
+            $0.handshakeTimeout = .hours(1)
+        }
+        let peer = try await RawPeer.dial(node.port)
+        var flood: [RawPeer] = []
+        for _ in 0..<3 { flood.append(try await RawPeer.dial(node.port, from: "127.0.0.2")) }
+        _ = try await node.refused()
+        try await peer.write(PeerLinkFormat.encode(.hello(hello())))
+        #expect(try await peer.greeting() == .hello(node.hello))
+    }
+
     @Test("A node that reaches itself, another node or no node at a peer's address says so")
     func wrongAddress() async throws {
         let (a, b) = (try TestNode(1), try TestNode(2))
