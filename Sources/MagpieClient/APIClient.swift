@@ -60,10 +60,10 @@ package struct APIClient: Sendable {
         return try HTTPAnswerDecoder.conversation(bytes, encoding)
     }
 
-    /// A page of entries, and where its media can be read.
+    /// A page of entries.
     package func page(
         _ conversation: ConversationID, _ anchor: PageAnchor, limit: Int = 200, token: String
-    ) async throws -> (page: PageView, mediaURLs: [MediaURL]) {
+    ) async throws -> PageView {
         let query =
             switch anchor {
             case .newest: ""
@@ -77,10 +77,10 @@ package struct APIClient: Sendable {
         return try HTTPAnswerDecoder.page(bytes, encoding)
     }
 
-    /// Messages that are as asked, and where the media in them can be read.
+    /// Messages that are as asked.
     package func search(
         _ query: SearchQuery, token: String
-    ) async throws -> (results: SearchView, mediaURLs: [MediaURL]) {
+    ) async throws -> SearchView {
         let bytes = try await call("GET", HTTPBodyEncoder.searchPath(query), token: token)
         return try HTTPAnswerDecoder.results(bytes, encoding)
     }

@@ -169,7 +169,7 @@ public final class ChatClient: Sendable {
         let room: ConversationID = try id(conversation, "conversation")
         let anchor: PageAnchor = seq.map { .after($0) } ?? .newest
         do {
-            let page = try await api.page(room, anchor, limit: limit, token: token).page
+            let page = try await api.page(room, anchor, limit: limit, token: token)
             return page.entries.compactMap { ChatMessage($0) }
         } catch {
             throw ChatError(error)
@@ -187,7 +187,7 @@ public final class ChatClient: Sendable {
             text: text, sort: byRelevance ? .relevance : .newest, limit: limit, cursor: cursor)
         if let conversation { query.conversation = try id(conversation, "conversation") }
         do {
-            return ChatSearchResults(try await api.search(query, token: token).results)
+            return ChatSearchResults(try await api.search(query, token: token))
         } catch {
             throw ChatError(error)
         }

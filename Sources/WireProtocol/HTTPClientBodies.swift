@@ -130,21 +130,19 @@ package enum HTTPAnswerDecoder {
         _ bytes: [UInt8], _ encoding: WireEncoding
     ) throws(ServiceError) -> SignedInAnswer {
         let wire = try FieldReader.parse(WireSignedIn.self, bytes, encoding, what: "answer")
-        let views = WireViews()
         return SignedInAnswer(
             session: SignedIn(
-                user: try views.user(wire.user),
+                user: try WireViews.user(wire.user),
                 device: try FieldReader.identifier(wire.device, "device"), token: wire.token,
                 expiresAtMs: wire.expiresAtMs),
-            websocketURL: wire.websocketURL, nodes: wire.nodes.map(views.node))
+            websocketURL: wire.websocketURL, nodes: wire.nodes.map(WireViews.node))
     }
 
     /// One conversation.
     package static func conversation(
         _ bytes: [UInt8], _ encoding: WireEncoding
     ) throws(ServiceError) -> ConversationView {
-        var views = WireViews()
-        return try views.conversation(
+        try WireViews.conversation(
             try FieldReader.parse(WireConversation.self, bytes, encoding, what: "answer"))
     }
 
@@ -153,30 +151,25 @@ package enum HTTPAnswerDecoder {
         _ bytes: [UInt8], _ encoding: WireEncoding
     ) throws(ServiceError) -> ListView<ConversationView> {
         let wire = try FieldReader.parse(WireConversations.self, bytes, encoding, what: "answer")
-        var views = WireViews()
-        var items: [ConversationView] = []
-        for item in wire.conversations { items.append(try views.conversation(item)) }
-        return ListView(items: items, cursor: wire.hasCursor ? wire.cursor : nil)
+        return ListView(
+            items: try wire.conversations.map(WireViews.conversation),
+            cursor: wire.hasCursor ? wire.cursor : nil)
     }
 
-    /// A page of entries, and the media in it.
+    /// A page of entries.
     package static func page(
         _ bytes: [UInt8], _ encoding: WireEncoding
-    ) throws(ServiceError) -> (page: PageView, mediaURLs: [MediaURL]) {
-        var views = WireViews()
-        let page = try views.page(
+    ) throws(ServiceError) -> PageView {
+        try WireViews.page(
             try FieldReader.parse(WirePage.self, bytes, encoding, what: "answer"))
-        return (page, views.mediaURLs)
     }
 
-    /// What a search found, and the media in it.
+    /// What a search found.
     package static func results(
         _ bytes: [UInt8], _ encoding: WireEncoding
-    ) throws(ServiceError) -> (results: SearchView, mediaURLs: [MediaURL]) {
-        var views = WireViews()
-        let results = try views.results(
+    ) throws(ServiceError) -> SearchView {
+        try WireViews.results(
             try FieldReader.parse(WireResults.self, bytes, encoding, what: "answer"))
-        return (results, views.mediaURLs)
     }
 
     /// Users.
@@ -184,17 +177,14 @@ package enum HTTPAnswerDecoder {
         _ bytes: [UInt8], _ encoding: WireEncoding
     ) throws(ServiceError) -> [UserView] {
         let wire = try FieldReader.parse(WireUsers.self, bytes, encoding, what: "answer")
-        let views = WireViews()
-        var users: [UserView] = []
-        for user in wire.users { users.append(try views.user(user)) }
-        return users
+        return try wire.users.map(WireViews.user)
     }
 
     /// The answer to a send.
     package static func sent(
         _ bytes: [UInt8], _ encoding: WireEncoding
     ) throws(ServiceError) -> Sent {
-        try WireViews().sent(
+        try WireViews.sent(
             try FieldReader.parse(WireSent.self, bytes, encoding, what: "answer"))
     }
 
@@ -203,10 +193,7 @@ package enum HTTPAnswerDecoder {
         _ bytes: [UInt8], _ encoding: WireEncoding
     ) throws(ServiceError) -> [PresenceView] {
         let wire = try FieldReader.parse(WirePresenceList.self, bytes, encoding, what: "answer")
-        let views = WireViews()
-        var list: [PresenceView] = []
-        for presence in wire.presence { list.append(try views.presence(presence)) }
-        return list
+        return try wire.presence.map(WireViews.presence)
     }
 
     /// An upload.

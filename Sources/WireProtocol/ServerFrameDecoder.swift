@@ -1,21 +1,11 @@
 package import ChatModel
 
-/// Where a blob can be read, as the server signed it.
-package struct MediaURL: Equatable, Sendable {
-    /// Which upload.
-    package let blob: BlobID
-    /// Relative to the server, or absolute.
-    package let url: String
-}
-
 /// A server's frame, as a client reads it.
 package struct ReceivedFrame: Equatable, Sendable {
     /// The id of the client's frame that it answers.
     package let id: String?
     /// What the server says; nil for a kind that this version doesn't know.
     package let frame: ServerFrame?
-    /// The media in it.
-    package let mediaURLs: [MediaURL]
 }
 
 /// Frames from servers: the client's side.
@@ -26,16 +16,11 @@ package enum ServerFrameDecoder {
         _ bytes: [UInt8], _ encoding: WireEncoding
     ) throws(ServiceError) -> ReceivedFrame {
         let wire = try FieldReader.parse(WireServerFrame.self, bytes, encoding, what: "frame")
-        var views = WireViews()
-        let frame = try wire.body.map { body throws(ServiceError) in
-            try self.frame(body, &views)
-        }
-        return ReceivedFrame(
-            id: wire.hasID ? wire.id : nil, frame: frame, mediaURLs: views.mediaURLs)
+        return ReceivedFrame(id: wire.hasID ? wire.id : nil, frame: try wire.body.map(frame))
     }
 
     private static func frame(
-        _ body: WireServerFrame.OneOf_Body, _ views: inout WireViews
+        _ body: WireServerFrame.OneOf_Body
     ) throws(ServiceError) -> ServerFrame {
         switch body {
         case .hello(let hello):
@@ -43,7 +28,7 @@ package enum ServerFrameDecoder {
                 Hello(
                     version: hello.protocol, node: hello.node, serverTimeMs: hello.serverTimeMs,
                     heartbeatSeconds: Int(hello.heartbeatSeconds),
-                    limits: views.limits(hello.limits)))
+                    limits: WireViews.limits(hello.limits)))
         case .ready(let ready):
             return .ready(
                 Ready(
@@ -51,12 +36,12 @@ package enum ServerFrameDecoder {
                     device: try FieldReader.identifier(ready.device, "ready.device"),
                     epoch: ready.epoch,
                     changes: FeedChanges(
-                        changed: try views.changed(ready.changed), position: ready.feed,
+                        changed: try ready.changed.map(WireViews.changed), position: ready.feed,
                         isComplete: ready.complete)))
         case .changed(let list):
-            return .changed(try views.changed(list.changed), isComplete: list.complete)
-        case .sent(let sent): return .sent(try views.sent(sent))
-        case .entry(let entry): return .entry(try views.entry(entry))
+            return .changed(try list.changed.map(WireViews.changed), isComplete: list.complete)
+        case .sent(let sent): return .sent(try WireViews.sent(sent))
+        case .entry(let entry): return .entry(try WireViews.entry(entry))
         case .gap(let gap):
             return .gap(
                 try FieldReader.identifier(gap.conversation, "gap.conversation"), head: gap.head)
@@ -70,10 +55,10 @@ package enum ServerFrameDecoder {
             return .typing(
                 try FieldReader.identifier(typing.conversation, "typing.conversation"),
                 try FieldReader.identifier(typing.user, "typing.user"))
-        case .presence(let presence): return .presence(try views.presence(presence))
-        case .user(let user): return .user(try views.user(user))
-        case .page(let page): return .page(try views.page(page))
-        case .results(let results): return .results(try views.results(results))
+        case .presence(let presence): return .presence(try WireViews.presence(presence))
+        case .user(let user): return .user(try WireViews.user(user))
+        case .page(let page): return .page(try WireViews.page(page))
+        case .results(let results): return .results(try WireViews.results(results))
         case .pong(let pong): return .pong(serverTimeMs: pong.serverTimeMs, feed: pong.feed)
         case .done: return .done
         case .error(let error): return .error(serviceError(error))

@@ -69,7 +69,7 @@ extension WireWriter {
 /// The same entries: the client's side.
 extension WireViews {
     /// An entry.
-    mutating func entry(_ wire: WireEntry) throws(ServiceError) -> Entry {
+    static func entry(_ wire: WireEntry) throws(ServiceError) -> Entry {
         Entry(
             conversation: try FieldReader.identifier(wire.conversation, "conversation"),
             seq: wire.seq, m: wire.m,
@@ -78,7 +78,7 @@ extension WireViews {
             body: try body(wire))
     }
 
-    private mutating func body(_ wire: WireEntry) throws(ServiceError) -> EntryBody {
+    private static func body(_ wire: WireEntry) throws(ServiceError) -> EntryBody {
         if wire.hasReaction {
             let reaction = Annotation.reaction(wire.reaction.emoji, isRemoved: wire.reaction.remove)
             return .annotation(target: wire.reaction.target, reaction)
@@ -115,7 +115,7 @@ extension WireViews {
         }
     }
 
-    private mutating func content(_ wire: some WireContent) throws(ServiceError) -> MessageContent {
+    private static func content(_ wire: some WireContent) throws(ServiceError) -> MessageContent {
         var references: [MediaReference] = []
         for item in wire.media {
             let blob: BlobID = try FieldReader.identifier(item.blob, "media.blob")
@@ -124,7 +124,6 @@ extension WireViews {
                     blob: blob, name: item.name, type: item.type, size: item.size,
                     width: item.hasWidth ? item.width : nil,
                     height: item.hasHeight ? item.height : nil))
-            noteURL(item.url, of: blob)
         }
         return MessageContent(
             text: wire.text, replyTo: wire.hasReplyTo ? wire.replyTo : nil,

@@ -42,7 +42,7 @@ struct SearchRoutesTests {
             let binary = try await gateway.request(
                 "GET", "/v1/search?q=hi", token: "good-a",
                 headers: ["Accept: application/x-protobuf"])
-            #expect(try HTTPAnswerDecoder.results(binary.body, .binary).results.hits.count == 2)
+            #expect(try HTTPAnswerDecoder.results(binary.body, .binary).hits.count == 2)
         }
     }
 

@@ -153,7 +153,7 @@ struct HTTPClientTests {
         try await served { client, site in
             let query = SearchQuery(text: "a b", has: [.file], limit: 3, cursor: "c+d")
             let answer = try await APIClient(client).search(query, token: "t")
-            #expect(answer.results == FakeServer.results(SearchQuery(text: "found")))
+            #expect(answer == FakeServer.results(SearchQuery(text: "found")))
             #expect(
                 site.searches.withLock { $0 }
                     == ["/v1/search?q=a%20b&has=file&limit=3&cursor=c%2Bd"])

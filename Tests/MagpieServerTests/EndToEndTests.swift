@@ -172,7 +172,7 @@ import WireProtocol
         let later = try restarted.client()
         let entries = try await APIClient(later, encoding).page(
             first.conversation, .newest, limit: 200, token: bob.token
-        ).page.entries
+        ).entries
         let texts = entries.compactMap { entry -> String? in
             guard case .message(let message) = entry.body else { return nil }
             return message.content.text

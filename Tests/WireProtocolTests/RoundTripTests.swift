@@ -28,8 +28,7 @@ struct RoundTripTests {
     func media(encoding: WireEncoding) throws {
         let bytes = ServerFrameEncoder.encode(
             .page(WireSamples.page), id: nil, encoding, links: SampleLinks())
-        let urls = try ServerFrameDecoder.decode(bytes, encoding).mediaURLs
-        #expect(urls.map(\.url) == Array(repeating: "/media/\(WireSamples.blob)?s=1", count: 2))
+        #expect(bytes.ranges(of: Array("/media/\(WireSamples.blob)?s=1".utf8)).count == 2)
     }
 
     @Test("HTTP bodies read back as they were", arguments: WireEncoding.allCases)
@@ -101,10 +100,10 @@ struct RoundTripTests {
         let list = ListView(items: [view], cursor: "next")
         #expect(try HTTPAnswerDecoder.conversations(encoder.conversations(list), encoding) == list)
         let page = WireSamples.page
-        #expect(try HTTPAnswerDecoder.page(encoder.page(page), encoding).page == page)
+        #expect(try HTTPAnswerDecoder.page(encoder.page(page), encoding) == page)
         for results in [WireSamples.results, WireSamples.noResults] {
             let bytes = encoder.results(results)
-            #expect(try HTTPAnswerDecoder.results(bytes, encoding).results == results)
+            #expect(try HTTPAnswerDecoder.results(bytes, encoding) == results)
         }
         #expect(try HTTPAnswerDecoder.users(encoder.users([user]), encoding) == [user])
         #expect(

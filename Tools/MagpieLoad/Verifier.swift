@@ -34,7 +34,7 @@ struct Verifier: Sendable {
             do {
                 let token = accounts[reader].token
                 page = try await context.persist {
-                    try await $0.page(group, .after(after), token: token).page
+                    try await $0.page(group, .after(after), token: token)
                 }
             } catch let error as ServiceError {
                 return "can't be read after seq \(seq): \(error.code.rawValue): \(error.detail)"

@@ -169,7 +169,7 @@ final class MagpieCluster: ReplicaCluster, @unchecked Sendable {
                 while true {
                     let page = try await api.page(
                         conversation, .after(seq), limit: 200, token: user.token
-                    ).page
+                    )
                     for entry in page.entries {
                         guard case .message(let message) = entry.body, let cid = entry.cid else {
                             continue
