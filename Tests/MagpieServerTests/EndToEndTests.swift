@@ -3,7 +3,6 @@ import ChatModel
 import Foundation
 import Gateway
 import Logging
-import MagpieClient
 import NIOCore
 import NIOPosix
 import Platform
@@ -13,6 +12,7 @@ import Testing
 import WireProtocol
 
 @testable import ChatNode
+@testable import MagpieClient
 @testable import MagpieServer
 
 /// The whole server on a real disk and real sockets, spoken to by our own client.
@@ -126,6 +126,33 @@ import WireProtocol
     private static func folder() -> String {
         let name = "magpie-end-to-end-" + Hex.encode(SystemRandom().bytes(8))
         return FileManager.default.temporaryDirectory.appendingPathComponent(name).path
+    }
+
+    @Test(
+        "The public client reacts, pins, and goes on with a renewed token", .timeLimit(.minutes(20))
+    )
+    func publicClient() async throws {
+        let folder = Self.folder()
+        defer { try? FileManager.default.removeItem(atPath: folder) }
+        let server = try await RunningServer.start(in: folder)
+        let url = "http://127.0.0.1:\(server.port)"
+        let ann = try await ChatClient.register(url: url, username: "ann", password: "a good one")
+        let bob = try await ChatClient.register(url: url, username: "bob", password: "a good one")
+        let room = try await ann.direct(with: bob.userID)
+        let seq = try await ann.send("lunch?", to: room)
+        try await bob.react("👍", to: seq, in: room)
+        let change = await ann.reactions.first { $0.user == bob.userID }
+        #expect(change?.emoji == "👍" && change?.seq == seq)
+        let token = bob.token
+        try await bob.renewToken()
+        #expect(bob.token != token)
+        #expect(try await bob.messages(in: room).first?.reactions.map(\.isMine) == [true])
+        try await ann.pin(seq, in: room)
+        #expect(try await bob.pins(in: room) == [seq])
+        try await bob.unpin(seq, in: room)
+        #expect(try await ann.pins(in: room).isEmpty)
+        for client in [ann, bob] { await client.close() }
+        try await server.stop()
     }
 
     @Test(
