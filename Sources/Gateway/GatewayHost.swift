@@ -18,7 +18,7 @@ package protocol GatewayHost: Sendable {
     func home(of user: UserID) -> NodeView?
     /// Does what an operator asks for: the answer is a JSON object. Throws ``ServiceError``.
     func administer(_ call: AdminCall) async throws -> String
-    /// 64 random bits, for jitter.
+    /// A new random number, for jitter and identifiers.
     func randomSeed() -> UInt64
     /// Whether a token proves that the operator asks.
     func isOperator(token: String) -> Bool
