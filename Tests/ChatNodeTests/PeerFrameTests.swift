@@ -70,7 +70,7 @@ struct PeerFrameTests {
             .store(
                 .propose(
                     .init(
-                        request: 9, flight: 7, shard: 3, epoch: 1, commands: [[0xAA, 0xBB], []])))
+                        request: 9, window: 7, shard: 3, epoch: 1, commands: [[0xAA, 0xBB], []])))
         ),
         (
             "proposed: request 9, entry 300 of term 2, command 4",

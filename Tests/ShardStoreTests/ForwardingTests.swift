@@ -166,18 +166,18 @@ struct ForwardingTests {
     func refusedWindow() throws {
         let bench = try Bench(votes: [1])
         #expect(bench.store.replicator.isLeading(Bench.shard))
-        func outcome(request: UInt64, flight: UInt64, epoch: UInt64) -> PeerFrame? {
+        func outcome(request: UInt64, window: UInt64, epoch: UInt64) -> PeerFrame? {
             _ = bench.wire.take()
             bench.receive(
                 .propose(
                     .init(
-                        request: request, flight: flight, shard: Bench.shard, epoch: epoch,
+                        request: request, window: window, shard: Bench.shard, epoch: epoch,
                         commands: [Self.command])), from: 2)
             return bench.wire.take().first?.frame
         }
-        #expect(outcome(request: 1, flight: 1, epoch: 0) == .proposed(request: 1, .notLeader))
-        #expect(outcome(request: 2, flight: 1, epoch: 1) == .proposed(request: 2, .notLeader))
-        guard case .proposed(request: 3, .accepted) = outcome(request: 3, flight: 3, epoch: 1)
+        #expect(outcome(request: 1, window: 1, epoch: 0) == .proposed(request: 1, .notLeader))
+        #expect(outcome(request: 2, window: 1, epoch: 1) == .proposed(request: 2, .notLeader))
+        guard case .proposed(request: 3, .accepted) = outcome(request: 3, window: 3, epoch: 1)
         else {
             Issue.record("a new window is refused")
             return
@@ -192,7 +192,7 @@ struct ForwardingTests {
             bench.receive(
                 .propose(
                     .init(
-                        request: request, flight: request, shard: Bench.shard, epoch: 1,
+                        request: request, window: request, shard: Bench.shard, epoch: 1,
                         commands: commands)), from: 2)
             guard case .proposed(request, let outcome) = bench.wire.take().first?.frame else {
                 return nil
@@ -221,7 +221,7 @@ struct ForwardingTests {
             bench.receive(
                 .propose(
                     .init(
-                        request: 1, flight: 1, shard: shard, epoch: 1, commands: [Self.command])),
+                        request: 1, window: 1, shard: shard, epoch: 1, commands: [Self.command])),
                 from: 2)
         }
         #expect(bench.loop?.forwarding.refused.isEmpty == true)
@@ -239,7 +239,7 @@ struct ForwardingTests {
         bench.receive(
             .propose(
                 .init(
-                    request: 1, flight: 1, shard: Bench.shard, epoch: 1, commands: [Self.command])),
+                    request: 1, window: 1, shard: Bench.shard, epoch: 1, commands: [Self.command])),
             from: 2)
         guard case .proposed(request: 1, .accepted)? = bench.wire.take().first?.frame else {
             Issue.record("the other node's batch is refused")

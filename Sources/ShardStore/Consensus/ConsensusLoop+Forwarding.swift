@@ -154,7 +154,7 @@ extension ConsensusLoop {
         let request = forwarding.nextRequest
         let window = forwarding.windows[shard] ?? .init(name: request, node: node)
         let frame = PeerFrame.ForwardedBatch(
-            request: request, flight: window.name, shard: shard, epoch: cluster.epoch,
+            request: request, window: window.name, shard: shard, epoch: cluster.epoch,
             commands: part.proposals.map(\.command))
         guard cluster.send(.propose(frame), to: node) else { return false }
         forwarding.sent[request] = Forwarding.Sent(shard: shard, node: node, batch: part)
@@ -189,7 +189,7 @@ extension ConsensusLoop {
     /// Takes a batch that a node sent, to be proposed here; nil when it is refused.
     func handleForwarded(_ batch: PeerFrame.ForwardedBatch, from node: NodeNumber) -> CommandGroup?
     {
-        let origin = CommandGroup.Origin(node: node, request: batch.request, window: batch.flight)
+        let origin = CommandGroup.Origin(node: node, request: batch.request, window: batch.window)
         // Nothing is remembered of shards that there are not: any number may come.
         guard replicator.groupIDs.contains(batch.shard) else {
             reply(batch.request, .notLeader, to: node)
@@ -201,7 +201,7 @@ extension ConsensusLoop {
         #else
             let isOld = batch.epoch < cluster.epoch
         #endif
-        guard !isOld, refused != batch.flight else {
+        guard !isOld, refused != batch.window else {
             refuse(origin, of: batch.shard, .notLeader)
             return nil
         }

@@ -35,7 +35,7 @@ enum PeerFrame: Equatable, Sendable {
     struct ForwardedBatch: Equatable, Sendable {
         let request: UInt64
         /// Names the forwarding window: once one of its batches is refused, the rest are.
-        let flight: UInt64
+        let window: UInt64
         let shard: GroupID
         let epoch: UInt64
         let commands: [[UInt8]]

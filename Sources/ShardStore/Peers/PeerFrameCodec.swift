@@ -18,7 +18,7 @@ extension PeerFrame {
         case .propose(let batch):
             writer.write(UInt8(4))
             for field in [
-                batch.request, batch.flight, UInt64(batch.shard), batch.epoch,
+                batch.request, batch.window, UInt64(batch.shard), batch.epoch,
                 UInt64(batch.commands.count),
             ] { writer.write(varint: field) }
             for command in batch.commands { writer.write(prefixed: command) }
@@ -145,7 +145,7 @@ extension PeerFrame {
 
     private static func readBatch(_ reader: inout ByteReader) throws -> ForwardedBatch {
         ForwardedBatch(
-            request: try reader.readVarint(), flight: try reader.readVarint(),
+            request: try reader.readVarint(), window: try reader.readVarint(),
             shard: try readShard(&reader), epoch: try reader.readVarint(),
             commands: try readList(&reader) { try $0.readPrefixedBytes() })
     }
