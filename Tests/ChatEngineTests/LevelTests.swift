@@ -51,6 +51,18 @@ import Testing
         #expect(world.written == 12_108_459_542_936_066_621)
     }
 
+    @Test("Random commands at the first level write what commit 9e9c359 writes")
+    func firstAtRandom() throws {
+        var world = World { $0.smallGroupMembers = 3 }
+        world.level = .first
+        var commands = FirstReleaseCommands()
+        for step in 0..<5_000 as Range<UInt64> {
+            world.nowMs = 1_000_000 + step * 100 + commands.number(100_000)
+            try world.run(commands.next())
+        }
+        #expect(world.written == 2_216_387_867_057_945_496)
+    }
+
     @Test("A level never falls, and a later release's is refused")
     func rising() throws {
         var world = World()
