@@ -135,7 +135,8 @@ final class LoadWriter: @unchecked Sendable {
         let start = Meter.now() &+ 10_000_000
         let interval = 1e9 / Double(settings.load.rate)
         func due(_ event: Int) -> UInt64 { start &+ UInt64(Double(event) * interval) }
-        let last = due(3 * load.events.count)
+        // A short load must outlast a pause of the machine.
+        let last = max(due(3 * load.events.count), start &+ 15_000_000_000)
         var next = 0
         while next < load.events.count {
             let turn = Meter.now()
