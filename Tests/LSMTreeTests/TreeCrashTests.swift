@@ -2,6 +2,7 @@ import Bytes
 import Platform
 import Simulation
 import SortedTable
+import Synchronization
 import Testing
 
 @testable import LSMTree
@@ -47,9 +48,15 @@ import Testing
 
     @Test("too many open files at any one operation that opens one are waited out")
     func noDescriptorEverywhere() throws {
-        let count = try CrashScript(seed: 79).run(plan: nil).operations
+        let script = CrashScript(seed: 79)
+        let creations = Mutex<[Int]>([])
+        script.fileSystem.onOperation { event in
+            if event.operation == .create { creations.withLock { $0.append(event.index) } }
+        }
+        _ = try script.run(plan: nil)
         var waits = 0
-        for index in 0..<count where try CrashScript(seed: 79).checkNoDescriptor(at: index) {
+        for index in creations.withLock({ $0 })
+        where try CrashScript(seed: 79).checkNoDescriptor(at: index) {
             waits += 1
         }
         #expect(waits > 10)
