@@ -139,8 +139,8 @@ struct DumbChat {
             return change(id, by, target, content, isErase: false)
         case .message(let id, _, let by, .erase(let target)):
             return change(id, by, target, MessageContent(text: ""), isErase: true)
-        case .message(let id, _, let by, .annotate(let target, .reaction(let emoji, let isRemoved))):
-            return react(id, by, target, emoji, isRemoved)
+        case .message(let id, _, let by, .annotate(let target, .reaction(let emoji, let isOff))):
+            return react(id, by, target, emoji, isOff)
         case .message(let id, _, let by, .annotate(let target, .pin(let isRemoved))):
             return pin(id, by, target, isRemoved)
         case .changeMembers(let id, let by, let users, let role):

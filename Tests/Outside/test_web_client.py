@@ -6,8 +6,8 @@ from typing import Any
 import pytest
 from people import PASSWORD, Person, Site
 from playwright.sync_api import Browser, Locator, Page, Route, expect
-from servers import wait_until
 from rooms import Member
+from servers import wait_until
 
 SignIn = Callable[[Person], Page]
 
