@@ -62,5 +62,7 @@ build() {
     fi
     local configuration=$1
     shift
+    # Nobody debugs a build of CI.
+    [ "${CI:-}" != true ] || set -- -debug-info-format none "$@"
     swift build -c "$configuration" "$@" >&2 || fail "the build failed; the errors stand above"
 }
