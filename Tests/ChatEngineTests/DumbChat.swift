@@ -55,7 +55,8 @@ struct DumbChat {
 
         /// Messages that are still there, others', and above a member's read mark.
         func unread(_ user: UserID, _ member: Member) -> Int {
-            entries.count { entry in
+            if member.leftAt != nil { return 0 }
+            return entries.count { entry in
                 guard case .message(let message) = entry.body else { return false }
                 return entry.seq > member.read && entry.seq <= member.leftAt ?? head
                     && entry.from != user && !message.isErased

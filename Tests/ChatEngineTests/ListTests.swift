@@ -32,5 +32,8 @@ import Testing
         let author = Author(user: users[0], cid: Make.cid(1))
         try world.run(.message(in: group, peer: nil, by: author, .erase(first.seq)))
         #expect(try world.ask.changed(group, asker: users[1])?.unread == 1)
+        try world.run(
+            .changeMembers(conversation: group, by: users[0], users: [users[1]], role: nil))
+        #expect(try world.ask.changed(group, asker: users[1])?.unread == 0)
     }
 }

@@ -76,7 +76,8 @@ extension ChatQueries {
             ? [] : try present([try view.existingEntry(conversation, seq).entry], to: sight)
         return ChangedView(
             conversation: conversation, head: seq, m: m, floor: member.floor,
-            unread: try unread(conversation, asker, own, upTo: seq, m),
+            // Those who left cannot move their marks, so a count would stay for ever.
+            unread: sight.hasLeft ? 0 : try unread(conversation, asker, own, upTo: seq, m),
             delivered: min(own.delivered, seq),
             read: min(own.read, seq), marks: marks,
             last: try last.first.map { try times(of: conversation, head).shown(sight.shown($0)) },
