@@ -8,7 +8,7 @@ export function preview(store, conversation) {
   if (entry.message?.erased) return `${who}message erased`;
   if (entry.message?.media?.length) return who + [isPicture(entry.message.media[0]) ? "Picture" : "File", entry.message.text].filter(Boolean).join(": ");
   if (entry.message) return who + (entry.message.text || "");
-  if (entry.reaction) return who + (entry.reaction.remove ? "reaction removed" : entry.reaction.emoji);
+  if (entry.reaction) return who + (entry.reaction.remove ? "reaction removed" : `reacted with ${entry.reaction.emoji}`);
   if (entry.pin) return who + (entry.pin.remove ? "message unpinned" : "message pinned");
   if (entry.edit) return who + (entry.edit.text || "message edited");
   if (entry.erase) return `${who}message erased`;
