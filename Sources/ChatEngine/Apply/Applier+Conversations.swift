@@ -33,7 +33,7 @@ extension Applier {
         }
         var head = HeadRow(kind: .direct, createdBy: user, lastAtMs: stampMs, title: "")
         head.eras = EntryEras(falls: clockFalls)
-        let members = unique([user, peer]).sorted()
+        let members = unique([user, peer])
         head.memberCount = UInt64(members.count)
         rows.put(.conversations, KeySchema.head(conversation), head)
         for one in members {
@@ -41,7 +41,7 @@ extension Applier {
             member.hasTakenPart = one == user || level < .discreet
             rows.put(.conversations, KeySchema.member(conversation, one), member)
         }
-        audiences.set(conversation, Audience(ascending: members))
+        audiences.set(conversation, Audience(ascending: members.sorted()))
         return head
     }
 
