@@ -58,8 +58,7 @@ struct DumbChat {
             if member.leftAt != nil { return 0 }
             return entries.count { entry in
                 guard case .message(let message) = entry.body else { return false }
-                return entry.seq > member.read && entry.seq <= member.leftAt ?? head
-                    && entry.from != user && !message.isErased
+                return entry.seq > member.read && entry.from != user && !message.isErased
             }
         }
 
@@ -158,6 +157,7 @@ struct DumbChat {
         if let old = conversations[group.conversation] {
             return old.creator == group.creator ? .done : .refused(.notFound)
         }
+        if group.members.count + 1 > limits.members { return .refused(.tooLarge) }
         var new = Conversation(kind: .group, creator: group.creator, title: group.title)
         for user in [group.creator] + group.members {
             let role: Role = user == group.creator ? .owner : .member
