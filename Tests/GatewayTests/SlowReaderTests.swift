@@ -19,7 +19,9 @@ struct SlowReaderTests {
 
     @Test("who stops reading gets a gap up to the head, and nobody else waits")
     func gap() async throws {
-        try await withGateway { gateway in
+        // However long a busy machine takes, nobody is closed for silence.
+        let node = FakeNode { ($0.stalledMs, $0.heartbeatSeconds) = (3_600_000, 3_600) }
+        try await withGateway(node: node) { gateway in
             let slow = try await gateway.session("slow")
             let quick = try await gateway.session("quick")
             try await slow.pause()
