@@ -94,7 +94,7 @@ import Testing
     }
 
     @Test(
-        "A clock that comes back in steps, or not quite, changes no earlier date",
+        "A clock that comes back in steps, or not quite, restores dates up to the present",
         arguments: [[-26_000_000, -3_000_000, 1], [-26_000_000, -2], [-1_440, 0], [-180, -2]])
     func comesBack(minutes: [Int64]) throws {
         var world = World()
@@ -107,7 +107,8 @@ import Testing
             world.nowMs = Milliseconds(Int64(before.atMs) + minute * 60_000)
             _ = try world.run([])
         }
-        #expect(try world.ask.page(of: group, asker: users[1])?.entries.last?.atMs == before.atMs)
+        let shown = try world.ask.page(of: group, asker: users[1])?.entries.last?.atMs
+        #expect(shown == min(before.atMs, world.nowMs))
     }
 
     @Test(

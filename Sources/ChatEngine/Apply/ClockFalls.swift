@@ -44,7 +44,8 @@ struct ClockFalls: Equatable {
                 fallMs <= Self.zonesMs
                 ? ageMs <= Self.zonesMs && max(fallMs, leapMs) - min(fallMs, leapMs) <= Self.slackMs
                 : toMs &+ min(fallMs / 10, Self.zonesMs) >= fall.fromMs &+ ageMs
-            if isTakenBack { last[place].toMs = 0 }
+            // If the clock was a little ahead before it fell, that part of the fall stays.
+            if isTakenBack { last[place].toMs = toMs < fall.fromMs ? toMs : 0 }
         }
     }
 
