@@ -25,8 +25,8 @@ package struct SearchRun {
     private var highlighter: Highlighter
     private let deadlineNs: UInt64
     private let limit: Int
-    /// Conversations that the asker was away from: what was changed meanwhile is not for them.
-    private let interrupted: [ConversationID: Sight]
+    /// Conversations that the asker has left: what was changed since is not for them.
+    private let former: [ConversationID: Sight]
     private var work = SearchLimits.workMax
     /// Where the search is: hits up to here were looked at.
     private var position: SearchPosition?
@@ -62,8 +62,8 @@ package struct SearchRun {
                 SearchSpan(conversation: SearchID(sight.conversation), seqs: $0)
             }
         }
-        interrupted = Dictionary(
-            uniqueKeysWithValues: rights.conversations.filter { !$0.isWhole }.map {
+        former = Dictionary(
+            uniqueKeysWithValues: rights.conversations.filter(\.hasLeft).map {
                 ($0.conversation, $0)
             })
         self.filter = filter
@@ -166,7 +166,7 @@ package struct SearchRun {
 
     /// The next part of the hits.
     private mutating func page() throws -> SearchView {
-        guard !interrupted.isEmpty else { return try collect(limit) }
+        guard !former.isEmpty else { return try collect(limit) }
         // The index also finds edits that the asker may not read. A cursor that counted them, or
         // that was there because of them, would confirm guesses at their text.
         let shownBefore = rank
@@ -217,7 +217,7 @@ package struct SearchRun {
             // Of what may be changed or no copy, only what is looked at is known to be as asked.
             view.atLeast = max(
                 view.hits.count,
-                interrupted.isEmpty && copy == nil
+                former.isEmpty && copy == nil
                     ? known + max(0, found.atLeast - passed - dropped) : 0)
             // The best are so many; what comes behind them is not shown.
             if found.hits.count == SearchRequest.limitMax, !isMore { view.isPartial = true }
@@ -255,7 +255,7 @@ package struct SearchRun {
             case .message(let message) = entry.body,
             let (document, texts) = SearchDocuments.document(entry)
         else { return nil }
-        if let sight = interrupted[conversation], !sight.sees(message) { return nil }
+        if let sight = former[conversation], !sight.sees(message) { return nil }
         // Only an edit can have changed it since it was put into the index.
         if copy != nil || message.editedAtMs != nil, try !isHit(document, texts) { return nil }
         var shown = highlighter.snippet(of: texts[0])

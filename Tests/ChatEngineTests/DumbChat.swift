@@ -86,7 +86,7 @@ struct DumbChat {
         func shown(_ entry: Entry, to readable: Set<UInt64>, for user: UserID) -> Entry {
             func isHidden(_ seq: UInt64) -> Bool {
                 guard case .message(let message) = entries[Int(seq) - 1].body else { return false }
-                return !readable.contains(message.revision)
+                return message.revision > members[user]?.leftAt ?? .max
             }
             switch entry.body {
             case .edit(let target, _) where !readable.contains(target) || isHidden(target):

@@ -149,8 +149,9 @@ import Testing
             .message(
                 in: group, peer: nil, by: Author(user: users[0], cid: Make.cid(80)),
                 .edit(other.seq, MessageContent(text: "changed meanwhile"))))
-        _ = try world.run(change(group, by: 0, [2], .member))
         #expect(try world.text(group, other.seq, asker: users[2]) == "", "not kept as it was")
+        _ = try world.run(change(group, by: 0, [2], .member))
+        #expect(try world.text(group, other.seq, asker: users[2]) == "changed meanwhile")
         func answer(_ seq: EntrySequence, _ cid: UInt64) -> Command {
             .message(
                 in: group, peer: nil, by: Author(user: users[2], cid: Make.cid(cid)),

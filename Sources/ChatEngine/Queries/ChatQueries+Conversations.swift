@@ -35,13 +35,7 @@ extension ChatQueries {
     /// none: the present ones would tell them what happened since.
     private func pins(in sight: Sight) throws -> [EntrySequence] {
         if sight.hasLeft { return [] }
-        return try view.pins(sight.conversation).filter { seq in
-            guard sight.stretches.contains(seq) else { return false }
-            if sight.isWhole { return true }
-            let entry = try view.existingEntry(sight.conversation, seq).entry
-            guard case .message(let message) = entry.body else { return false }
-            return sight.sees(message)
-        }
+        return try view.pins(sight.conversation).filter(sight.stretches.contains)
     }
 
     /// The part of a conversation that changes often, or nil. One who left sees it as it was then.

@@ -34,16 +34,12 @@ package struct Sight: Equatable, Sendable {
         hasLeft = member.left != nil
     }
 
-    /// Whether every message says what it said when they could read it: nothing was changed while
-    /// they were away.
-    package var isWhole: Bool { !hasLeft && stretches.ranges.count <= 1 }
-
-    /// Whether a message says now what it said in their time.
-    package func sees(_ message: Message) -> Bool { stretches.contains(message.revision) }
+    /// Whether they may know what a message says now: it was not changed after they left.
+    package func sees(_ message: Message) -> Bool { !hasLeft || message.revision <= last }
 
     /// An entry as they may see it. A change to a message that they may not read is there, since
-    /// seqs have no holes, but says nothing. What was changed when they were not there is not kept
-    /// as it was, so for them it is erased.
+    /// seqs have no holes, but says nothing. A message that was changed after they left is not
+    /// kept as it was, so for them it is erased until they return.
     func shown(_ entry: Entry) -> Entry {
         guard case .message(let message) = entry.body else {
             let isHidden = entry.body.target.map { !stretches.contains($0) } ?? false

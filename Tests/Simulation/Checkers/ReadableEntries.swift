@@ -32,10 +32,11 @@ package struct ReadableEntries {
     /// Whether an entry is among them.
     package func contains(_ seq: EntrySequence) -> Bool { ranges.contains { $0.contains(seq) } }
 
-    /// Whether they may read a message as it is: one that was changed while they were away is shown
-    /// as erased.
+    /// Whether they may read a message as it is: one that was changed after they left is shown as
+    /// erased.
     package func shows(_ entry: Entry) -> Bool {
         guard case .message(let message) = entry.body else { return false }
-        return !message.isErased && contains(entry.seq) && contains(message.revision)
+        return !message.isErased && contains(entry.seq)
+            && ranges.contains { message.revision <= $0.upperBound }
     }
 }
