@@ -1,4 +1,6 @@
+import Bytes
 package import ChatModel
+import LSMTree
 
 /// The list of a user's conversations, the one with the newest entry first.
 extension ChatQueries {
@@ -58,8 +60,7 @@ extension ChatQueries {
     private func places(of user: UserID, haveLeft: Bool) throws -> [Place] {
         var places: [Place] = []
         var stamps: [UInt16: StampRow] = [:]
-        try scanFeed(of: user) { conversation, _ in
-            // The row in the feed may not have heard yet that they went or came.
+        try scanList(of: user) { conversation in
             guard let member = try view.anyMember(conversation, user),
                 (member.left != nil) == haveLeft, let head = try view.head(conversation),
                 isListed(head, member)
@@ -77,6 +78,20 @@ extension ChatQueries {
             return true
         }
         return places
+    }
+
+    /// Visits every conversation that a user belongs or belonged to, ascending by id. Only the keys
+    /// count, which are written on joining, so this does not depend on what feeds hear of messages.
+    func scanList(of user: UserID, _ body: (ConversationID) throws -> Bool) throws {
+        let prefix = KeySchema.list(user)
+        guard let upper = OrderedKey.successor(ofPrefix: prefix) else { return }
+        try view.scan(.feeds, from: prefix, to: upper, isReversed: false) { key, _ in
+            guard let conversation = ConversationID(bytes: key.dropFirst(prefix.count)) else {
+                throw EngineError.corruptRow(
+                    keyspace: Keyspace.feeds.rawValue, key: [UInt8](key), found: "a key's length")
+            }
+            return try body(conversation)
+        }
     }
 
     /// Whether a conversation is in somebody's list: one that somebody else has only opened is not.

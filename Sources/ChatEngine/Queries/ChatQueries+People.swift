@@ -21,8 +21,7 @@ extension ChatQueries {
         }
     }
 
-    /// Goes through at most ``ChatQueries/scanMax`` of the user's conversations, and once however
-    /// many are asked about.
+    /// Goes through the user's conversations once, however many people are asked about.
     private func company(
         of user: UserID, among others: Set<UserID>, _ unlisted: [ConversationID] = [],
         isShared: (HeadRow) -> Bool,
@@ -49,8 +48,8 @@ extension ChatQueries {
                 }
             }
         }
-        try scanFeed(of: user) { conversation, leftSeq in
-            if leftSeq == nil { try visit(conversation) }
+        try scanList(of: user) { conversation in
+            try visit(conversation)
             return !strangers.isEmpty
         }
         for conversation in unlisted where !strangers.isEmpty { try visit(conversation) }

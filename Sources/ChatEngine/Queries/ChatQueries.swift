@@ -96,13 +96,13 @@ package struct ChatQueries<View: RowView> {
 
     /// Visits a user's conversations, the one that changed last first.
     func scanFeed(
-        of user: UserID, below position: FeedPosition = .max, max: Int = Self.scanMax,
+        of user: UserID,
         _ body: (ConversationID, _ leftSeq: EntrySequence?) throws -> Bool
     ) throws {
-        var left = max
+        var left = Self.scanMax
         try view.scan(
             .feeds, from: KeySchema.feedIndex(user),
-            to: KeySchema.feedIndex(user, from: position), isReversed: true
+            to: KeySchema.feedIndex(user, from: .max), isReversed: true
         ) { key, _ in
             let (_, conversation) = try feedPlace(key)
             let feedKey = KeySchema.feed(user, conversation)

@@ -148,6 +148,7 @@ package enum KeySchema {
     static func devices(_ user: UserID) -> [UInt8] { key(user, 2) }
 
     static func feedHead(_ user: UserID) -> [UInt8] { key(user, 0) }
+    static func list(_ user: UserID) -> [UInt8] { key(user, 1) }
     static func feed(_ user: UserID, _ conversation: ConversationID) -> [UInt8] {
         key(user, 1, conversation)
     }
