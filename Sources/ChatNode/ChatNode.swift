@@ -165,7 +165,7 @@ package final class ChatNode: NodePort {
             name: "blob", count: 2, limit: NodeLimits.blobJobsMax, scheduler: seams.scheduler)
         searchers = FairLanes(
             name: "search-read", count: configuration.readLanes, limit: SearchLimits.searchesMax,
-            scheduler: seams.scheduler)
+            isSerial: true, scheduler: seams.scheduler)
         facts = NodeFacts(
             id: UserID(bytes: directory.superblock.node)?.description ?? "",
             epoch: formation.epoch, limits: configuration.limits,

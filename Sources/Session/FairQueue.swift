@@ -20,9 +20,10 @@ package struct FairQueue<Owner: Hashable, Item> {
         count += 1
     }
 
-    /// Takes the first item of whose turn it is.
-    @inlinable package mutating func popFirst() -> Item? {
-        guard let owner = turns.popFirst() else { return nil }
+    /// Takes the first item of whose turn it is. Owners that are `skipped` keep their places.
+    @inlinable package mutating func popFirst(skipping skipped: Set<Owner> = []) -> Item? {
+        guard let place = turns.firstIndex(where: { !skipped.contains($0) }) else { return nil }
+        let owner = place == turns.startIndex ? turns.removeFirst() : turns.remove(at: place)
         let item = waiting[owner]?.popFirst()
         if waiting[owner]?.isEmpty == false {
             turns.append(owner)

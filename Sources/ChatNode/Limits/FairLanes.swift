@@ -8,7 +8,9 @@ final class FairLanes: Sendable {
     typealias Job = @Sendable () -> Void
 
     private struct State {
-        var queue = FairQueue<Asker, Job>()
+        var queue = FairQueue<Asker, (asker: Asker, job: Job)>()
+        /// Askers whose next job must wait for the one that runs.
+        var busy: Set<Asker> = []
         /// Lanes without a job.
         var idle: [Int]
         var isClosed = false
@@ -16,13 +18,16 @@ final class FairLanes: Sendable {
 
     private let lanes: [any Lane]
     private let limit: Int
+    private let isSerial: Bool
     private let state: Mutex<State>
 
-    /// `count` lanes with `limit` waiting jobs, half of them at most of one asker.
-    init(name: String, count: Int, limit: Int, scheduler: any Scheduler) {
+    /// `count` lanes with `limit` waiting jobs, half of them at most of one asker. With
+    /// `isSerial`, an asker's jobs run one at a time, which leaves a lane and a core to the others.
+    init(name: String, count: Int, limit: Int, isSerial: Bool = false, scheduler: any Scheduler) {
         precondition(count > 0 && limit > 1, "lanes need a queue")
         lanes = (0..<count).map { scheduler.lane("\(name)-\($0)") }
         self.limit = limit
+        self.isSerial = isSerial
         state = Mutex(State(idle: Array(0..<count)))
     }
 
@@ -32,22 +37,26 @@ final class FairLanes: Sendable {
             guard !state.isClosed, state.queue.count < limit,
                 state.queue.count(of: asker) < limit / 2
             else { return (false, nil) }
-            state.queue.append(job, of: asker)
-            return (true, state.idle.popLast())
+            state.queue.append((asker, job), of: asker)
+            return (true, state.busy.contains(asker) ? nil : state.idle.popLast())
         }
         if let lane { lanes[lane].submit { [self] in work(on: lane) } }
         return isTaken
     }
 
     private func work(on lane: Int) {
+        var served: Asker?
         while true {
-            let job = state.withLock { state in
-                let job = state.queue.popFirst()
-                if job == nil { state.idle.append(lane) }
-                return job
+            let next = state.withLock { state in
+                if let served { state.busy.remove(served) }
+                let next = state.queue.popFirst(skipping: state.busy)
+                if next == nil { state.idle.append(lane) }
+                if let next, isSerial { state.busy.insert(next.asker) }
+                return next
             }
-            guard let job else { return }
-            job()
+            guard let next else { return }
+            next.job()
+            served = next.asker
         }
     }
 
