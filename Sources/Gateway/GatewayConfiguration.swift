@@ -48,7 +48,7 @@ package struct GatewayConfiguration: Sendable {
     package var stallTimeout = TimeAmount.seconds(15)
     /// Bytes of answers that may wait for all HTTP clients together.
     package var waitingBytesMax = 128 << 20
-    /// So long whoever asks too much waits for being told so: it slows those down who don't listen.
+    /// The mean delay of a refusal for asking too much: it slows down clients that ignore it.
     package var refusalPause = TimeAmount.seconds(1)
     /// What a graceful stop waits for before it cuts connections off.
     package var shutdownTimeout = TimeAmount.seconds(10)

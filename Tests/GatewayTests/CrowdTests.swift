@@ -100,7 +100,7 @@ struct CrowdTests {
     @Test("being told to slow down takes its time")
     func pause() async throws {
         let body = #"{"username":"eager","password":"a good password"}"#
-        try await withGateway(configure: { $0.refusalPause = .milliseconds(300) }) { gateway in
+        try await withGateway(configure: { $0.refusalPause = .milliseconds(600) }) { gateway in
             let start = ContinuousClock.now
             let refused = try await gateway.request("POST", "/v1/sessions", json: body)
             #expect(refused.status == 429)

@@ -2,6 +2,7 @@ import ChatModel
 import HTTPTypes
 import Hummingbird
 import HummingbirdCore
+import NIOCore
 
 /// Takes every request to the routes of the node, once it is open.
 struct FrontDesk: HTTPResponder {
@@ -31,15 +32,20 @@ struct FrontDesk: HTTPResponder {
                 HTTPField.Name(name).map { request.headers[values: $0] } ?? []
             })
         if let refusal = reception.crowd.refusal(ofRequestFrom: context.caller.network) {
-            return await paused(Problem.response(refusal), context)
+            return await paused(Problem.response(refusal), context, house)
         }
-        return await paused(try await answer(request, context, house), context)
+        return await paused(try await answer(request, context, house), context, house)
     }
 
-    /// A refusal for asking too much takes its time.
-    private func paused(_ response: Response, _ context: GatewayContext) async -> Response {
+    /// A refusal for asking too much takes its time. The times differ, or connections that were
+    /// refused together would come back together.
+    private func paused(
+        _ response: Response, _ context: GatewayContext, _ house: Reception.House
+    ) async -> Response {
         if response.status == .tooManyRequests {
-            await context.pause(reception.configuration.refusalPause)
+            let percent = Int64(50 + house.host.randomSeed() % 101)
+            let mean = reception.configuration.refusalPause.nanoseconds
+            await context.pause(.nanoseconds(mean * percent / 100))
         }
         return response
     }
