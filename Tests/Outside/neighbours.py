@@ -34,6 +34,15 @@ from servers import BINARIES, Server
 ELSEWHERE = "203.0.113.9"
 SOCKETS = 64
 WARM_UP_SECONDS = 6
+# For wrk: all connections ask at the same moment, every two seconds.
+VOLLEY = """
+function delay()
+    local file = io.open("/proc/uptime")
+    local now = file:read("*n") * 1000
+    file:close()
+    return 2000 - now % 2000
+end
+"""
 
 
 def load(site: Site, seconds: int) -> dict[str, float]:
@@ -131,6 +140,8 @@ def floods(site: Site, folder: Path) -> dict[str, Callable[[], list[str]]]:
         "wrk.method = 'PATCH'\nwrk.body = '{\"title\":\"x\"}'\n"
         "wrk.headers['Content-Type'] = 'application/json'\n"
     )
+    volley = folder / "volley.lua"
+    volley.write_text(VOLLEY)
     group = site.call(
         "POST", "/v1/conversations", {"kind": "GROUP", "title": "t"}, token=eve.token
     ).json()["id"]
@@ -138,6 +149,7 @@ def floods(site: Site, folder: Path) -> dict[str, Callable[[], list[str]]]:
     return {
         "pages": lambda: wrk(site, f"/v1/conversations/{pair}/entries?limit=200", token),
         "searches": lambda: wrk(site, "/v1/search?q=word", token),
+        "volleys": lambda: wrk(site, "/v1/search?q=word", token, script=str(volley)),
         "titles": lambda: wrk(site, f"/v1/conversations/{group}", token, script=str(title)),
         "frames": lambda: script,
         "strangers": lambda: wrk(site, "/", stranger),
