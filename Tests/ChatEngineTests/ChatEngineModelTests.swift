@@ -111,6 +111,7 @@ import Testing
             for (index, command) in commands.enumerated() {
                 check(command, results[index], answers[index], "seed \(seed), round \(round)")
             }
+            try compare(world.events, model, "seed \(seed), round \(round)")
             let after = marks(model)
             let wentBack = before.filter { key, mark in
                 guard let now = after[key] else { return true }
@@ -147,6 +148,20 @@ import Testing
         return marks
     }
 
+    /// Live events reach only those who may read them, and tell of a message only to its readers.
+    private func compare(_ events: [Event], _ model: DumbChat, _ comment: Comment) throws {
+        for case .entry(let entry, let audience) in events {
+            let expected = try #require(model.conversations[entry.conversation], comment)
+            let readable = expected.members.mapValues(expected.readable)
+            func readers(of seq: EntrySequence) -> [UserID] {
+                audience.members.filter { readable[$0]?.contains(seq) ?? false }
+            }
+            #expect(audience.members == readers(of: entry.seq), comment)
+            guard let target = entry.body.target else { continue }
+            #expect(audience.split(at: target).readers == readers(of: target), comment)
+        }
+    }
+
     private func compare(_ world: World, _ model: DumbChat, _ hint: String) throws {
         let comment = Comment(rawValue: hint)
         for (id, expected) in model.conversations {
@@ -170,6 +185,8 @@ import Testing
                 let whole = try #require(
                     try world.ask.page(of: id, asker: user, anchor: .after(0), limit: 200), comment)
                 let readable = expected.readable(member)
+                let searched = try #require(try world.ask.readable(id, by: user), comment)
+                #expect(Set(searched.stretches.ranges.joined()) == readable, comment)
                 let entries = expected.entries.filter { readable.contains($0.seq) }
                     .map { expected.shown($0, to: readable, for: user) }
                 #expect(whole.entries == Array(entries.prefix(200)), comment)
