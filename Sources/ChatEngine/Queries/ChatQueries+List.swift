@@ -1,4 +1,3 @@
-import Bytes
 package import ChatModel
 import LSMTree
 
@@ -80,18 +79,24 @@ extension ChatQueries {
         return places
     }
 
-    /// Visits every conversation that a user belongs or belonged to, ascending by id. Only the keys
-    /// count, which are written on joining, so this does not depend on what feeds hear of messages.
+    /// Visits the conversations that a user belongs or belonged to, by the keys of the rows that
+    /// joining wrote. Others can add a user to any number of groups, so above
+    /// ``ChatQueries/scanMax`` only the most recent ones count.
     func scanList(of user: UserID, _ body: (ConversationID) throws -> Bool) throws {
-        let prefix = KeySchema.list(user)
-        guard let upper = OrderedKey.successor(ofPrefix: prefix) else { return }
-        try view.scan(.feeds, from: prefix, to: upper, isReversed: false) { key, _ in
-            guard let conversation = ConversationID(bytes: key.dropFirst(prefix.count)) else {
+        var all: [ConversationID] = []
+        try view.scan(.feeds, prefix: KeySchema.list(user)) { rest, _ in
+            guard let conversation = ConversationID(bytes: rest) else {
                 throw EngineError.corruptRow(
-                    keyspace: Keyspace.feeds.rawValue, key: [UInt8](key), found: "a key's length")
+                    keyspace: Keyspace.feeds.rawValue, key: KeySchema.list(user) + rest,
+                    found: "a key's length")
             }
-            return try body(conversation)
+            all.append(conversation)
+            return all.count <= Self.scanMax
         }
+        guard all.count <= Self.scanMax else {
+            return try scanFeed(of: user) { conversation, _ in try body(conversation) }
+        }
+        for conversation in all where try !body(conversation) { return }
     }
 
     /// Whether a conversation is in somebody's list: one that somebody else has only opened is not.
