@@ -157,7 +157,7 @@ package final class ChatNode: NodePort {
             configuration: configuration, clock: seams.clock, meters: meters, shares: quotas.work)
         readers = FairLanes(
             name: "read", count: configuration.readLanes, limit: NodeLimits.questionsMax,
-            scheduler: seams.scheduler)
+            isSerial: configuration.limits.isRateLimited, scheduler: seams.scheduler)
         hashers = FairLanes(
             name: "hash", count: configuration.hashLanes, limit: NodeLimits.hashesMax,
             scheduler: seams.scheduler)
@@ -165,7 +165,7 @@ package final class ChatNode: NodePort {
             name: "blob", count: 2, limit: NodeLimits.blobJobsMax, scheduler: seams.scheduler)
         searchers = FairLanes(
             name: "search-read", count: configuration.readLanes, limit: SearchLimits.searchesMax,
-            isSerial: true, scheduler: seams.scheduler)
+            isSerial: configuration.limits.isRateLimited, scheduler: seams.scheduler)
         facts = NodeFacts(
             id: UserID(bytes: directory.superblock.node)?.description ?? "",
             epoch: formation.epoch, limits: configuration.limits,

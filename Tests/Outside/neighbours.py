@@ -146,10 +146,12 @@ def floods(site: Site, folder: Path) -> dict[str, Callable[[], list[str]]]:
         "POST", "/v1/conversations", {"kind": "GROUP", "title": "t"}, token=eve.token
     ).json()["id"]
     script = [sys.executable, __file__, "--send-frames", site.url, eve.token, pair]
+    page = f"/v1/conversations/{pair}/entries?limit=200"
     return {
-        "pages": lambda: wrk(site, f"/v1/conversations/{pair}/entries?limit=200", token),
+        "pages": lambda: wrk(site, page, token),
         "searches": lambda: wrk(site, "/v1/search?q=word", token),
-        "volleys": lambda: wrk(site, "/v1/search?q=word", token, script=str(volley)),
+        "page-volleys": lambda: wrk(site, page, token, script=str(volley)),
+        "search-volleys": lambda: wrk(site, "/v1/search?q=word", token, script=str(volley)),
         "titles": lambda: wrk(site, f"/v1/conversations/{group}", token, script=str(title)),
         "frames": lambda: script,
         "strangers": lambda: wrk(site, "/", stranger),

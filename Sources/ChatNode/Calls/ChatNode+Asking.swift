@@ -69,7 +69,7 @@ extension ChatNode {
         confirm(freshness) { [self] error in
             if let error { return refuse(answer, error) }
             let isQueued = readers.run(for: asker) { [self] in
-                switch quotas.work.measure(asker, { attempt(body) }) {
+                switch quotas.work.measureOrRefuse(asker, { attempt(body) }) {
                 case .success(let value?): answer(.success(value))
                 case .success(nil): next()
                 case .failure(let error): answer(.failure(error))

@@ -39,11 +39,10 @@ extension ChatNode {
             if let error { return refuse(answer, error) }
             let isAsked = indexer.look(wanted) { [self] views in
                 let isQueued = searchers.run(for: asker) { [self] in
-                    // The searches ahead of this one may have used up the share.
-                    if let refusal = quotas.work.refusal(of: asker) {
-                        return answer(.failure(refusal))
+                    let found = quotas.work.measureOrRefuse(asker) {
+                        find(query, cursor, identity.user, views)
                     }
-                    answer(quotas.work.measure(asker) { find(query, cursor, identity.user, views) })
+                    answer(found)
                 }
                 if !isQueued { refuse(answer, .overloaded) }
             }
