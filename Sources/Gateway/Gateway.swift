@@ -125,6 +125,8 @@ package struct GatewayFigures: Equatable, Sendable {
     package var sockets: UInt64 = 0
     /// Messages and control frames from clients.
     package var framesReceived: UInt64 = 0
+    /// Those that were answered with `rate_limited`.
+    package var framesRefused: UInt64 = 0
     /// Frames to clients, each receiver counted.
     package var framesSent: UInt64 = 0
     /// Bytes of those frames.
@@ -139,6 +141,7 @@ package struct GatewayFigures: Equatable, Sendable {
     mutating func add(_ other: Self) {
         sockets += other.sockets
         framesReceived &+= other.framesReceived
+        framesRefused &+= other.framesRefused
         framesSent &+= other.framesSent
         bytesSent &+= other.bytesSent
         eventsDropped &+= other.eventsDropped

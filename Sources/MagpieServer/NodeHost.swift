@@ -220,6 +220,7 @@ final class NodeHost: GatewayHost {
         text += SearchStatus.metrics(node.searchReport())
         let figures = gateway.figures
         add("frames_received_total", "counter", "WebSocket frames in.", figures.framesReceived)
+        add("frames_refused_total", "counter", "Those refused by a limit.", figures.framesRefused)
         add("frames_sent_total", "counter", "WebSocket frames out.", figures.framesSent)
         add("sent_bytes_total", "counter", "Bytes of those.", figures.bytesSent)
         add(

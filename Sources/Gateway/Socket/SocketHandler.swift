@@ -334,6 +334,9 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
         for action in actions {
             switch action {
             case .send(let frame, let id):
+                if case .error(let error) = frame, error.code == .rateLimited {
+                    loop.countRefused()
+                }
                 write(Self.encode(frame, id: id, encoding, links: loop.node.links))
             case .sendShared(let event):
                 if let frame = loop.frame(of: event, encoding) { write(frame) }

@@ -44,6 +44,7 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
     private let inbox = Mutex(Inbox())
     private let openCount = Atomic<Int>(0)
     private let receivedCount = Atomic<UInt64>(0)
+    private let refusedCount = Atomic<UInt64>(0)
     private let sentCount = Atomic<UInt64>(0)
     private let sentBytes = Atomic<UInt64>(0)
 
@@ -117,12 +118,15 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
         GatewayFigures(
             sockets: UInt64(max(0, openCount.load(ordering: .relaxed))),
             framesReceived: receivedCount.load(ordering: .relaxed),
+            framesRefused: refusedCount.load(ordering: .relaxed),
             framesSent: sentCount.load(ordering: .relaxed),
             bytesSent: sentBytes.load(ordering: .relaxed),
             eventsDropped: inbox.withLock { $0.dropped })
     }
 
     func countReceived() { receivedCount.wrappingAdd(1, ordering: .relaxed) }
+
+    func countRefused() { refusedCount.wrappingAdd(1, ordering: .relaxed) }
 
     func countSent(bytes: Int) {
         sentCount.wrappingAdd(1, ordering: .relaxed)
