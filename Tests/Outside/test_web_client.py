@@ -169,6 +169,23 @@ def test_who_came_back_reads_across_the_hole(site: Site, sign_in: SignIn) -> Non
         page.reload()
 
 
+def test_who_came_back_sees_what_changed(site: Site, sign_in: SignIn) -> None:
+    """The open page catches up on edits and erasures from the time between."""
+    ada, ben = Member(site), Member(site)
+    room = ada.group(ben, title="Garden")
+    edited, erased = ada.say(room, "Tulips"), ada.say(room, "Weeds")
+    ben.await_listed(room)
+    page = sign_in(ben)
+    row(page, "Garden").click()
+    expect(page.locator("#entries")).to_contain_text("Weeds")
+    ada.remove(room, ben)
+    ada.edit(room, edited, "Roses")
+    ada.erase(room, erased)
+    ada.add(room, ben)
+    expect(page.locator("#entries")).to_contain_text("Roses")
+    expect(page.locator("#entries")).not_to_contain_text("Weeds")
+
+
 def test_left_groups_can_be_read(site: Site, sign_in: SignIn) -> None:
     """They are listed on request, at the end, and nothing can be written there."""
     ada, ben = Person(site), Person(site)

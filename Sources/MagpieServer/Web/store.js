@@ -285,7 +285,7 @@ export class Store extends EventTarget {
       const target = view?.entries.find((e) => e.seq === number(change.target));
       if (!target?.message || target.message.revision >= entry.seq) continue;
       target.message = entry.edit
-        ? { ...target.message, text: entry.edit.text, media: entry.edit.media || target.message.media, editedAtMs: entry.atMs, revision: entry.seq }
+        ? { ...target.message, erased: false, text: entry.edit.text, media: entry.edit.media || target.message.media, editedAtMs: entry.atMs, revision: entry.seq }
         : { erased: true, revision: entry.seq };
     }
   }
@@ -327,15 +327,19 @@ export class Store extends EventTarget {
 
   async load(conversation) {
     if (conversation.isLoaded) return this.pullAfter(conversation);
+    await this.loadNewest(conversation);
+    await this.learnUsers([conversation]);
+    if (conversation.have < conversation.head) await this.pullAfter(conversation);
+    this.changed();
+  }
+
+  async loadNewest(conversation) {
     const page = await this.pull({ conversation: conversation.id, limit: PAGE });
     conversation.entries = (page.entries || []).map(entryOf);
     conversation.moreBefore = Boolean(page.moreBefore);
     conversation.isLoaded = true;
     for (const entry of conversation.entries) this.settle(conversation, entry.cid);
     this.join(conversation);
-    await this.learnUsers([conversation]);
-    if (conversation.have < conversation.head) await this.pullAfter(conversation);
-    this.changed();
   }
 
   async loadOlder(conversation) {
@@ -410,6 +414,12 @@ export class Store extends EventTarget {
         const page = await this.pull({ conversation: conversation.id, after: String(conversation.have), limit: 200 });
         const fresh = (page.entries || []).map(entryOf).filter((e) => e.seq > conversation.have);
         if (!fresh.length) break;
+        if (fresh.at(-1).seq > conversation.have + fresh.length) {
+          // We were no member for a while, and missed what was edited or erased then.
+          conversation.context = null;
+          await this.loadNewest(conversation);
+          continue;
+        }
         for (const entry of fresh) {
           this.settle(conversation, entry.cid);
           this.append(conversation, entry);
