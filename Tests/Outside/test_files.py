@@ -67,6 +67,20 @@ def test_another_message_keeps_its_own_link(sites: list[Site]) -> None:
     assert statuses(sites, ben_link) == [404] * 3
 
 
+def test_a_replaced_picture_is_gone(sites: list[Site]) -> None:
+    """Ben hears of each new picture of Ada's, and the link to the one before ends."""
+    ada, ben = Member(sites[0]), Member(sites[0])
+    ada.group(ben)
+    live = ben.connect()
+    links = []
+    for picture in (PICTURE, PICTURE + b"new"):
+        ada.change("PATCH", "/v1/me", {"avatar": ada.upload(picture)["blob"]})
+        links.append(live.hears("user")["avatarUrl"])
+        assert sites[0].call("GET", links[-1]).body == picture
+    live.close()
+    assert statuses(sites, links[0]) == [404] * 3
+
+
 def test_a_file_in_two_groups(sites: list[Site]) -> None:
     """Ada erases it in one: she still has it by the other, and may send it again."""
     ada, ben = Member(sites[0]), Member(sites[1])
@@ -147,6 +161,7 @@ NAMES = {
     "semicolons": "a; filename=b; c.pdf",
     "percent": "100%41 = \\ 'done'*.pdf",
     "emoji": "👩‍👩‍👧 🇯🇵.png",
+    "86 of Japanese": "議" * 86,
     "255 of Japanese": "議" * 251 + ".pdf",
     "255 of Russian": "щ" * 251 + ".pdf",
     "255 of emoji": "🐦" * 251 + ".pdf",

@@ -87,6 +87,9 @@ def test_what_changed_while_away(sites: list[Site]) -> None:
     assert ben.entry(room, kept)["message"]["text"] == "Seeds"
     assert ben.entry(room, changed)["message"].get("erased")
     assert found(ben, room) == {"Seeds"}
+    owner.add(room, ben)
+    assert ben.entry(room, changed)["message"]["text"] == "Roses"
+    assert found(ben, room) == {"Seeds", "Roses"}
 
 
 def test_what_is_done_to_words_that_were_never_heard(sites: list[Site]) -> None:
@@ -247,7 +250,8 @@ def test_nobody_is_bothered_by_an_empty_conversation(
     room = ada.direct(ben)
     ada.await_listed(room)
     assert ben.listed() == []
-    assert "changed" not in live.ask({"ping": {}})
+    live.ask({"ping": {}})
+    assert room not in live.all_told
     live.close()
     resumed = ben.resume()
     assert room not in resumed.all_told

@@ -91,7 +91,11 @@ def test_a_new_name_after_leaving(sites: list[Site]) -> None:
 
 
 @pytest.mark.parametrize("way", ["conversation", "user"])
-@pytest.mark.parametrize("text", ["Buy seeds", "Купить семена"], ids=["English", "Russian"])
+@pytest.mark.parametrize(
+    "text",
+    ["Buy seeds", "Купить семена", "種を買うこと", "Buy seeds and water them. " * 40],
+    ids=["English", "Russian", "Japanese", "long"],
+)
 def test_notes_to_oneself(sites: list[Site], way: str, text: str) -> None:
     """They are there on every device, are found, and never wait to be read."""
     ada = Member(sites[0])

@@ -114,8 +114,8 @@ def test_operators_still_work(ada: Member) -> None:
 LONG = {
     "Chinese": "".join(chr(0x4E00 + number) for number in range(5_300)),
     "Latin letters": " ".join(f"{number:x}" for number in range(0xA000, 0xA000 + 3_200)),
-    "Thai": "".join(chr(0x0E01 + number * 7 % 46) for number in range(5_300)),
-    "Japanese": "".join(chr(0x3041 + number * 31 % 80) for number in range(5_300)),
+    "Thai": "".join(chr(0x0E01 + number * 7 % 46) for number in range(5_300)) + "จบตอน",
+    "Japanese": "".join(chr(0x3041 + number * 31 % 80) for number in range(5_300)) + "おしまい",
     "Korean": " ".join(chr(0xAC00 + number * 2) for number in range(4_000)),
 }
 
