@@ -10,6 +10,8 @@ import Testing
     private static let seeds: ClosedRange<UInt64> =
         ProcessInfo.processInfo.environment["MAGPIE_LONG"] == "1" ? 1...300 : 1...6
 
+    private static let files = (1...8).map { MediaReference(blob: Make.blob($0), name: "\($0)") }
+
     /// Draws commands that hit and miss.
     private struct Source {
         var random: SplitMix64
@@ -56,7 +58,9 @@ import Testing
                 return .createGroup(group)
             case 1...6:
                 let peer = place <= 2 ? self.user() : nil
-                return .message(in: id, peer: peer, by: author(user), .send(content()))
+                var content = content()
+                if content.text.count == 5 { content.media = [files[Int(cid) % files.count]] }
+                return .message(in: id, peer: peer, by: author(user), .send(content))
             case 7...8:
                 return .message(
                     in: id, peer: nil, by: author(user), .edit(number(0...head + 1), content()))
@@ -98,6 +102,11 @@ import Testing
             limits.textBytes = 16
             limits.dedupMs = 400
         }
+        for file in Self.files {
+            let record = BlobRecord(
+                blob: file.blob, contentHash: [1], uploader: Make.user(99), type: "a/b", size: 1)
+            try world.run(.registerBlob(record))
+        }
         var model = DumbChat(limits: world.limits)
         var source = Source(random: SplitMix64(seed: seed))
         for round in 0..<300 {
@@ -118,7 +127,10 @@ import Testing
                 return now[0] < mark[0] || now[1] < mark[1]
             }
             #expect(wentBack.isEmpty, "marks went back, seed \(seed)")
-            if round % 10 == 9 { try compare(world, model, "seed \(seed), round \(round)") }
+            guard round % 10 == 9 else { continue }
+            try compare(world, model, "seed \(seed), round \(round)")
+            try world.workOff()
+            try compareUsers(world, model, "seed \(seed), round \(round)")
         }
         let entries = model.conversations.values.map(\.entries.count).reduce(0, +)
         #expect(entries > 100, "seed \(seed) wrote too little to mean anything")
@@ -157,8 +169,40 @@ import Testing
                 audience.members.filter { readable[$0]?.contains(seq) ?? false }
             }
             #expect(audience.members == readers(of: entry.seq), comment)
+            let present = expected.present.filter { $0.value.floor <= entry.seq }
+            #expect(present.keys.allSatisfy(audience.contains), comment)
             guard let target = entry.body.target else { continue }
             #expect(audience.split(at: target).readers == readers(of: target), comment)
+        }
+    }
+
+    /// The answers that span a user's conversations: lists, presence and files.
+    private func compareUsers(_ world: World, _ model: DumbChat, _ comment: Comment) throws {
+        for user in Make.users(7) {
+            var lists: [Bool: Set<ConversationID>] = [true: [], false: []]
+            var contacts: Set<UserID> = []
+            var shown: Set<BlobID> = []
+            for (id, room) in model.conversations {
+                guard let member = room.members[user] else { continue }
+                lists[member.leftAt != nil]?.insert(id)
+                if member.leftAt == nil, room.present.count <= world.limits.smallGroupMembers {
+                    contacts.formUnion(room.present.filter(\.value.hasTakenPart).keys)
+                }
+                for seq in room.readable(member) {
+                    guard case .message(let message) = room.entries[Int(seq) - 1].body else {
+                        continue
+                    }
+                    shown.formUnion(message.content.media.map(\.blob))
+                }
+            }
+            for (haveLeft, ids) in lists {
+                let list = try world.ask.conversations(of: user, haveLeft: haveLeft)
+                #expect(Set(list.items.map(\.state.conversation)) == ids, comment)
+            }
+            #expect(
+                try world.ask.contacts(of: user, among: Set(Make.users(7))) == contacts, comment)
+            let attachable = try Self.files.map(\.blob).filter { try world.ask.mayAttach(user, $0) }
+            #expect(Set(attachable) == shown, comment)
         }
     }
 

@@ -306,6 +306,8 @@ struct DumbChat {
         guard isOwn || isModerator else { return .refused(.permissionDenied) }
         if !isErase, content.text.isEmpty { return .refused(.invalidArgument) }
         if content.text.utf8.count > limits.textBytes { return .refused(.tooLarge) }
+        var content = content
+        if !isErase { content.media = message.content.media }
         log(&conversation, id, user: by.user, by.cid) { _ in
             isErase ? .erase(target: target) : .edit(target: target, content: content)
         }
