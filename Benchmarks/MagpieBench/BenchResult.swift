@@ -88,7 +88,7 @@ struct BenchResult: Codable, Sendable {
         durability = Self.durability(first.workload, first.engine)
         self.data = data
         self.scale = scale.name
-        versions = ["engine": version, "bench": Versions.bench, "kernel": Self.kernel]
+        versions = ["engine": version, "bench": Versions.bench, "kernel": Meter.kernel]
         self.settings = settings
         cpu = Meter.processor
     }
@@ -125,11 +125,6 @@ struct BenchResult: Codable, Sendable {
                 ? "writes beside the reads synced: every turn of the log" : "unsynced"
         default: "reads"
         }
-    }
-
-    static var kernel: String {
-        let text = FileManager.default.contents(atPath: "/proc/sys/kernel/osrelease") ?? Data()
-        return String(decoding: text, as: UTF8.self).trimmingCharacters(in: .whitespacesAndNewlines)
     }
 
     static func median(_ values: [Double]) -> Double {

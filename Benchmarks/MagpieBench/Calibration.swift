@@ -28,7 +28,6 @@
             guard FileManager.default.isExecutableFile(atPath: Self.program) else {
                 throw UsageError("there is no \(Self.program): install rocksdb-tools")
             }
-            defer { try? FileManager.default.removeItem(atPath: directory) }
             var (own, theirs): ([[Reading]], [[Reading]]) = ([], [])
             var progress = Progress(steps: 2 * Self.pairs, isQuiet: false)
             for pair in 1...Self.pairs {
@@ -70,7 +69,7 @@
                     "Medians of \(Self.pairs) interleaved pairs, each side in fresh stores, read "
                         + "by a process or a handle that has",
                     "just opened them; processor seconds with opening, flush and compaction. Scale "
-                        + "\(scale.name), \(Meter.processor), kernel \(BenchResult.kernel).",
+                        + "\(scale.name), \(Meter.processor), kernel \(Meter.kernel).",
                     "rocksdb: \(RocksEngine.version); \(EngineKind.rocksdb.settings).",
                 ]
         }
@@ -91,10 +90,7 @@
 
         private func runTheirs() throws -> [Reading] {
             let (sequential, random) = (directory + "/theirs-seq", directory + "/theirs-random")
-            defer {
-                try? FileManager.default.removeItem(atPath: sequential)
-                try? FileManager.default.removeItem(atPath: random)
-            }
+            defer { Files.remove(directory) }
             let fill = try theirs("fillseq,flush,waitforcompaction", sequential, isFresh: true)
             _ = try theirs("fillrandom,flush,waitforcompaction", random, isFresh: true)
             let reads = try theirs("readrandom", random, reads: scale.reads)
@@ -108,7 +104,7 @@
             try LinuxFileSystem().makeDirectory(place)
             let budget = MemoryBudget.standard
             let log = place + ".log"
-            let before = Self.childrenCPUSeconds
+            let before = Meter.cpuSeconds(of: RUSAGE_CHILDREN)
             let process = try ServerProcess(
                 Self.program,
                 [
@@ -125,14 +121,12 @@
                 throw EngineError("db_bench does not end")
             }
             let name = String(benchmarks.prefix { $0 != "," })
-            let text = (try? String(contentsOfFile: log, encoding: .utf8)) ?? ""
-            guard let rate = Self.rate(of: name, in: text) else {
+            guard let rate = Self.rate(of: name, in: Files.text(log)) else {
                 throw EngineError("db_bench says nothing of \(name): \(process.lastWords)")
             }
             let operations = Double(reads > 0 ? reads : scale.keys)
-            return Reading(
-                rate: rate,
-                cpuSecondsPerMillion: (Self.childrenCPUSeconds - before) * 1e6 / operations)
+            let cost = Meter.cpuSeconds(of: RUSAGE_CHILDREN) - before
+            return Reading(rate: rate, cpuSecondsPerMillion: cost * 1e6 / operations)
         }
 
         /// From "readrandom   :   2.345 micros/op 426000 ops/sec 0.7 seconds …".
@@ -147,22 +141,11 @@
             return nil
         }
 
-        /// Of children that have ended.
-        private static var childrenCPUSeconds: Double {
-            var usage = rusage()
-            getrusage(__rusage_who_t(RUSAGE_CHILDREN.rawValue), &usage)
-            return Double(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec)
-                + Double(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / 1e6
-        }
-
         // MARK: This driver
 
         private func runOwn() throws -> [Reading] {
             let (sequential, random) = (directory + "/own-seq", directory + "/own-random")
-            defer {
-                try? FileManager.default.removeItem(atPath: sequential)
-                try? FileManager.default.removeItem(atPath: random)
-            }
+            defer { Files.remove(directory) }
             let fill = try own(sequential) { try $1.perform(.fillseq) }
             var filled: PlainRun<RocksEngine>?
             _ = try own(random) { _, run in

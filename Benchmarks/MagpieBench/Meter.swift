@@ -17,14 +17,6 @@ struct Meter {
         /// Bytes that the device took, from everybody on the machine: page rounding and the file
         /// system's journal are in it, and so is every other process.
         var deviceBytes: UInt64 = 0
-
-        static func - (left: Reading, right: Reading) -> Reading {
-            Reading(
-                seconds: left.seconds - right.seconds,
-                cpuSeconds: left.cpuSeconds - right.cpuSeconds,
-                writtenBytes: left.writtenBytes - right.writtenBytes,
-                deviceBytes: left.deviceBytes - right.deviceBytes)
-        }
     }
 
     private let start: Reading
@@ -33,13 +25,19 @@ struct Meter {
     /// Starts, and forgets the peak of memory so far. `directory` says which device is meant.
     init(_ directory: String) {
         Self.trim()
-        Self.resetPeak()
+        Files.setProcessOption("clear_refs", to: "5")
         device = Self.deviceFile(directory)
         start = Self.read(device)
     }
 
     /// Costs since the start.
-    var reading: Reading { Self.read(device) - start }
+    var reading: Reading {
+        let end = Self.read(device)
+        return Reading(
+            seconds: end.seconds - start.seconds, cpuSeconds: end.cpuSeconds - start.cpuSeconds,
+            writtenBytes: end.writtenBytes - start.writtenBytes,
+            deviceBytes: end.deviceBytes - start.deviceBytes)
+    }
 
     /// Nanoseconds of a clock that never goes back.
     @inline(__always)
@@ -53,28 +51,27 @@ struct Meter {
         Reading(
             seconds: Double(now()) / 1e9, cpuSeconds: cpuSeconds(),
             writtenBytes: number("wchar:", in: "/proc/self/io"),
-            deviceBytes: sectorsWritten(device) * 512)
+            deviceBytes: deviceCounters(device).bytes)
     }
 
     /// The kernel's counters of the device that holds a directory.
-    private static func deviceFile(_ directory: String) -> String {
+    static func deviceFile(_ directory: String) -> String {
         var status = stat()
         guard lstat(directory, &status) == 0 else { return "" }
         let (major, minor) = ((status.st_dev >> 8) & 0xfff, status.st_dev & 0xff)
         return "/sys/dev/block/\(major):\(minor)/stat"
     }
 
-    /// The seventh of the counters; 0 when there are none.
-    private static func sectorsWritten(_ file: String) -> UInt64 {
-        guard let data = FileManager.default.contents(atPath: file) else { return 0 }
-        let fields = String(decoding: data, as: UTF8.self).split { $0 == " " || $0 == "\n" }
-        return fields.count > 6 ? UInt64(fields[6]) ?? 0 : 0
+    /// Bytes written and flushes done (Documentation/block/stat.txt); 0 where unknown.
+    static func deviceCounters(_ file: String) -> (bytes: UInt64, flushes: UInt64) {
+        let fields = Files.text(file).split(whereSeparator: \.isWhitespace).map { UInt64($0) ?? 0 }
+        return (fields.count > 6 ? fields[6] * 512 : 0, fields.count > 15 ? fields[15] : 0)
     }
 
-    /// Seconds of processor that the process has used.
-    static func cpuSeconds() -> Double {
+    /// Seconds of processor that the process has used, or its children that have ended.
+    static func cpuSeconds(of who: __rusage_who = RUSAGE_SELF) -> Double {
         var usage = rusage()
-        getrusage(__rusage_who_t(RUSAGE_SELF.rawValue), &usage)
+        getrusage(__rusage_who_t(who.rawValue), &usage)
         func seconds(_ time: timeval) -> Double { Double(time.tv_sec) + Double(time.tv_usec) / 1e6 }
         return seconds(usage.ru_utime) + seconds(usage.ru_stime)
     }
@@ -91,25 +88,10 @@ struct Meter {
         _ = unsafeBitCast(symbol, to: (@convention(c) (Int) -> Int32).self)(0)
     }
 
-    private static func resetPeak() {
-        guard let file = fopen("/proc/self/clear_refs", "w") else { return }
-        fputs("5", file)
-        fclose(file)
-    }
-
     /// The number behind a name in one of the kernel's files; 0 when it is not there.
     private static func number(_ name: String, in path: String) -> UInt64 {
-        guard let file = fopen(path, "r") else { return 0 }
-        defer { fclose(file) }
-        var line = [CChar](repeating: 0, count: 256)
-        while fgets(&line, Int32(line.count), file) != nil {
-            let bytes = line.prefix { $0 != 0 }.map(UInt8.init(bitPattern:))
-            let text = String(decoding: bytes, as: UTF8.self)
-            guard text.hasPrefix(name) else { continue }
-            let digits = text.dropFirst(name.count).drop { !$0.isNumber }.prefix { $0.isNumber }
-            return UInt64(digits) ?? 0
-        }
-        return 0
+        let line = Files.lines(path).first { $0.hasPrefix(name) } ?? ""
+        return UInt64(line.filter(\.isNumber)) ?? 0
     }
 
     /// Bytes that the files of a directory take on the disk.
@@ -152,9 +134,8 @@ struct Meter {
 
     /// The kind of file system that holds a directory.
     static func fileSystem(_ directory: String) -> String {
-        let data = FileManager.default.contents(atPath: "/proc/self/mounts") ?? Data()
         var found: (point: Substring, words: String)?
-        for line in String(decoding: data, as: UTF8.self).split(separator: "\n") {
+        for line in Files.lines("/proc/self/mounts") {
             let fields = line.split(separator: " ")
             guard fields.count > 2 else { continue }
             let point = fields[1] == "/" ? "" : fields[1]
@@ -167,11 +148,11 @@ struct Meter {
         return found?.words ?? "unknown file system"
     }
 
+    static var kernel: String { Files.lines("/proc/sys/kernel/osrelease").joined() }
+
     /// The processor's name and how many there are.
     static var processor: String {
-        let text = FileManager.default.contents(atPath: "/proc/cpuinfo") ?? Data()
-        let line = String(decoding: text, as: UTF8.self).split(separator: "\n")
-            .first { $0.hasPrefix("model name") }
+        let line = Files.lines("/proc/cpuinfo").first { $0.hasPrefix("model name") }
         let name = line?.split(separator: ":").last?.trimmingCharacters(in: .whitespaces)
         let cores = ProcessInfo.processInfo.activeProcessorCount
         return "\(name ?? "unknown processor"), \(cores) cores"

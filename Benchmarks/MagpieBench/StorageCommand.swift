@@ -67,14 +67,16 @@ struct StorageCommand: ParsableCommand {
 
     func run() throws {
         let directory = data + "/magpie-bench-\(getpid())"
-        TimerSlack.remove()
+        // The kernel wakes sleepers up to 50 us late so that it can wake several at once. Threads
+        // started from here on are woken on time.
+        Files.setProcessOption("timerslack_ns", to: "1")
         if calibrate { return try runCalibration(directory) }
         let kinds = try EngineKind.parse(engines)
         for kind in kinds {
             if let advice = kind.missingAdvice { throw UsageError(advice) }
         }
         // Before the measuring rather than after it.
-        if let html { try write("", to: html) }
+        if let html { try Files.write("", to: html) }
         let bodies = try MessageBodies(corpus: corpus, seed: seed)
         var run = StorageRun(
             workloads: try Workload.parse(workloads), engines: kinds, scale: scale.scale,
@@ -91,13 +93,7 @@ struct StorageCommand: ParsableCommand {
             for line in table.lines { Terminal.out(line) }
         }
         if let html {
-            try write(ResultPage(table: table, command: CommandLine.arguments).text, to: html)
-        }
-    }
-
-    private func write(_ text: String, to path: String) throws(UsageError) {
-        guard FileManager.default.createFile(atPath: path, contents: Data(text.utf8)) else {
-            throw UsageError("cannot write \(path)")
+            try Files.write(ResultPage(table: table, command: CommandLine.arguments).text, to: html)
         }
     }
 

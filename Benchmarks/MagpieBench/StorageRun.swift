@@ -50,7 +50,7 @@ struct StorageRun {
     /// Measures; a result for each workload and engine, in the order of the workloads.
     mutating func perform() throws -> [BenchResult] {
         var all: [Measurement] = []
-        defer { try? FileManager.default.removeItem(atPath: directory) }
+        defer { Files.remove(directory) }
         for run in 0..<scale.runs {
             for family in Family.allCases {
                 let wanted = workloads.filter { $0.family == family }
@@ -77,7 +77,7 @@ struct StorageRun {
     ) throws -> [Measurement] {
         let place = directory + "/" + kind.rawValue
         try LinuxFileSystem().makeDirectory(place)
-        defer { try? FileManager.default.removeItem(atPath: place) }
+        defer { Files.remove(place) }
         var job = FamilyJob(
             family: family, wanted: wanted, scale: scale, directory: place, bodies: bodies,
             seed: seed, progress: progress)
@@ -89,7 +89,7 @@ struct StorageRun {
     private mutating func performBare(_ wanted: [Workload]) throws -> [Measurement] {
         let place = directory + "/" + BareDisk.name
         try LinuxFileSystem().makeDirectory(place)
-        defer { try? FileManager.default.removeItem(atPath: place) }
+        defer { Files.remove(place) }
         return try wanted.map { workload in
             progress.step("\(workload.rawValue), \(BareDisk.name)")
             return try BareDisk.perform(directory: place, scale: scale)

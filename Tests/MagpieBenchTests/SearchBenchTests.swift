@@ -196,10 +196,8 @@ import Testing
 @Suite struct SearchRunTests {
     /// A run of Magpie alone in this process.
     private static func perform() throws -> (run: SearchRun, records: [DriverRecord]) {
-        let directory = NSTemporaryDirectory() + "search-bench-\(UUID().uuidString)"
-        try FileManager.default.createDirectory(
-            atPath: directory, withIntermediateDirectories: true)
-        defer { try? FileManager.default.removeItem(atPath: directory) }
+        let directory = try Files.makeDirectory(NSTemporaryDirectory() + "search-bench-\(UUID())")
+        defer { Files.remove(directory) }
         let settings = DriverSettings(
             tokens: directory + "/tokens", changes: directory + "/changes",
             queries: directory + "/queries", directory: directory, passes: 1, budgetMs: 1,
@@ -361,7 +359,7 @@ import Testing
         isFinished: Bool, heard: [DriverRecord]
     ) {
         let log = NSTemporaryDirectory() + "driver-\(UUID().uuidString).log"
-        defer { try? FileManager.default.removeItem(atPath: log) }
+        defer { Files.remove(log) }
         var heard: [DriverRecord] = []
         let isFinished = try DriverProcess.run(
             ["/bin/sh", "-c", script], log: log, seconds: seconds

@@ -201,7 +201,7 @@ import Testing
     @Test("Files are found in folders of folders, with the kind of their file system")
     func files() throws {
         let directory = FileManager.default.temporaryDirectory.path + "/files-\(UUID().uuidString)"
-        defer { try? FileManager.default.removeItem(atPath: directory) }
+        defer { Files.remove(directory) }
         try FileManager.default.createDirectory(
             atPath: directory + "/a/b", withIntermediateDirectories: true)
         for name in ["/x", "/a/y", "/a/b/z"] {
@@ -280,7 +280,7 @@ import Testing
     @Test("A corpus gives its texts, short ones joined, long ones cut")
     func corpus() throws {
         let path = FileManager.default.temporaryDirectory.path + "/corpus-\(UUID().uuidString)"
-        defer { try? FileManager.default.removeItem(atPath: path) }
+        defer { Files.remove(path) }
         let long = String(repeating: "x", count: 400)
         let lines = ["short", "and another one that is longer than that", long]
             .map { "{\"text\": \"\($0)\"}\n" }

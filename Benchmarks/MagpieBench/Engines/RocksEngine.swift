@@ -41,11 +41,9 @@
         /// Every store has a file of options with a line `rocksdb_version=…`.
         private static func noteVersion(_ directory: String) {
             let names = (try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? []
-            guard let name = names.filter({ $0.hasPrefix("OPTIONS-") }).max(),
-                let data = FileManager.default.contents(atPath: directory + "/" + name)
-            else { return }
+            guard let name = names.filter({ $0.hasPrefix("OPTIONS-") }).max() else { return }
             let key = "rocksdb_version="
-            let lines = String(decoding: data, as: UTF8.self).split(separator: "\n")
+            let lines = Files.lines(directory + "/" + name)
                 .map { $0.trimmingCharacters(in: .whitespaces) }
             guard let line = lines.first(where: { $0.hasPrefix(key) }) else { return }
             knownVersion.withLock { $0 = String(line.dropFirst(key.count)) }

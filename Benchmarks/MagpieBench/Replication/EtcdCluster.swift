@@ -23,7 +23,7 @@ final class EtcdCluster: ReplicaCluster, @unchecked Sendable {
         """
 
     func start() throws {
-        let root = try setting.makeDirectory()
+        let root = try Files.makeDirectory(setting.directory)
         let numbers = 0..<ClusterSetting.servers
         let members = numbers.map { "n\($0)=http://127.0.0.1:\(peerPort($0))" }
         for number in numbers {

@@ -39,7 +39,7 @@ final class MagpieCluster: ReplicaCluster, @unchecked Sendable {
     }
 
     func start() throws {
-        let root = try setting.makeDirectory()
+        let root = try Files.makeDirectory(setting.directory)
         let data = "\(root)/data"
         let process = try ServerProcess(
             setting.program,

@@ -31,7 +31,7 @@ final class NatsCluster: ReplicaCluster, @unchecked Sendable {
     private func routePort(_ number: Int) -> Int { setting.port + 1_000 + number }
 
     func start() throws {
-        let root = try setting.makeDirectory()
+        let root = try Files.makeDirectory(setting.directory)
         let numbers = 0..<ClusterSetting.servers
         let routes = numbers.map { "nats://127.0.0.1:\(routePort($0))" }
         for number in numbers {

@@ -110,9 +110,8 @@ struct ReplicationCommand: ParsableCommand {
         for engine in engines {
             programs[engine] = try PeerProgram.path(engine, given: given(engine))
         }
-        let root = place + "/magpie-bench-\(getpid())"
-        try FileManager.default.createDirectory(atPath: root, withIntermediateDirectories: true)
-        defer { try? FileManager.default.removeItem(atPath: root) }
+        let root = try Files.makeDirectory(place + "/magpie-bench-\(getpid())")
+        defer { Files.remove(root) }
         let plan = ReplicationRun.Plan(
             engines: engines, programs: programs, inFlight: try levels(),
             repetitions: repetitions, seconds: seconds, warmUp: warmUp, kills: kills,
@@ -145,8 +144,7 @@ struct ReplicationCommand: ParsableCommand {
         if let given = ProcessInfo.processInfo.environment["TMPDIR"], !given.isEmpty {
             return given
         }
-        let own = URL(fileURLWithPath: "/proc/self/exe").resolvingSymlinksInPath()
-        return own.deletingLastPathComponent().path
+        return Files.programDirectory
     }
 
     private func makeSetup(_ programs: [ReplicationEngine: String]) -> ReplicationSetup {
@@ -166,7 +164,7 @@ struct ReplicationCommand: ParsableCommand {
         }
         return ReplicationSetup(
             versions: versions, settings: settings, cpu: Meter.processor,
-            kernel: BenchResult.kernel,
+            kernel: Meter.kernel,
             loadAverageBefore: ServerMeter.loadAverage, loadAverageAfter: 0,
             syncsPerSecondAlone: [], syncsPerSecondOfThree: [], bodyBytes: Bodies.bytes,
             repetitions: repetitions, seconds: seconds, warmUpSeconds: warmUp)

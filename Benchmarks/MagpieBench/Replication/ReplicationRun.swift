@@ -93,7 +93,7 @@ struct ReplicationRun {
             }
         defer {
             cluster.stop()
-            try? FileManager.default.removeItem(atPath: directory)
+            Files.remove(directory)
         }
         progress.note("starting \(engine.rawValue)")
         try cluster.start()
@@ -167,8 +167,8 @@ struct ReplicationRun {
                     cpuSeconds: after.cpuSeconds - before.cpuSeconds,
                     clientCPUSeconds: after.clientCPUSeconds - before.clientCPUSeconds,
                     otherCPUSeconds: after.othersCPUSeconds - before.othersCPUSeconds,
-                    deviceBytes: after.deviceBytes - before.deviceBytes,
-                    deviceFlushes: after.deviceFlushes - before.deviceFlushes,
+                    deviceBytes: after.device.bytes - before.device.bytes,
+                    deviceFlushes: after.device.flushes - before.device.flushes,
                     residentBytes: after.residentBytes, errors: window.errors,
                     reason: window.reason))
         }

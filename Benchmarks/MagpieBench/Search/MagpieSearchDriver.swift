@@ -51,10 +51,7 @@ struct MagpieSearchDriver {
     }
 
     private mutating func loadQueries() throws {
-        guard let data = FileManager.default.contents(atPath: settings.queries) else {
-            throw UsageError("cannot read \(settings.queries)")
-        }
-        queries = try JSONDecoder().decode(QuerySet.self, from: data)
+        queries = try JSONDecoder().decode(QuerySet.self, from: Files.read(settings.queries))
     }
 
     // MARK: One segment

@@ -144,11 +144,9 @@ struct SearchCommand: ParsableCommand {
     }
 
     func run() throws {
-        let directory = data + "/magpie-bench-\(getpid())"
-        try FileManager.default.createDirectory(
-            atPath: directory, withIntermediateDirectories: true)
-        defer { try? FileManager.default.removeItem(atPath: directory) }
-        if let html { try write("", to: html) }
+        let directory = try Files.makeDirectory(data + "/magpie-bench-\(getpid())")
+        defer { Files.remove(directory) }
+        if let html { try Files.write("", to: html) }
         let count = sysconf(Int32(_SC_NPROCESSORS_ONLN))
         try DriverProcess.pin(to: processor ?? max(0, count - 1))
         let before = ServerMeter.loadAverage
@@ -174,13 +172,13 @@ struct SearchCommand: ParsableCommand {
         if settings.states.contains(.writing) { setting.append(run.load) }
         setting += [
             "\(Meter.processor), all on processor \(processor ?? max(0, count - 1)), kernel "
-                + "\(BenchResult.kernel), \(Meter.fileSystem(data)), load average \(before) before "
+                + "\(Meter.kernel), \(Meter.fileSystem(data)), load average \(before) before "
                 + "and \(ServerMeter.loadAverage) after, magpie-bench \(Versions.bench)."
         ]
         let table = SearchTable(results: results, setting: setting)
         for line in json ? try jsonLines(results, setting) : table.lines { Terminal.out(line) }
         if let html {
-            try write(
+            try Files.write(
                 ResultPage(search: table, command: CommandLine.arguments).text, to: html)
         }
         let wrong = results.checks.filter { $0.engine == .magpie && $0.wrong + $0.wrongRanked > 0 }
@@ -214,7 +212,7 @@ struct SearchCommand: ParsableCommand {
 
     /// A place in the checkout: the current directory, or one above the program.
     private static func beside(_ name: String) -> String {
-        var place = URL(fileURLWithPath: "/proc/self/exe").resolvingSymlinksInPath()
+        var place = Files.program
         if FileManager.default.fileExists(atPath: name) { return name }
         while place.path != "/" {
             place.deleteLastPathComponent()
@@ -222,11 +220,5 @@ struct SearchCommand: ParsableCommand {
             if FileManager.default.fileExists(atPath: path) { return path }
         }
         return name
-    }
-
-    private func write(_ text: String, to path: String) throws(UsageError) {
-        guard FileManager.default.createFile(atPath: path, contents: Data(text.utf8)) else {
-            throw UsageError("cannot write \(path)")
-        }
     }
 }

@@ -28,15 +28,12 @@ struct SearchCorpus {
     ///
     /// - Throws: ``UsageError`` when it cannot be read or has another form.
     init(file path: String) throws {
-        guard let bytes = FileManager.default.contents(atPath: path) else {
-            throw UsageError("cannot read \(path)")
-        }
         var conversations: [String: Int] = [:]
         var senders: [String: Int] = [:]
         var texts: [String] = []
         messages = []
         let decoder = JSONDecoder()
-        for line in bytes.split(separator: UInt8(ascii: "\n")) {
+        for line in try Files.read(path).split(separator: UInt8(ascii: "\n")) {
             guard let line = try? decoder.decode(Line.self, from: line) else {
                 throw UsageError(
                     "\(path): a line is no object with conversation, sender, timeMs and text")

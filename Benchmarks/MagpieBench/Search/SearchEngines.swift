@@ -34,10 +34,9 @@ enum SearchEngineKind: String, CaseIterable, Codable, Sendable {
 
     /// Program and first arguments of its driver.
     func command(drivers: String, environment: String) -> [String] {
-        let own = URL(fileURLWithPath: "/proc/self/exe").resolvingSymlinksInPath().path
         let system = "/usr/bin/python3"
         switch self {
-        case .magpie: return [own, "search-magpie"]
+        case .magpie: return [Files.program.path, "search-magpie"]
         case .tantivy:
             let python = "\(environment)/bin/python3"
             let isThere = FileManager.default.isExecutableFile(atPath: python)
@@ -99,8 +98,7 @@ enum DriverProcess {
             _ = Latch(1).wait(.milliseconds(5))
         }
         if process.terminationStatus != 0 {
-            let text = (try? String(contentsOfFile: log, encoding: .utf8)) ?? ""
-            let words = text.split(separator: "\n").suffix(3).joined(separator: "; ")
+            let words = Files.lines(log).suffix(3).joined(separator: "; ")
             throw EngineError("\(command.joined(separator: " ").prefix(120)) failed: \(words)")
         }
         return true

@@ -1,5 +1,3 @@
-import Foundation
-
 /// Kinds of queries, in the order of the tables.
 enum SearchClass: String, CaseIterable, Codable, Sendable {
     case rare
@@ -114,9 +112,4 @@ struct BenchQuery: Codable, Sendable {
 struct QuerySet: Codable, Sendable {
     var filters: [BenchFilter] = []
     var queries: [BenchQuery] = []
-
-    /// Writes it: a line `{"filters": [...], "queries": [...]}`.
-    func write(to path: String) throws {
-        try TextFile.write(path, 0..<1) { $1 += try JSONLine.of(self).utf8 }
-    }
 }

@@ -45,7 +45,7 @@ struct SearchRun {
         var progress = Progress(steps: SearchClass.allCases.count, isQuiet: false)
         set = drawer.draw { progress.step("drawing queries: \($0.rawValue)") }
         progress.end()
-        try set.write(to: settings.queries)
+        try Files.write(JSONLine.of(set) + "\n", to: settings.queries)
         let compared = set.queries.count(where: \.isChecked)
         data =
             "\(corpus.source): \(tokens.documents.count) messages of \(corpus.texts.count) texts, "
@@ -116,10 +116,8 @@ struct SearchRun {
         _ engine: SearchEngineKind, _ limitSeconds: Int, _ progress: inout Progress
     ) throws -> [DriverRecord] {
         var own: [DriverRecord] = []
-        let directory = settings.directory + "/" + engine.rawValue
-        try FileManager.default.createDirectory(
-            atPath: directory, withIntermediateDirectories: true)
-        defer { try? FileManager.default.removeItem(atPath: directory) }
+        let directory = try Files.makeDirectory(settings.directory + "/" + engine.rawValue)
+        defer { Files.remove(directory) }
         var settings = settings
         settings.directory = directory
         let command = engine.command(drivers: drivers, environment: environment)

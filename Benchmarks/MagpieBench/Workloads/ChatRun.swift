@@ -204,7 +204,7 @@ final class ChatRun<Engine: StorageEngine>: @unchecked Sendable {
         let meter = Meter(directory)
         try engine.checkpoint(to: place)
         let reading = meter.reading
-        defer { try? FileManager.default.removeItem(atPath: place) }
+        defer { Files.remove(place) }
         let tables = Meter.tables(in: place)
         guard !tables.isEmpty else { throw EngineError("\(name): a checkpoint without tables") }
         var measurement = Measurement(

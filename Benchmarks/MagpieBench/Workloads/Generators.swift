@@ -132,13 +132,10 @@ final class MessageBodies: @unchecked Sendable {
 
     /// Texts shorter than the least length are joined with the next, longer ones are cut.
     private static func read(_ path: String) throws -> [[UInt8]] {
-        guard let file = FileManager.default.contents(atPath: path) else {
-            throw UsageError("cannot read \(path)")
-        }
         var texts: [[UInt8]] = []
         var text: [UInt8] = []
         let decoder = JSONDecoder()
-        for line in file.split(separator: UInt8(ascii: "\n")).prefix(200_000) {
+        for line in try Files.read(path).split(separator: UInt8(ascii: "\n")).prefix(200_000) {
             guard let message = try? decoder.decode(Line.self, from: line) else {
                 throw UsageError("\(path): a line is not an object with a key \"text\"")
             }

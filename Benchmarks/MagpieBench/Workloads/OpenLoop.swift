@@ -130,13 +130,3 @@ final class OpenLoopRun: Sendable {
         }
     }
 }
-
-/// The kernel wakes sleepers up to 50 us late so that it can wake several at once; threads made
-/// after ``remove()`` are woken when they asked for it.
-enum TimerSlack {
-    static func remove() {
-        guard let file = fopen("/proc/self/timerslack_ns", "w") else { return }
-        fputs("1", file)
-        fclose(file)
-    }
-}

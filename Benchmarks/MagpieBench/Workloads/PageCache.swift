@@ -40,9 +40,7 @@ final class PageCacheDropper: Sendable {
 
     /// A shared mapping of a file loses nothing by it: its pages are read again when touched.
     private static func unmapPages(_ directory: String) {
-        guard let data = FileManager.default.contents(atPath: "/proc/self/maps") else { return }
-        let text = String(decoding: data, as: UTF8.self)
-        for line in text.split(separator: "\n") where line.contains(directory) {
+        for line in Files.lines("/proc/self/maps") where line.contains(directory) {
             // proc(5): "start-end r--s offset device inode path".
             let fields = line.split(separator: " ", maxSplits: 5, omittingEmptySubsequences: true)
             let bounds = fields[0].split(separator: "-").compactMap { UInt(String($0), radix: 16) }

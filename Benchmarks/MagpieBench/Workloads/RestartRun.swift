@@ -133,16 +133,11 @@ enum Victim {
 
     /// This program's file; in tests, the program that lies beside them.
     private static func program() throws -> String {
-        let own = try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")
-        let near = own.split(separator: "/").dropLast().map(String.init)
         // The tests' file may lie one folder deeper than the programs.
-        let folders = [near, near.dropLast()].map { "/" + $0.joined(separator: "/") }
-        let programs = [own] + folders.map { $0 + "/magpie-bench" }
-        guard
-            let found = programs.first(where: {
-                $0.hasSuffix("/magpie-bench") && FileManager.default.isExecutableFile(atPath: $0)
-            })
-        else { throw UsageError("there is no magpie-bench beside \(own)") }
+        let programs = ["/magpie-bench", "/../magpie-bench"].map { Files.programDirectory + $0 }
+        guard let found = programs.first(where: FileManager.default.isExecutableFile) else {
+            throw UsageError("there is no magpie-bench beside \(Files.program.path)")
+        }
         return found
     }
 }

@@ -1,0 +1,45 @@
+import Foundation
+
+/// Whole files and scratch directories.
+enum Files {
+    /// This program.
+    static let program = URL(fileURLWithPath: "/proc/self/exe").resolvingSymlinksInPath()
+    static let programDirectory = program.deletingLastPathComponent().path
+
+    /// A log or one of the kernel's files; empty if it cannot be read.
+    static func text(_ path: String) -> String {
+        String(decoding: FileManager.default.contents(atPath: path) ?? Data(), as: UTF8.self)
+    }
+
+    /// The lines of ``text(_:)`` that are not empty.
+    static func lines(_ path: String) -> [Substring] { text(path).split(separator: "\n") }
+
+    static func read(_ path: String) throws(UsageError) -> Data {
+        guard let data = FileManager.default.contents(atPath: path) else {
+            throw UsageError("cannot read \(path)")
+        }
+        return data
+    }
+
+    static func write(_ text: String, to path: String) throws(UsageError) {
+        guard FileManager.default.createFile(atPath: path, contents: Data(text.utf8)) else {
+            throw UsageError("cannot write \(path)")
+        }
+    }
+
+    /// Writes a setting of this process in /proc/self, if the kernel allows it.
+    static func setProcessOption(_ name: String, to value: String) {
+        guard let file = fopen("/proc/self/" + name, "w") else { return }
+        fputs(value, file)
+        fclose(file)
+    }
+
+    /// Creates a directory and those above it, and returns its path.
+    static func makeDirectory(_ path: String) throws -> String {
+        try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
+        return path
+    }
+
+    /// Removes a file or directory if it exists.
+    static func remove(_ path: String) { try? FileManager.default.removeItem(atPath: path) }
+}
