@@ -105,7 +105,7 @@
             let budget = MemoryBudget.standard
             let log = place + ".log"
             let before = Meter.cpuSeconds(of: RUSAGE_CHILDREN)
-            let process = try ServerProcess(
+            let process = try ChildProcess(
                 Self.program,
                 [
                     "--benchmarks=\(benchmarks)", "--db=\(place)", "--num=\(scale.keys)",

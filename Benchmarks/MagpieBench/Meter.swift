@@ -1,6 +1,5 @@
 import Foundation
 import Glibc
-import Platform
 
 /// What a stretch of work cost the process.
 struct Meter {
@@ -167,7 +166,7 @@ enum Quiet {
         var times = 0
         while times < 10 {
             times = isQuiet() ? times + 1 : 0
-            _ = Latch(1).wait(.milliseconds(5))
+            Pause.milliseconds(5)
         }
     }
 
@@ -176,7 +175,7 @@ enum Quiet {
         var times = 0
         var last = Meter.cpuSeconds()
         while times < 3 {
-            _ = Latch(1).wait(.milliseconds(50))
+            Pause.milliseconds(50)
             let now = Meter.cpuSeconds()
             times = now - last < 0.002 ? times + 1 : 0
             last = now

@@ -54,18 +54,14 @@ enum PeerProgram {
     }
 
     /// The first line that a program says of its version.
-    static func version(_ path: String) -> String {
-        let process = Process()
+    static func version(_ path: String, log: String) -> String {
         let pipe = Pipe()
-        process.executableURL = URL(fileURLWithPath: path)
-        process.arguments = ["--version"]
-        process.standardOutput = pipe
-        process.standardError = FileHandle.nullDevice
-        guard (try? process.run()) != nil else { return "unknown" }
-        let text = String(
-            decoding: pipe.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
-        process.waitUntilExit()
-        return text.split(separator: "\n").first.map(String.init) ?? "unknown"
+        guard let process = try? ChildProcess(path, ["--version"], log: log, pipe: pipe) else {
+            return "unknown"
+        }
+        let text = String(decoding: pipe.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
+        process.wait()
+        return String(text.split(separator: "\n").first ?? "unknown")
     }
 }
 

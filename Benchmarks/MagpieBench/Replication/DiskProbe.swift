@@ -10,25 +10,14 @@ enum DiskProbe {
     /// Syncs a second of each of `count` processes that run at the same time.
     static func perform(processes count: Int, directory: String, seconds: Double) throws -> [Double]
     {
-        var running: [(Process, Pipe)] = []
-        for number in 0..<count {
-            let (process, pipe) = (Process(), Pipe())
-            process.executableURL = URL(fileURLWithPath: "/proc/self/exe")
-                .resolvingSymlinksInPath()
-            process.arguments = [
-                "disk-probe", "--file", "\(directory)/probe-\(number)-of-\(count)", "--seconds",
-                "\(seconds)",
-            ]
-            process.standardOutput = pipe
-            try process.run()
-            running.append((process, pipe))
+        let running = try (0..<count).map { number in
+            let file = "\(directory)/probe-\(number)-of-\(count)"
+            let arguments = ["disk-probe", "--file", file, "--seconds", "\(seconds)"]
+            return try ChildProcess(Files.program.path, arguments, log: file + ".log")
         }
-        return try running.map { process, pipe in
-            let text = String(
-                decoding: pipe.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
-            process.waitUntilExit()
-            guard let rate = Double(text.trimmingCharacters(in: .whitespacesAndNewlines)) else {
-                throw EngineError("the probe of the disk failed in \(directory)")
+        return try running.map { process in
+            guard process.wait() == 0, let rate = Double(process.lastWords) else {
+                throw EngineError("the disk probe failed in \(directory): \(process.lastWords)")
             }
             return rate
         }

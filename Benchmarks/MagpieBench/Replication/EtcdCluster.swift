@@ -9,7 +9,7 @@ import NIOCore
 final class EtcdCluster: ReplicaCluster, @unchecked Sendable {
     let engine = ReplicationEngine.etcd
     private let setting: ClusterSetting
-    private var processes: [ServerProcess] = []
+    private var processes: [ChildProcess] = []
     private var home = 0
 
     init(_ setting: ClusterSetting) { self.setting = setting }
@@ -30,7 +30,7 @@ final class EtcdCluster: ReplicaCluster, @unchecked Sendable {
             let client = "http://127.0.0.1:\(port(number))"
             let peer = "http://127.0.0.1:\(peerPort(number))"
             processes.append(
-                try ServerProcess(
+                try ChildProcess(
                     setting.program,
                     [
                         "--name", "n\(number)", "--data-dir", "\(root)/n\(number)",

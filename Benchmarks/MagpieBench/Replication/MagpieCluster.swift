@@ -13,7 +13,7 @@ import WireProtocol
 final class MagpieCluster: ReplicaCluster, @unchecked Sendable {
     let engine = ReplicationEngine.magpie
     private let setting: ClusterSetting
-    private var process: ServerProcess?
+    private var process: ChildProcess?
     private(set) var servers: [Int32] = []
     private var users: [MagpieLink.User] = []
 
@@ -41,7 +41,7 @@ final class MagpieCluster: ReplicaCluster, @unchecked Sendable {
     func start() throws {
         let root = try Files.makeDirectory(setting.directory)
         let data = "\(root)/data"
-        let process = try ServerProcess(
+        let process = try ChildProcess(
             setting.program,
             [
                 "cluster", "--nodes", "\(ClusterSetting.servers)", "--data", data, "--port",

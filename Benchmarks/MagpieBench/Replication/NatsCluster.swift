@@ -9,7 +9,7 @@ import NIOCore
 final class NatsCluster: ReplicaCluster, @unchecked Sendable {
     let engine: ReplicationEngine
     private let setting: ClusterSetting
-    private var processes: [ServerProcess] = []
+    private var processes: [ChildProcess] = []
     private var home = 0
 
     init(_ engine: ReplicationEngine, _ setting: ClusterSetting) {
@@ -50,7 +50,7 @@ final class NatsCluster: ReplicaCluster, @unchecked Sendable {
             let file = "\(root)/n\(number).conf"
             try text.write(toFile: file, atomically: true, encoding: .utf8)
             processes.append(
-                try ServerProcess(setting.program, ["-c", file], log: "\(root)/n\(number).log"))
+                try ChildProcess(setting.program, ["-c", file], log: "\(root)/n\(number).log"))
         }
         for stream in streams {
             let isMade = Pause.until(40) { (try? make(stream)) == true }

@@ -117,7 +117,7 @@ struct ReplicationCommand: ParsableCommand {
             repetitions: repetitions, seconds: seconds, warmUp: warmUp, kills: kills,
             connections: connections, conversations: conversations, members: members,
             streams: natsStreams, directory: root, port: port)
-        var setup = makeSetup(programs)
+        var setup = makeSetup(programs, in: root)
         setup.syncsPerSecondAlone = try DiskProbe.perform(
             processes: 1, directory: root, seconds: 2)
         setup.syncsPerSecondOfThree = try DiskProbe.perform(
@@ -147,11 +147,13 @@ struct ReplicationCommand: ParsableCommand {
         return Files.programDirectory
     }
 
-    private func makeSetup(_ programs: [ReplicationEngine: String]) -> ReplicationSetup {
+    private func makeSetup(_ programs: [ReplicationEngine: String], in root: String)
+        -> ReplicationSetup
+    {
         var versions: [String: String] = [:]
         var settings: [String: String] = [:]
         for (engine, path) in programs {
-            versions[engine.rawValue] = PeerProgram.version(path)
+            versions[engine.rawValue] = PeerProgram.version(path, log: "\(root)/\(engine).version")
             let connections = connections ?? engine.connections
             let text =
                 switch engine {

@@ -1,6 +1,5 @@
 import Foundation
 import Glibc
-import Platform
 
 /// Search engines of the comparison, in the order of the columns.
 enum SearchEngineKind: String, CaseIterable, Codable, Sendable {
@@ -56,24 +55,15 @@ enum DriverProcess {
     static func run(
         _ command: [String], log: String, seconds: Int, _ hear: (DriverRecord) throws -> Void
     ) throws -> Bool {
-        guard FileManager.default.createFile(atPath: log, contents: nil),
-            let errors = FileHandle(forWritingAtPath: log)
-        else { throw EngineError("\(log) cannot be written") }
-        let process = Process()
         let pipe = Pipe()
-        process.executableURL = URL(fileURLWithPath: command[0])
-        process.arguments = Array(command.dropFirst())
-        process.standardInput = FileHandle.nullDevice
-        process.standardOutput = pipe
-        process.standardError = errors
-        try process.run()
-        defer { if process.isRunning { end(process) } }
+        let process = try ChildProcess(command[0], Array(command[1...]), log: log, pipe: pipe)
+        // A polite signal may be blocked: a child has the mask of the thread that started it.
+        defer { process.kill() }
         var rest = Data()
         let decoder = JSONDecoder()
         let deadline = Meter.now() &+ UInt64(seconds) * 1_000_000_000
         while true {
             guard isReadable(pipe.fileHandleForReading.fileDescriptor, until: deadline) else {
-                end(process)
                 return false
             }
             let data = pipe.fileHandleForReading.availableData
@@ -91,23 +81,14 @@ enum DriverProcess {
         }
         // Whoever has nothing to say any more ends soon.
         while process.isRunning {
-            if Meter.now() >= deadline {
-                end(process)
-                return false
-            }
-            _ = Latch(1).wait(.milliseconds(5))
+            if Meter.now() >= deadline { return false }
+            Pause.milliseconds(5)
         }
-        if process.terminationStatus != 0 {
+        if process.wait() != 0 {
             let words = Files.lines(log).suffix(3).joined(separator: "; ")
             throw EngineError("\(command.joined(separator: " ").prefix(120)) failed: \(words)")
         }
         return true
-    }
-
-    /// A polite signal may be blocked: a child has the mask of the thread that started it.
-    private static func end(_ process: Process) {
-        kill(process.processIdentifier, SIGKILL)
-        process.waitUntilExit()
     }
 
     /// Waits until something can be read; false when it is too late.

@@ -1,6 +1,5 @@
 import Bytes
 import Foundation
-import Glibc
 import Platform
 import Synchronization
 
@@ -109,25 +108,17 @@ enum Victim {
     static func loadAndKill(
         _ kind: EngineKind, _ directory: String, scale: Scale, seed: UInt64
     ) throws {
-        let process = try ServerProcess(
+        let process = try ChildProcess(
             try program(),
             [
                 "storage-victim", "--engine", kind.rawValue, "--data", directory,
                 "--messages", "\(scale.backlog)", "--conversations", "\(scale.conversations)",
                 "--seed", "\(seed)",
             ], log: directory + ".log")
-        defer { process.stop() }
-        let isReady = try Pause.until(600) {
-            if process.hasSaid(readyLine) { return true }
-            guard process.isRunning else {
-                throw EngineError("storage-victim ended: \(process.lastWords)")
-            }
-            return false
-        }
-        guard isReady else { throw EngineError("storage-victim is not ready after 600 s") }
-        kill(process.identifier, SIGKILL)
-        guard Pause.until(20, { !process.isRunning }) else {
-            throw EngineError("storage-victim outlives SIGKILL")
+        defer { process.kill() }
+        let isReady = Pause.until(600) { process.hasSaid(readyLine) || !process.isRunning }
+        guard isReady, process.isRunning else {
+            throw EngineError("storage-victim is not ready: \(process.lastWords)")
         }
     }
 

@@ -2,30 +2,35 @@ import Foundation
 import Glibc
 import Platform
 
-/// A server of the comparison as a process of its own.
-final class ServerProcess {
+/// A child process: a server, a search driver or a probe.
+final class ChildProcess {
     private let process = Process()
     private let log: String
 
-    /// Starts it; what it says goes to `log`.
-    init(_ path: String, _ arguments: [String], log: String, environment: [String: String] = [:])
-        throws
-    {
+    /// Starts it. It writes to `log`, except that standard output goes to `pipe` if there is one.
+    init(_ path: String, _ arguments: [String], log: String, pipe: Pipe? = nil) throws {
         self.log = log
         guard FileManager.default.createFile(atPath: log, contents: nil),
             let output = FileHandle(forWritingAtPath: log)
         else { throw EngineError("\(log) cannot be written") }
         process.executableURL = URL(fileURLWithPath: path)
         process.arguments = arguments
-        process.environment = ProcessInfo.processInfo.environment.merging(environment) { $1 }
         process.standardInput = FileHandle.nullDevice
         process.standardOutput = output
+        if let pipe { process.standardOutput = pipe }
         process.standardError = output
         try process.run()
     }
 
     var identifier: Int32 { process.processIdentifier }
     var isRunning: Bool { process.isRunning }
+
+    /// Waits for its end, and returns its exit code.
+    @discardableResult
+    func wait() -> Int32 {
+        if process.isRunning { process.waitUntilExit() }
+        return process.terminationStatus
+    }
 
     /// The last line that it said.
     var lastWords: Substring { Files.lines(log).last ?? "it said nothing" }
@@ -38,8 +43,13 @@ final class ServerProcess {
         guard process.isRunning else { return }
         process.terminate()
         for _ in 0..<400 where process.isRunning { Pause.milliseconds(50) }
-        if process.isRunning { kill(identifier, SIGKILL) }
-        process.waitUntilExit()
+        kill()
+    }
+
+    /// SIGKILL, if it still runs; returns when it has ended.
+    func kill() {
+        if process.isRunning { Glibc.kill(identifier, SIGKILL) }
+        wait()
     }
 }
 
