@@ -80,10 +80,8 @@ struct BenchResult: Codable, Sendable {
         peakSpaceAmplification = Self.median(of: runs, \.peakSpaceAmplification)
         blockReadsPerOperation = Self.median(of: runs, \.blockReadsPerOperation)
         stalls = Self.worst(runs.compactMap(\.stalls))
-        details = Dictionary(
-            uniqueKeysWithValues: Set(runs.flatMap(\.details.keys)).map { name in
-                (name, Self.median(runs.compactMap { $0.details[name] }))
-            })
+        details = Dictionary(grouping: runs.flatMap(\.details), by: \.key)
+            .mapValues { Self.median($0.map(\.value)) }
         peakRssBytes = UInt64(Self.median(runs.map { Double($0.peakRssBytes) }))
         durability = Self.durability(first.workload, first.engine)
         self.data = data
@@ -109,9 +107,6 @@ struct BenchResult: Codable, Sendable {
         return figures.isEmpty ? nil : median(figures)
     }
 
-    /// The object on one line.
-    func jsonLine() throws -> String { try JSONLine.of(self) }
-
     private static func durability(_ workload: Workload, _ engine: String) -> String {
         switch workload {
         case .chatAppend1, .chatAppend8, .chatAppend64, .bareFdatasync: "every commit synced"
@@ -127,13 +122,7 @@ struct BenchResult: Codable, Sendable {
         }
     }
 
-    static func median(_ values: [Double]) -> Double {
-        let sorted = values.sorted()
-        let middle = sorted.count / 2
-        if sorted.isEmpty { return 0 }
-        if sorted.count % 2 == 1 { return rounded(sorted[middle]) }
-        return rounded((sorted[middle - 1] + sorted[middle]) / 2)
-    }
+    static func median(_ values: [Double]) -> Double { rounded(values.median) }
 
     private static func rounded(_ value: Double) -> Double { (value * 1_000).rounded() / 1_000 }
 }

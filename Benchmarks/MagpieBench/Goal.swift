@@ -6,19 +6,11 @@ struct GoalResult: Codable, Equatable, Sendable {
     /// The figure that was reached; nil when something to compare with was not measured.
     let reached: String?
     let isReached: Bool?
-
-    /// One line.
-    var line: String {
-        guard let reached, let isReached else { return "goal \(goal), not measured" }
-        return "goal \(goal), reached \(reached)\(isReached ? "" : ": not reached")"
-    }
 }
 
 /// The goals of the storage rows, judged by results of one run of the benchmark.
 struct GoalResults {
     let results: [BenchResult]
-    /// Memory of the rows with the usual budget.
-    var budgetBytes = MemoryBudget.standard.bytes
 
     /// The rows whose goals come from `db_bench`: each at least even, half of them well ahead.
     static let plain: [Workload] = [
@@ -49,27 +41,27 @@ struct GoalResults {
     func of(_ workload: Workload) -> [GoalResult] {
         guard let own = result(workload, .magpie) else { return [] }
         var verdicts: [GoalResult] = []
-        if let goal = Self.ratio(workload) {
+        func add(_ goal: String, _ ratio: Double?, _ holds: (Double) -> Bool) {
             verdicts.append(
-                atLeast(workload, "\(Self.times(goal)) the best peer", goal, advantage(workload)))
+                GoalResult(
+                    workload: workload.rawValue, goal: goal,
+                    reached: ratio.map { Self.plain($0) + "x" }, isReached: ratio.map(holds)))
+        }
+        if let goal = Self.ratio(workload) {
+            add(">= \(goal)x the best peer", advantage(workload)) { $0 >= goal }
         }
         switch workload {
         case .chatAppend8, .chatAppend64:
-            verdicts.append(
-                atMost(
-                    workload, "<= 0.80x of the bytes that the thriftiest peer writes", 0.8,
-                    quotient(own.writeAmplification, least(workload, \.writeAmplification))))
+            let least = peers(workload).compactMap(\.writeAmplification).min()
+            let toPeer = quotient(own.writeAmplification, least)
+            add("<= 0.80x of the bytes that the thriftiest peer writes", toPeer) { $0 <= 0.8 }
             let logged = [EngineKind.rocksdb, .rocksdbTuned]
                 .compactMap { result(workload, $0)?.loggedAmplification }.min()
-            verdicts.append(
-                atMost(
-                    workload, "<= 0.50x of the bytes of RocksDB under a separate synced log", 0.5,
-                    quotient(own.writeAmplification, logged)))
+            let toLog = quotient(own.writeAmplification, logged)
+            add("<= 0.50x of the bytes of RocksDB under a separate synced log", toLog) { $0 <= 0.5 }
         case .chatAppend1:
             let disk = results.first { $0.workload == Workload.bareFdatasync.rawValue }?.value
-            verdicts.append(
-                atLeast(
-                    workload, ">= 0.9x of the bare fdatasync loop", 0.9, quotient(own.value, disk)))
+            add(">= 0.9x of the bare fdatasync loop", quotient(own.value, disk)) { $0 >= 0.9 }
         case .chatExpirySpace:
             let share = own.details["share back unasked"] ?? 0
             verdicts.append(
@@ -103,7 +95,7 @@ struct GoalResults {
         }
         let cold = Set([Workload.chatPageCold, .chatMixedCold].map(\.rawValue))
         if let most = own.filter({ !cold.contains($0.workload) }).map(\.peakRssBytes).max() {
-            let limit = Double(budgetBytes) * 1.15
+            let limit = Double(MemoryBudget.standard.bytes) * 1.15
             verdicts.append(
                 GoalResult(
                     workload: "all rows but the cold ones",
@@ -125,15 +117,12 @@ struct GoalResults {
         _ workload: Workload, isLowerBetter: Bool, _ figure: (BenchResult) -> Double
     ) -> Double? {
         guard let own = result(workload, .magpie).map(figure) else { return nil }
-        let peers = EngineKind.allCases.filter { $0 != .magpie }
-            .compactMap { result(workload, $0).map(figure) }
-        guard let best = isLowerBetter ? peers.min() : peers.max() else { return nil }
-        return isLowerBetter ? quotient(best, own) : quotient(own, best)
+        let others = peers(workload).map(figure)
+        return isLowerBetter ? quotient(others.min(), own) : quotient(own, others.max())
     }
 
-    private func least(_ workload: Workload, _ figure: (BenchResult) -> Double?) -> Double? {
-        EngineKind.allCases.filter { $0 != .magpie }
-            .compactMap { result(workload, $0).flatMap(figure) }.min()
+    private func peers(_ workload: Workload) -> [BenchResult] {
+        EngineKind.allCases.filter { $0 != .magpie }.compactMap { result(workload, $0) }
     }
 
     private func result(_ workload: Workload, _ engine: EngineKind) -> BenchResult? {
@@ -144,24 +133,6 @@ struct GoalResults {
         guard let left, let right, right > 0 else { return nil }
         return left / right
     }
-
-    private func atLeast(
-        _ workload: Workload, _ words: String, _ goal: Double, _ reached: Double?
-    ) -> GoalResult {
-        GoalResult(
-            workload: workload.rawValue, goal: words,
-            reached: reached.map { Self.plain($0) + "x" }, isReached: reached.map { $0 >= goal })
-    }
-
-    private func atMost(
-        _ workload: Workload, _ words: String, _ goal: Double, _ reached: Double?
-    ) -> GoalResult {
-        GoalResult(
-            workload: workload.rawValue, goal: words,
-            reached: reached.map { Self.plain($0) + "x" }, isReached: reached.map { $0 <= goal })
-    }
-
-    private static func times(_ goal: Double) -> String { ">= \(goal)x" }
 
     private static func plain(_ figure: Double) -> String {
         "\((figure * 100).rounded() / 100)"

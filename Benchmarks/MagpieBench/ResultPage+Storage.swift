@@ -2,17 +2,24 @@
 extension ResultPage {
     /// Plots and tables of a run.
     init(table: ResultTable, command: [String]) {
-        let verdicts = GoalResults(results: table.results)
+        let verdicts = table.verdicts
+        let ratios: [ResultPlots.Bar] = table.measured.map {
+            .init(label: $0.rawValue, ratio: verdicts.advantage($0), goal: GoalResults.ratio($0))
+        }
+        let costs: [ResultPlots.Bar] = table.measured.map {
+            let ratio = verdicts.advantage($0, isLowerBetter: true, \.cpuSecondsPerMillion)
+            return .init(label: $0.rawValue, ratio: ratio, goal: nil)
+        }
         self.init(
             title: "Magpie: storage benchmark", heading: "Storage beside RocksDB and LevelDB",
             summary: Self.summary(table, verdicts), command: command,
             plots: [
                 Plot(
                     title: "Against the best peer", note: Self.barsNote,
-                    svg: Self.ratios(table, verdicts)),
+                    svg: ResultPlots.bars(ratios)),
                 Plot(
                     title: "Processor time against the thriftiest peer", note: Self.cpuNote,
-                    svg: Self.costs(table, verdicts)),
+                    svg: ResultPlots.bars(costs)),
                 Plot(title: "Latency", note: Self.latencyNote, svg: Self.latencies(table)),
             ],
             sections: table.sections, setting: table.setting)
@@ -39,26 +46,6 @@ extension ResultPage {
             "\(ratios.count { $0 >= 1 }) rows won and \(ratios.count { $0 < 1 }) lost against the "
             + "best peer; \(judged.count { $0 }) of \(judged.count) goals reached. Only ratios "
             + "inside one run mean something."
-    }
-
-    /// How many times better than the best peer each row is, with its goal.
-    private static func ratios(_ table: ResultTable, _ verdicts: GoalResults) -> String {
-        ResultPlots.bars(
-            table.measured.compactMap { workload in
-                verdicts.advantage(workload).map {
-                    .init(label: workload.rawValue, ratio: $0, goal: GoalResults.ratio(workload))
-                }
-            })
-    }
-
-    /// The same of processor seconds.
-    private static func costs(_ table: ResultTable, _ verdicts: GoalResults) -> String {
-        ResultPlots.bars(
-            table.measured.compactMap { workload in
-                verdicts.advantage(workload, isLowerBetter: true, \.cpuSecondsPerMillion).map {
-                    .init(label: workload.rawValue, ratio: $0, goal: nil)
-                }
-            })
     }
 
     private static func latencies(_ table: ResultTable) -> String {

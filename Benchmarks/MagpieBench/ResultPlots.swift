@@ -52,7 +52,8 @@ enum ResultPlots {
     /// How many times better than others something is, and shall be.
     struct Bar {
         let label: String
-        let ratio: Double
+        /// Nil: not measured, and left out.
+        let ratio: Double?
         let goal: Double?
     }
 
@@ -66,6 +67,9 @@ enum ResultPlots {
 
     /// A bar to the right of 1 is a win, to the left a loss.
     static func bars(_ bars: [Bar]) -> String {
+        let bars = bars.compactMap { bar in
+            bar.ratio.map { (label: bar.label, ratio: $0, goal: bar.goal) }
+        }
         if bars.isEmpty { return "" }
         let axis = Axis(bars.flatMap { [$0.ratio, $0.goal ?? 1] } + [0.5, 2])
         let rowHeight = 24.0
@@ -135,11 +139,8 @@ enum ResultPlots {
     }
 
     private static func legend(_ ranges: [Range]) -> String {
-        var engines: [Range] = []
-        for range in ranges where !engines.contains(where: { $0.engine == range.engine }) {
-            engines.append(range)
-        }
-        engines.sort { $0.number < $1.number }
+        let engines = Dictionary(grouping: ranges, by: \.number).values.compactMap(\.first)
+            .sorted { $0.number < $1.number }
         var text = ""
         for (place, engine) in engines.enumerated() {
             let x = 8 + Double(place) * 150

@@ -9,6 +9,11 @@ struct ResultTable {
         /// Head first.
         let rows: [[String]]
         var notes: [String] = []
+
+        /// The text form, with an empty line at its end.
+        var lines: [String] {
+            [title, ""] + aligned(rows) + [""] + (notes.isEmpty ? [] : notes + [""])
+        }
     }
 
     let results: [BenchResult]
@@ -16,25 +21,17 @@ struct ResultTable {
     /// Where the data was, for the last lines.
     var fileSystem = ""
 
-    private static let noValue = "-"
+    static let noValue = "-"
+
+    var verdicts: GoalResults { GoalResults(results: results) }
 
     /// Everything, line by line.
-    var lines: [String] {
-        var lines: [String] = []
-        for section in sections {
-            lines += [section.title, ""]
-            lines += Self.aligned(section.rows)
-            if !section.notes.isEmpty { lines.append("") }
-            lines += section.notes
-            lines.append("")
-        }
-        return lines + setting
-    }
+    var lines: [String] { sections.flatMap(\.lines) + setting }
 
     /// All tables that have something to say.
     var sections: [Section] {
         let all = [
-            comparison, goals,
+            comparison, Self.goals(verdicts.all),
             Section(title: "Spread over the runs: least .. most", rows: table { spread($0) }),
             Section(
                 title: "Processor seconds per million operations",
@@ -71,23 +68,20 @@ struct ResultTable {
     // MARK: Tables
 
     private var comparison: Section {
-        let verdicts = GoalResults(results: results)
         var rows = [["workload", "unit"] + columns + ["magpie to best peer", "goal"]]
         for workload in measured {
             let cells = columns.map { name in
                 find(workload, name).map { Self.value($0) } ?? Self.noValue
             }
-            let ratio = verdicts.advantage(workload).map { ratio in
-                String(format: "%.2f", ratio) + (ratio < 1 ? " loss" : "")
-            }
+            let ratio = verdicts.advantage(workload)
             let goal = GoalResults.ratio(workload).map { goal -> String in
-                let isReached = verdicts.advantage(workload).map { $0 >= goal }
+                let isReached = ratio.map { $0 >= goal }
                 return String(format: "%.1f ", goal)
                     + (isReached.map { $0 ? "reached" : "missed" } ?? "not measured")
             }
             rows.append(
                 [workload.rawValue, workload.unit] + cells
-                    + [ratio ?? Self.noValue, goal ?? Self.noValue])
+                    + [Self.ratio(ratio), goal ?? Self.noValue])
         }
         let notes = [
             "Above 1 magpie is better, whatever the unit. us p99: at a fixed rate of arrivals,",
@@ -121,8 +115,8 @@ struct ResultTable {
         }
     }
 
-    private var goals: Section {
-        let rows = GoalResults(results: results).all.map { verdict in
+    static func goals(_ goals: [GoalResult]) -> Section {
+        let rows = goals.map { verdict in
             [
                 verdict.workload, verdict.goal, verdict.reached ?? Self.noValue,
                 verdict.isReached.map { $0 ? "reached" : "NOT reached" } ?? "not measured",
@@ -230,6 +224,13 @@ struct ResultTable {
 
     static func value(_ result: BenchResult) -> String {
         result.value == 0 ? "not reached" : figure(result.value, digits: 1)
+    }
+
+    /// A ratio on the wrong side of one is marked as a loss.
+    static func ratio(_ value: Double?, isLowerBetter: Bool = false) -> String {
+        guard let value else { return noValue }
+        let isLoss = isLowerBetter ? value > 1 : value < 1
+        return String(format: "%.2f", value) + (isLoss ? " loss" : "")
     }
 
     /// With decimals only where they say something.

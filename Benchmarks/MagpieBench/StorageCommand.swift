@@ -85,10 +85,8 @@ struct StorageCommand: ParsableCommand {
         let table = ResultTable(
             results: results, engines: kinds, fileSystem: Meter.fileSystem(data))
         if json {
-            for result in results { Terminal.out(try result.jsonLine()) }
-            for verdict in GoalResults(results: results).all {
-                Terminal.out(try JSONLine.of(verdict))
-            }
+            for result in results { Terminal.out(try JSONLine.of(result)) }
+            for verdict in table.verdicts.all { Terminal.out(try JSONLine.of(verdict)) }
         } else {
             for line in table.lines { Terminal.out(line) }
         }

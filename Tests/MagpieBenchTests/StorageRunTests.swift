@@ -25,7 +25,7 @@ import Testing
             #expect(result.maxUs >= result.p999Us, "\(result.workload)")
             let isDisk = result.workload == Workload.bareFdatasync.rawValue
             #expect(result.engine == (isDisk ? "disk" : engine.rawValue))
-            let line = try result.jsonLine()
+            let line = try JSONLine.of(result)
             let fields = try JSONSerialization.jsonObject(with: Data(line.utf8)) as? [String: Any]
             #expect(fields?["workload"] as? String == result.workload)
             #expect(!line.contains("\n"))
@@ -88,9 +88,10 @@ import Testing
             Self.result(.chatPage, .leveldb, operations: 100),
         ]
         let verdict = GoalResults(results: results).of(.chatPage).first
-        #expect(verdict?.line == "goal >= 2.0x the best peer, reached 1.4x: not reached")
+        #expect(verdict?.goal == ">= 2.0x the best peer")
+        #expect(verdict?.reached == "1.4x" && verdict?.isReached == false)
         let alone = GoalResults(results: [results[0]]).of(.chatPage).first
-        #expect(alone?.line == "goal >= 2.0x the best peer, not measured")
+        #expect(alone?.goal == verdict?.goal && alone?.reached == nil && alone?.isReached == nil)
         #expect(GoalResults(results: [results[1]]).of(.chatPage).isEmpty)
     }
 

@@ -1,5 +1,3 @@
-import Foundation
-
 /// A figure's median over the runs, with the least and the most.
 struct Spread: Codable, Sendable {
     let median: Double
@@ -9,19 +7,15 @@ struct Spread: Codable, Sendable {
     /// - Precondition: there is a value.
     init(_ values: [Double]) {
         precondition(!values.isEmpty, "a spread has values")
-        let sorted = values.sorted()
-        let middle = sorted.count / 2
-        median =
-            sorted.count % 2 == 1
-            ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2
-        min = sorted[0]
-        max = sorted[sorted.count - 1]
+        median = values.median
+        min = values.min() ?? 0
+        max = values.max() ?? 0
     }
 }
 
 /// A line of the results: one engine at one number of messages under way.
-struct LoadResult: Codable, Sendable {
-    let workload: String
+struct LoadResult: Encodable, Sendable {
+    let workload = "replicated-append"
     let engine: ReplicationEngine
     let inFlight: Int
     let durability: String
@@ -52,7 +46,6 @@ struct LoadResult: Codable, Sendable {
     /// - Precondition: there is a run, and all are of one engine and number.
     init(_ runs: [LoadMeasurement]) {
         precondition(!runs.isEmpty, "a result has a run")
-        workload = "replicated-append"
         engine = runs[0].engine
         inFlight = runs[0].inFlight
         durability = runs[0].engine.durability
@@ -75,10 +68,10 @@ struct LoadResult: Codable, Sendable {
 }
 
 /// A line of the results: one engine whose leader was killed.
-struct KillResult: Codable, Sendable {
-    let workload: String
+struct KillResult: Encodable, Sendable {
+    let workload = "kill-leader"
     let engine: ReplicationEngine
-    let inFlight: Int
+    let inFlight = ReplicationRun.killInFlight
     let runs: Int
     /// Seconds without an acknowledgement: the slot that waited longest.
     let longestWaitSeconds: Spread
@@ -94,9 +87,7 @@ struct KillResult: Codable, Sendable {
     /// - Precondition: there is a run, and all are of one engine.
     init(_ runs: [KillMeasurement]) {
         precondition(!runs.isEmpty, "a result has a run")
-        workload = "kill-leader"
         engine = runs[0].engine
-        inFlight = ReplicationRun.killInFlight
         self.runs = runs.count
         longestWaitSeconds = Spread(runs.map(\.slotGap))
         nobodyServedSeconds = Spread(runs.map(\.allGap))
@@ -155,11 +146,6 @@ struct ReplicationReport: Sendable {
 
     /// An object per line.
     func jsonLines() throws -> [String] {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        func line(_ value: some Encodable) throws -> String {
-            String(decoding: try encoder.encode(value), as: UTF8.self)
-        }
-        return try [line(setup)] + loads.map { try line($0) } + kills.map { try line($0) }
+        try [JSONLine.of(setup)] + loads.map(JSONLine.of) + kills.map(JSONLine.of)
     }
 }

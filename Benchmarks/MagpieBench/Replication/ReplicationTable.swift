@@ -11,18 +11,13 @@ struct ReplicationTable {
         }
     }
 
-    private var levels: [Int] {
-        report.loads.map(\.inFlight).reduce(into: []) { levels, level in
-            if !levels.contains(level) { levels.append(level) }
-        }
-    }
-
     /// All lines.
     var lines: [String] {
         var lines: [String] = head
         if !report.loads.isEmpty {
             lines += section(
-                "Acknowledged messages a second, median (least - most)", ratio: .rate
+                "Acknowledged messages a second, median (least - most)",
+                ratio: \.acknowledgedPerSecond
             ) {
                 spread($0.acknowledgedPerSecond)
             }
@@ -31,7 +26,8 @@ struct ReplicationTable {
                     .map { number($0.median) }.joined(separator: " / ")
             }
             lines += section(
-                "Processor seconds of the three servers per 1,000 messages", ratio: .cost
+                "Processor seconds of the three servers per 1,000 messages",
+                ratio: \.serverCPUSecondsPerThousand, isLowerBetter: true
             ) {
                 decimals($0.serverCPUSecondsPerThousand.median)
             }
@@ -76,41 +72,27 @@ struct ReplicationTable {
         return lines
     }
 
-    private enum Ratio {
-        case rate
-        case cost
-    }
-
     private func section(
-        _ title: String, ratio: Ratio? = nil, _ cell: (LoadResult) -> String
+        _ title: String, ratio: ((LoadResult) -> Spread)? = nil, isLowerBetter: Bool = false,
+        _ cell: (LoadResult) -> String
     ) -> [String] {
         let peers = ratio == nil ? [] : [ReplicationEngine.etcd, .nats].filter(engines.contains)
         var rows = [
             ["in flight"] + engines.map(\.rawValue) + peers.map { "magpie / \($0.rawValue)" }
         ]
-        for level in levels {
+        for level in report.loads.map(\.inFlight).distinct {
             func result(_ engine: ReplicationEngine) -> LoadResult? {
                 report.loads.first { $0.engine == engine && $0.inFlight == level }
             }
             var row = ["\(level)"] + engines.map { result($0).map(cell) ?? "-" }
             for peer in peers {
-                row.append(self.ratio(ratio, result(.magpie), result(peer)))
+                let both = [.magpie, peer].compactMap(result).compactMap { ratio?($0).median }
+                let value = both.count == 2 ? both[0] / both[1] : nil
+                row.append(ResultTable.ratio(value, isLowerBetter: isLowerBetter))
             }
             rows.append(row)
         }
         return ["", title, ""] + ResultTable.aligned(rows)
-    }
-
-    private func ratio(_ ratio: Ratio?, _ own: LoadResult?, _ peer: LoadResult?) -> String {
-        guard let ratio, let own, let peer else { return "-" }
-        let value =
-            switch ratio {
-            case .rate: own.acknowledgedPerSecond.median / peer.acknowledgedPerSecond.median
-            case .cost:
-                own.serverCPUSecondsPerThousand.median / peer.serverCPUSecondsPerThousand.median
-            }
-        let isLoss = ratio == .rate ? value < 1 : value > 1
-        return String(format: "%.2f", value) + (isLoss ? " loss" : "")
     }
 
     private var killSection: [String] {

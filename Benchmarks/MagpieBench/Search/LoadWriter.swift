@@ -49,11 +49,7 @@ struct LoadOutcome: Sendable {
 
     /// By name.
     var figures: [(name: String, value: Double)] {
-        let sorted = findable.sorted()
-        func milliseconds(_ share: Double) -> Double {
-            let place = Int((Double(sorted.count) * share).rounded(.up)) - 1
-            return sorted.isEmpty ? 0 : Double(sorted[max(0, place)]) / 1e6
-        }
+        let milliseconds = findable.sorted().map { Double($0) / 1e6 }.percentile
         return [
             ("events/s", seconds > 0 ? Double(findable.count) / seconds : 0),
             ("share of events taken", Double(findable.count) / Double(max(1, events))),

@@ -20,10 +20,14 @@ extension ResultPage {
                 let group = SearchResults.Group(state: state, order: order, filter: filter)
                 let cells = results.cells(of: group)
                 let name = group.words
+                let ratios: [ResultPlots.Bar] = cells.map {
+                    let ratio = results.ratio($0, to: .tantivy, \.netP50Us)
+                    return .init(label: $0.class.rawValue, ratio: ratio, goal: group.goal)
+                }
                 plots.append(
                     Plot(
                         title: "tantivy over Magpie, net p50: \(name)", note: Self.ratioNote,
-                        svg: Self.ratios(results, cells, SearchResults.goal(filter))))
+                        svg: ResultPlots.bars(ratios)))
                 plots.append(
                     Plot(
                         title: "Latency: \(name)", note: Self.spanNote,
@@ -35,7 +39,8 @@ extension ResultPage {
             heading: "Search beside tantivy, SQLite FTS5 and Xapian",
             summary: "\(judged.count { $0 }) of \(judged.count) goals reached. Only ratios inside "
                 + "one run mean something.",
-            command: command, plots: plots, sections: table.sections, setting: table.setting)
+            command: command, plots: plots, sections: table.sections(of: FilterKind.allCases),
+            setting: table.setting)
     }
 
     private static let ratioNote = """
@@ -54,25 +59,12 @@ extension ResultPage {
         call, logarithmic.
         """
 
-    private static func ratios(
-        _ results: SearchResults, _ cells: [SearchResults.Cell], _ goal: Double
-    ) -> String {
-        ResultPlots.bars(
-            cells.compactMap { cell in
-                results.ratio(cell, to: .tantivy, \.netP50Us).map {
-                    .init(label: cell.class.rawValue, ratio: $0, goal: goal)
-                }
-            })
-    }
-
     private static func groups(_ results: SearchResults, _ state: IndexState) -> String {
         ResultPlots.bars(
-            results.groups.filter { $0.state == state }.compactMap { group in
-                results.mean(group, to: .tantivy).map {
-                    .init(
-                        label: "\(group.order.rawValue), \(group.filter.rawValue)", ratio: $0,
-                        goal: SearchResults.goal(group.filter))
-                }
+            results.groups.filter { $0.state == state }.map { group in
+                .init(
+                    label: "\(group.order.rawValue), \(group.filter.rawValue)",
+                    ratio: results.mean(group, to: .tantivy), goal: group.goal)
             })
     }
 

@@ -144,11 +144,7 @@ struct SearchResults: Sendable {
     private static func result(
         _ engine: SearchEngineKind, _ cell: Cell, _ values: [Double], _ call: Double
     ) -> SearchResult {
-        let sorted = values.sorted()
-        func percentile(_ share: Double) -> Double {
-            let place = Int((Double(sorted.count) * share).rounded(.up)) - 1
-            return sorted[min(max(place, 0), sorted.count - 1)]
-        }
+        let percentile = values.sorted().percentile
         // Of a query that has no hits, all is the cost of the call.
         let isNet = engine != .magpie && cell.class != .noHit
         func net(_ us: Double) -> Double { isNet ? max(us - call, leastUs) : us }
@@ -157,7 +153,7 @@ struct SearchResults: Sendable {
             workload: "search", engine: engine, state: cell.state, class: cell.class,
             filter: cell.filter, order: cell.order, queries: values.count,
             p50Us: rounded(percentile(0.5)), p99Us: rounded(percentile(0.99)),
-            maxUs: rounded(sorted[sorted.count - 1]), netP50Us: rounded(net(percentile(0.5))),
+            maxUs: rounded(percentile(1)), netP50Us: rounded(net(percentile(0.5))),
             netP99Us: rounded(net(percentile(0.99))), callUs: rounded(call))
     }
 
@@ -196,6 +192,9 @@ struct SearchResults: Sendable {
         let filter: FilterKind
 
         var words: String { "\(state.rawValue), \(order.rawValue), \(filter.rawValue)" }
+
+        /// How many times faster than tantivy its cells shall be.
+        var goal: Double { filter.members == nil ? 1 : 2 }
     }
 
     /// Those that have cells, in the order of the tables.
@@ -223,9 +222,6 @@ struct SearchResults: Sendable {
     }
 
     // MARK: Goals
-
-    /// How many times faster than tantivy cells with a filter shall be.
-    static func goal(_ filter: FilterKind) -> Double { filter.members == nil ? 1 : 2 }
 
     /// All goals of the search table.
     var goals: [GoalResult] {
@@ -261,7 +257,7 @@ struct SearchResults: Sendable {
             }
         }
         guard let worst = ratios.min(by: { $0.1 < $1.1 }) else { return nil }
-        let goal = Self.goal(group.filter)
+        let goal = group.goal
         let reached = ratios.count { $0.1 >= goal }
         return GoalResult(
             workload: group.words,

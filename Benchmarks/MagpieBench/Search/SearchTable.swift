@@ -6,35 +6,16 @@ struct SearchTable {
     /// What was measured where, a line each.
     let setting: [String]
 
-    private static let noValue = "-"
-
     /// The text form: overviews, goals, and queries without a filter class by class.
-    var lines: [String] {
-        let short =
-            [goals, overview, spread, figures, components, checks] + latencies { $0 == .none }
-        var lines: [String] = []
-        for section in short where section.rows.count > 1 {
-            lines += [section.title, ""] + ResultTable.aligned(section.rows)
-            if !section.notes.isEmpty { lines.append("") }
-            lines += section.notes + [""]
-        }
-        return lines + setting
-    }
+    var lines: [String] { sections(of: [.none]).flatMap(\.lines) + setting }
 
-    /// Everything, for the page.
-    var sections: [ResultTable.Section] {
-        ([goals, overview, spread, figures, components, checks] + latencies { _ in true })
+    /// The overviews, then the classes of queries with these filters.
+    func sections(of filters: [FilterKind]) -> [ResultTable.Section] {
+        let goals = ResultTable.goals(results.goals)
+        let components = table("Bytes of the parts of the index", results.components, notes: [])
+        let latencies = results.groups.filter { filters.contains($0.filter) }.map(latency)
+        return ([goals, overview, spread, figures, components, checks] + latencies)
             .filter { $0.rows.count > 1 }
-    }
-
-    private var goals: ResultTable.Section {
-        let rows = results.goals.map { goal in
-            [
-                goal.workload, goal.goal, goal.reached ?? Self.noValue,
-                goal.isReached.map { $0 ? "reached" : "NOT reached" } ?? "not measured",
-            ]
-        }
-        return .init(title: "Goals", rows: [["row", "goal", "figure", "verdict"]] + rows)
     }
 
     /// Ratios of groups of classes.
@@ -45,7 +26,7 @@ struct SearchTable {
         for group in results.groups {
             let own = results.cells(of: group)
             let means = peers.map { peer in
-                results.mean(group, to: peer).map { Self.ratio($0) } ?? missing(peer)
+                results.mean(group, to: peer).map { ResultTable.ratio($0) } ?? missing(peer)
             }
             let lost = own.count { (results.ratioToBest($0, \.netP50Us) ?? .infinity) < 1 }
             rows.append([group.words, "\(own.count)"] + means + ["\(lost)"])
@@ -76,7 +57,7 @@ struct SearchTable {
 
     /// What stands where an engine has no figure.
     private func missing(_ engine: SearchEngineKind) -> String {
-        results.stopped.contains(engine) ? "stopped" : Self.noValue
+        results.stopped.contains(engine) ? "stopped" : ResultTable.noValue
     }
 
     private var figures: ResultTable.Section {
@@ -89,20 +70,12 @@ struct SearchTable {
             ])
     }
 
-    private var components: ResultTable.Section {
-        table("Bytes of the parts of the index", results.components, notes: [])
-    }
-
     private func table(
         _ title: String, _ figures: [SearchFigure], notes: [String]
     ) -> ResultTable.Section {
         var rows = [["state, figure"] + results.engines.map(\.rawValue)]
         for state in IndexState.allCases {
-            var names: [String] = []
-            for figure in figures where figure.state == state && !names.contains(figure.name) {
-                names.append(figure.name)
-            }
-            for name in names {
+            for name in figures.filter({ $0.state == state }).map(\.name).distinct {
                 let cells = results.engines.map { engine in
                     figures.first {
                         $0.engine == engine && $0.name == name && $0.state == state
@@ -132,13 +105,9 @@ struct SearchTable {
             ])
     }
 
-    private func latencies(_ isWanted: (FilterKind) -> Bool) -> [ResultTable.Section] {
-        results.groups.filter { isWanted($0.filter) }.map(latency)
-    }
-
     private func latency(_ group: SearchResults.Group) -> ResultTable.Section {
         let own = results.cells(of: group)
-        let goal = SearchResults.goal(group.filter)
+        let goal = group.goal
         var rows = [["class"] + results.engines.map(\.rawValue)]
         rows[0] += ["tantivy / magpie p50", "p99", "best / magpie p50", "goal"]
         for cell in own {
@@ -153,10 +122,9 @@ struct SearchTable {
                     String(format: "%.0f ", goal) + (min(middle, $0) >= goal ? "reached" : "missed")
                 }
             }
-            rows.append(
-                [cell.class.rawValue] + cells
-                    + [middle, high, results.ratioToBest(cell, \.netP50Us)].map(Self.ratio)
-                    + [verdict ?? Self.noValue])
+            let best = results.ratioToBest(cell, \.netP50Us)
+            let ratios = [middle, high, best].map { ResultTable.ratio($0) }
+            rows.append([cell.class.rawValue] + cells + ratios + [verdict ?? ResultTable.noValue])
         }
         let calls = results.engines.compactMap { engine in
             own.first.flatMap { results.result($0, engine) }.map {
@@ -174,8 +142,4 @@ struct SearchTable {
     }
 
     private static func us(_ value: Double) -> String { ResultTable.figure(value, digits: 1) }
-
-    private static func ratio(_ value: Double?) -> String {
-        value.map { String(format: "%.2f", $0) + ($0 < 1 ? " loss" : "") } ?? noValue
-    }
 }
