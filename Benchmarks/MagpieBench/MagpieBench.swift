@@ -69,6 +69,15 @@ enum Terminal {
     }
 }
 
+extension CaseIterable where Self: RawRepresentable<String> {
+    /// The engine that `--engines` calls `name`.
+    static func engine(named name: Substring) throws -> Self {
+        if let engine = Self(rawValue: String(name)) { return engine }
+        let known = allCases.map(\.rawValue).joined(separator: ", ")
+        throw UsageError("no engine '\(name)'; there are: \(known)")
+    }
+}
+
 /// A wish that cannot be fulfilled as it was put.
 struct UsageError: Error, CustomStringConvertible {
     let description: String

@@ -57,11 +57,11 @@ struct StorageCommand: ParsableCommand {
     var seed: UInt64 = 1
 
     func validate() throws {
-        do throws(UsageError) {
+        do {
             _ = try Workload.parse(workloads)
             _ = try EngineKind.parse(engines)
         } catch {
-            throw ValidationError(error.description)
+            throw ValidationError("\(error)")
         }
     }
 

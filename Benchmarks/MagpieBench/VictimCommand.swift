@@ -15,11 +15,8 @@ struct VictimCommand: ParsableCommand {
     @Option var seed: UInt64
 
     func run() throws {
-        guard let kind = EngineKind(rawValue: engine) else {
-            throw UsageError("no engine '\(engine)'")
-        }
         var job = VictimJob(command: self)
-        try kind.run(&job)
+        try EngineKind.engine(named: engine[...]).run(&job)
     }
 }
 

@@ -6,17 +6,9 @@ enum EngineKind: String, CaseIterable, Sendable {
     case leveldb
 
     /// The engines of a list after commas; `rocksdb` stands for both of its columns.
-    static func parse(_ text: String) throws(UsageError) -> [EngineKind] {
-        var named: Set<EngineKind> = []
-        for part in text.split(separator: ",", omittingEmptySubsequences: false) {
-            guard let kind = EngineKind(rawValue: String(part)) else {
-                throw UsageError(
-                    "no engine '\(part)'; there are: "
-                        + allCases.map(\.rawValue).joined(separator: ", "))
-            }
-            named.insert(kind)
-            if kind == .rocksdb { named.insert(.rocksdbTuned) }
-        }
+    static func parse(_ text: String) throws -> [EngineKind] {
+        var named = try text.split(separator: ",", omittingEmptySubsequences: false).map(engine)
+        if named.contains(.rocksdb) { named.append(.rocksdbTuned) }
         return allCases.filter(named.contains)
     }
 

@@ -65,15 +65,7 @@ enum ReplicationEngine: String, CaseIterable, Codable, Sendable {
     }
 
     /// Reads names after commas.
-    static func parse(_ list: String) throws(UsageError) -> [ReplicationEngine] {
-        var engines: [ReplicationEngine] = []
-        for name in list.split(separator: ",", omittingEmptySubsequences: false) {
-            guard let engine = ReplicationEngine(rawValue: String(name)) else {
-                let known = allCases.map(\.rawValue).joined(separator: ", ")
-                throw UsageError("--engines: \"\(name)\" is none of \(known)")
-            }
-            engines.append(engine)
-        }
-        return engines
+    static func parse(_ list: String) throws -> [ReplicationEngine] {
+        try list.split(separator: ",", omittingEmptySubsequences: false).map(engine)
     }
 }

@@ -76,11 +76,11 @@ struct ReplicationCommand: ParsableCommand {
     var json = false
 
     func validate() throws {
-        do throws(UsageError) {
+        do {
             _ = try ReplicationEngine.parse(engines)
             _ = try levels()
         } catch {
-            throw ValidationError(error.description)
+            throw ValidationError("\(error)")
         }
         let isPositive = seconds > 0 && warmUp >= 0 && (connections ?? 1) > 0 && conversations > 0
         guard isPositive, natsStreams > 0, repetitions >= 0, kills >= 0 else {

@@ -108,12 +108,12 @@ struct SearchCommand: ParsableCommand {
     var drivers: String?
 
     func validate() throws {
-        do throws(UsageError) {
+        do {
             _ = try SearchEngineKind.parse(engines)
             _ = try parsedStates()
             _ = try parsedSize()
         } catch {
-            throw ValidationError(error.description)
+            throw ValidationError("\(error)")
         }
         let numbers = [
             queries ?? 1, checks ?? 1, passes, budgetMs, batch, recompose ?? 1, runs,

@@ -18,15 +18,8 @@ enum SearchEngineKind: String, CaseIterable, Codable, Sendable {
         }
     }
 
-    static func parse(_ names: String) throws(UsageError) -> [SearchEngineKind] {
-        var kinds: [SearchEngineKind] = []
-        for name in names.split(separator: ",") {
-            guard let kind = SearchEngineKind(rawValue: String(name)) else {
-                let all = allCases.map(\.rawValue).joined(separator: ", ")
-                throw UsageError("no search engine '\(name)'; there are \(all)")
-            }
-            kinds.append(kind)
-        }
+    static func parse(_ names: String) throws -> [SearchEngineKind] {
+        let kinds = try names.split(separator: ",").map(engine)
         if kinds.isEmpty { throw UsageError("no engines") }
         return kinds
     }
