@@ -24,10 +24,8 @@ private final class Heard {
 /// A link on a channel without a socket.
 private struct Bench {
     let channel = EmbeddedChannel()
-    let heard: Heard
 
-    init(_ link: Link, _ heard: Heard) throws {
-        self.heard = heard
+    init(_ link: Link) throws {
         try channel.pipeline.syncOperations.addHandler(link)
         channel.pipeline.fireChannelActive()
         channel.embeddedEventLoop.run()
@@ -82,7 +80,7 @@ private struct Bench {
     func natsAnswers(step: Int) throws {
         let heard = Heard()
         let link = NatsLink(subjects: ["m0"], inbox: "_I", isDeduplicated: false) { heard.note($0) }
-        let bench = try Bench(link, heard)
+        let bench = try Bench(link)
         #expect(
             String(decoding: try bench.written(), as: UTF8.self).hasSuffix("SUB _I.* 1\r\nPING\r\n")
         )
@@ -100,11 +98,10 @@ private struct Bench {
     @Test("A message to NATS names its length, and its id when repeats are to be known")
     func natsMessages() throws {
         for isDeduplicated in [false, true] {
-            let heard = Heard()
             let link = NatsLink(subjects: ["m0"], inbox: "_I", isDeduplicated: isDeduplicated) {
-                heard.note($0)
+                _ in
             }
-            let bench = try Bench(link, heard)
+            let bench = try Bench(link)
             _ = try bench.written()
             link.send(0x2A)
             let body = String(decoding: Bodies.body(0x2A), as: UTF8.self)
@@ -123,7 +120,7 @@ private struct Bench {
     func etcdAnswers(step: Int) throws {
         let heard = Heard()
         let link = EtcdLink { heard.note($0) }
-        let bench = try Bench(link, heard)
+        let bench = try Bench(link)
         link.send(10)
         link.send(11)
         _ = try bench.written()
@@ -198,7 +195,7 @@ private final class ScriptedLink: Link {
             return .acknowledged(number)
         }
         let generator = LoadGenerator(
-            cluster, on: loop, options: .init(connections: 2, resendAfter: .seconds(10)), after: 0)
+            cluster, on: loop, connections: 2, resendAfter: .seconds(10), after: 0)
         var isOpen = false
         generator.open().assumeIsolated().whenSuccess { isOpen = true }
         loop.run()
@@ -233,22 +230,15 @@ private final class ScriptedLink: Link {
                 deviceFlushes: 0,
                 residentBytes: 0, errors: 0, reason: "")
         }
-        let setup = ReplicationSetup(
-            versions: [:], settings: [:], cpu: "", kernel: "", loadAverageBefore: 0,
-            loadAverageAfter: 0, syncsPerSecondAlone: [], syncsPerSecondOfThree: [],
-            bodyBytes: 300, repetitions: 3, seconds: 1, warmUpSeconds: 1)
-        let plan = ReplicationRun.Plan(
-            engines: [.magpie, .etcd], programs: [:], inFlight: [16], repetitions: 3, seconds: 1,
-            warmUp: 1, kills: 1, conversations: 1, members: 1, streams: 1, directory: "", port: 1)
         let kill = KillMeasurement(
             engine: .etcd, slotGap: 1.5, allGap: 1, sent: 10, unanswered: 0,
             verdict: Verdict(lost: 0, repeated: nil, method: "counted"))
         return ReplicationReport(
-            setup: setup,
+            setup: ReplicationSetup(repetitions: 3, seconds: 1, warmUpSeconds: 1),
             loads: [
                 load(.magpie, 500, cpu: 1), load(.magpie, 900, cpu: 1), load(.magpie, 700, cpu: 1),
                 load(.etcd, 1_400, cpu: 1),
-            ], kills: [kill], plan: plan)
+            ], kills: [kill])
     }
 
     @Test("A result is the median of its runs, and a ratio on the wrong side is called a loss")

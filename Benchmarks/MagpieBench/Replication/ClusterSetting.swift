@@ -10,18 +10,19 @@ struct ClusterSetting: Sendable {
     /// The first of the ports that it may use: the servers', with 1,000 more between the servers.
     let port: Int
     let connections: Int
-    /// Groups of each connection's user; Magpie alone.
-    let conversations: Int
-    /// Members of each group, the sender included; Magpie alone.
-    let members: Int
-    /// Streams that messages are dealt to; NATS alone.
-    let streams: Int
+    let options: ReplicationCommand
     /// Messages carry ids by which a repeat is recognised; NATS alone, the others cannot but do it.
     let isDeduplicated: Bool
     let loop: any EventLoop
 
     /// How many servers there are.
     static let servers = 3
+
+    /// Where clients reach a server; numbers wrap around.
+    func port(of server: Int) -> Int { port + server % Self.servers }
+
+    /// Where the other servers reach it.
+    func peerPort(of server: Int) -> Int { port(of: server) + 1_000 }
 }
 
 /// The programs of the peers.
@@ -65,42 +66,34 @@ enum PeerProgram {
     }
 }
 
-/// Holds a link while it is asked something.
-private final class LinkHolder {
-    var link: Link?
-}
-
 /// Single questions to a server, each over a connection of its own.
 enum Control {
     /// Asks once, on `loop`. `make` makes the link, `ask` asks when it is open.
     static func ask<Peer: Link>(
         port: Int, on loop: any EventLoop,
         _ make: @escaping @Sendable (@escaping (LinkEvent) -> Void) -> Peer,
-        _ ask:
-            @escaping @Sendable (Peer, @escaping (Result<ByteBuffer, ProtocolError>) -> Void) ->
-            Void
+        _ ask: @escaping @Sendable (Peer, @escaping Link.Answer) -> Void
     ) throws -> ByteBuffer {
         let promise = loop.makePromise(of: ByteBuffer.self)
         loop.execute {
-            let holder = LinkHolder()
+            var link: Peer?
             let limit = loop.assumeIsolated().scheduleTask(in: .seconds(5)) {
                 promise.fail(ProtocolError("no answer within 5 seconds"))
             }
-            let link = make { event in
+            link = make { event in
                 switch event {
                 case .opened:
-                    guard let link = holder.link as? Peer else { return }
+                    guard let link else { return }
                     ask(link) { promise.completeWith($0.mapError { $0 as any Error }) }
                 case .closed(let reason): promise.fail(ProtocolError(reason))
                 case .acknowledged, .refused: break
                 }
             }
-            holder.link = link
-            link.connect(port: port, on: loop)
+            link?.connect(port: port, on: loop)
             promise.futureResult.assumeIsolated().whenComplete { _ in
                 limit.cancel()
-                link.close()
-                holder.link = nil
+                link?.close()
+                link = nil
             }
         }
         return try promise.futureResult.wait()

@@ -1,5 +1,3 @@
-import Foundation
-import Glibc
 import NIOCore
 
 /// Three members of etcd. Connections go to the leader: on one machine that saves the
@@ -25,10 +23,10 @@ final class EtcdCluster: ReplicaCluster, @unchecked Sendable {
     func start() throws {
         let root = try Files.makeDirectory(setting.directory)
         let numbers = 0..<ClusterSetting.servers
-        let members = numbers.map { "n\($0)=http://127.0.0.1:\(peerPort($0))" }
+        let members = numbers.map { "n\($0)=http://127.0.0.1:\(setting.peerPort(of: $0))" }
         for number in numbers {
-            let client = "http://127.0.0.1:\(port(number))"
-            let peer = "http://127.0.0.1:\(peerPort(number))"
+            let client = "http://127.0.0.1:\(setting.port(of: number))"
+            let peer = "http://127.0.0.1:\(setting.peerPort(of: number))"
             processes.append(
                 try ChildProcess(
                     setting.program,
@@ -50,34 +48,18 @@ final class EtcdCluster: ReplicaCluster, @unchecked Sendable {
         home = try leader()
     }
 
-    private func port(_ number: Int) -> Int { setting.port + number }
-    private func peerPort(_ number: Int) -> Int { setting.port + 1_000 + number }
-
     func leader() throws -> Int {
         for number in 0..<ClusterSetting.servers where processes[number].isRunning {
-            let status = try status(number)
-            if status.member == status.leader, status.leader != 0 { return number }
+            // StatusResponse {header {member_id = 2} = 1, leader = 4}.
+            let status = try call(number, "/etcdserverpb.Maintenance/Status", ByteBuffer())
+            let member = status.field(1)?.bytes?.field(2)?.integer ?? 0
+            if member != 0, member == status.field(4)?.integer { return number }
         }
         throw EngineError("etcd has no leader")
     }
 
-    /// `StatusResponse {header {member_id = 2} = 1, leader = 4}`.
-    private func status(_ number: Int) throws -> (member: UInt64, leader: UInt64) {
-        var answer = try call(number, "/etcdserverpb.Maintenance/Status", ByteBuffer())
-        var (member, leader) = (UInt64(0), UInt64(0))
-        while let field = answer.readField() {
-            if field.number == 1, var header = field.bytes {
-                while let field = header.readField() {
-                    if field.number == 2 { member = field.integer ?? 0 }
-                }
-            }
-            if field.number == 4 { leader = field.integer ?? 0 }
-        }
-        return (member, leader)
-    }
-
     private func call(_ number: Int, _ path: String, _ message: ByteBuffer) throws -> ByteBuffer {
-        try Control.ask(port: port(number), on: setting.loop) {
+        try Control.ask(port: setting.port(of: number), on: setting.loop) {
             EtcdLink(report: $0)
         } _: { link, answer in
             link.call(path, message, answer)
@@ -88,7 +70,7 @@ final class EtcdCluster: ReplicaCluster, @unchecked Sendable {
         _ index: Int, attempt: Int, on loop: any EventLoop, report: @escaping (LinkEvent) -> Void
     ) -> Link {
         let link = EtcdLink(report: report)
-        link.connect(port: port((home + attempt) % ClusterSetting.servers), on: loop)
+        link.connect(port: setting.port(of: home + attempt), on: loop)
         return link
     }
 
@@ -98,11 +80,7 @@ final class EtcdCluster: ReplicaCluster, @unchecked Sendable {
         request.writeField(1, [0])
         request.writeField(2, [0])
         request.writeField(9, 1)
-        var answer = try call(survivor, "/etcdserverpb.KV/Range", request)
-        var count: UInt64 = 0
-        while let field = answer.readField() {
-            if field.number == 4 { count = field.integer ?? 0 }
-        }
+        let count = try call(survivor, "/etcdserverpb.KV/Range", request).field(4)?.integer ?? 0
         let missing = Int(last) - open.count - Int(count)
         return Verdict(
             lost: max(0, missing), repeated: nil,

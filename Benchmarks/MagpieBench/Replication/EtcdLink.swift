@@ -7,9 +7,6 @@ import NIOCore
 /// gRPC clients do. Heads of answers are not decoded: a unary call has succeeded when a
 /// message came before its trailers.
 final class EtcdLink: Link {
-    /// An answer to a call.
-    typealias Answer = (Result<ByteBuffer, ProtocolError>) -> Void
-
     private enum Frame {
         static let data: UInt8 = 0
         static let headers: UInt8 = 1

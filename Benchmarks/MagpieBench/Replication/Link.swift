@@ -20,6 +20,8 @@ enum LinkEvent {
 class Link: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
+    /// Receives the answer to a single call.
+    typealias Answer = (Result<ByteBuffer, ProtocolError>) -> Void
 
     /// Bytes that came and were not read yet.
     var input = ByteBuffer()
@@ -92,8 +94,7 @@ class Link: ChannelInboundHandler {
 
     private func end(_ reason: String) {
         tell(.closed(reason: reason))
-        isOver = true
-        context?.close(promise: nil)
+        close()
         context = nil
     }
 

@@ -9,13 +9,6 @@ import NIOCore
 ///
 /// All stored variables are touched on `loop` only; the constants are not changed.
 final class LoadGenerator: @unchecked Sendable {
-    /// How it behaves.
-    struct Options {
-        var connections: Int
-        /// After which silence a message is sent again.
-        var resendAfter: Duration
-    }
-
     /// What a window of time saw.
     struct Window: Sendable {
         var acknowledged = 0
@@ -47,7 +40,8 @@ final class LoadGenerator: @unchecked Sendable {
 
     private let cluster: any ReplicaCluster
     private let loop: any EventLoop
-    private let options: Options
+    /// After which silence a message is sent again.
+    private let resendAfter: Duration
     private var lines: [Line]
     private var messages: [UInt64: Message] = [:]
     private var isIssuing = false
@@ -62,16 +56,16 @@ final class LoadGenerator: @unchecked Sendable {
     /// The number of the last message that was made.
     private(set) var lastNumber: UInt64
 
-    /// `firstNumber` is that of the first message: numbers are not used twice in a cluster's life.
+    /// The first message follows `lastNumber`: numbers are not used twice in a cluster's life.
     init(
-        _ cluster: any ReplicaCluster, on loop: any EventLoop, options: Options,
-        after lastNumber: UInt64
+        _ cluster: any ReplicaCluster, on loop: any EventLoop, connections: Int,
+        resendAfter: Duration, after lastNumber: UInt64
     ) {
         self.cluster = cluster
         self.loop = loop
-        self.options = options
+        self.resendAfter = resendAfter
         self.lastNumber = lastNumber
-        lines = [Line](repeating: Line(), count: options.connections)
+        lines = [Line](repeating: Line(), count: connections)
     }
 
     // MARK: What a run asks for
@@ -172,10 +166,8 @@ final class LoadGenerator: @unchecked Sendable {
         }
         lastOfSlot[message.slot] = now
         lastOfAll = now
-        if window != nil {
-            window?.acknowledged += 1
-            window?.latencies.record(now &- message.firstSent)
-        }
+        window?.acknowledged += 1
+        window?.latencies.record(now &- message.firstSent)
         if isIssuing { issue(message.slot) } else { answerIfDrained() }
     }
 
@@ -201,7 +193,7 @@ final class LoadGenerator: @unchecked Sendable {
 
     private func resendSilent() {
         let now = Meter.now()
-        let limit = UInt64(options.resendAfter / .nanoseconds(1))
+        let limit = UInt64(resendAfter / .nanoseconds(1))
         let silent = messages.filter { now &- $0.value.lastSent > limit }.map(\.key)
         for number in silent.sorted() { resend(number) }
     }

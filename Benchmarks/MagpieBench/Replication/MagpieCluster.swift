@@ -27,8 +27,6 @@ final class MagpieCluster: ReplicaCluster, @unchecked Sendable {
         """
     }
 
-    private func port(_ number: Int) -> Int { setting.port + number }
-
     /// `cluster.json`, of which this is needed.
     private struct Index: Decodable {
         struct Node: Decodable {
@@ -63,7 +61,7 @@ final class MagpieCluster: ReplicaCluster, @unchecked Sendable {
     private static func populate(_ setting: ClusterSetting) async throws -> [MagpieLink.User] {
         let clients = clients(setting)
         var away: [UserID] = []
-        for number in 1..<max(1, setting.members) {
+        for number in 1..<max(1, setting.options.members) {
             away.append(try await register("away\(number)", clients[0]).session.user.id)
         }
         let others = away
@@ -73,7 +71,7 @@ final class MagpieCluster: ReplicaCluster, @unchecked Sendable {
                 group.addTask {
                     let answer = try await register("sender\(index)", api)
                     var conversations: [ConversationID] = []
-                    for _ in 0..<setting.conversations {
+                    for _ in 0..<setting.options.conversations {
                         let body = ChangeRequest.createGroup(members: others, title: "", cid: nil)
                         let view = try await api.createConversation(
                             body, token: answer.session.token)
@@ -119,7 +117,7 @@ final class MagpieCluster: ReplicaCluster, @unchecked Sendable {
     }
 
     func leader() throws -> Int {
-        guard let address = ServerAddress("http://127.0.0.1:\(port(0))") else {
+        guard let address = ServerAddress("http://127.0.0.1:\(setting.port)") else {
             throw EngineError("no address")
         }
         let loop = setting.loop
@@ -137,7 +135,7 @@ final class MagpieCluster: ReplicaCluster, @unchecked Sendable {
     func makeLink(
         _ index: Int, attempt: Int, on loop: any EventLoop, report: @escaping (LinkEvent) -> Void
     ) -> Link {
-        let port = port((index + attempt) % ClusterSetting.servers)
+        let port = setting.port(of: index + attempt)
         let link = MagpieLink(
             user: users[index], port: port, seed: UInt64(index << 16 | attempt), report: report)
         link.connect(port: port, on: loop)

@@ -1,5 +1,4 @@
 import Foundation
-import Glibc
 import NIOCore
 
 /// Three servers of NATS with JetStream, one or several streams of three replicas in files.
@@ -26,23 +25,21 @@ final class NatsCluster: ReplicaCluster, @unchecked Sendable {
         return "JetStream, \(many), 3 replicas, file storage, \(sync)"
     }
 
-    private var streams: [String] { (0..<setting.streams).map { "m\($0)" } }
-    private func port(_ number: Int) -> Int { setting.port + number }
-    private func routePort(_ number: Int) -> Int { setting.port + 1_000 + number }
+    private var streams: [String] { (0..<setting.options.natsStreams).map { "m\($0)" } }
 
     func start() throws {
         let root = try Files.makeDirectory(setting.directory)
         let numbers = 0..<ClusterSetting.servers
-        let routes = numbers.map { "nats://127.0.0.1:\(routePort($0))" }
+        let routes = numbers.map { "nats://127.0.0.1:\(setting.peerPort(of: $0))" }
         for number in numbers {
             let sync = engine == .nats ? "sync_interval: always" : ""
             let text = """
                 server_name: n\(number)
-                listen: 127.0.0.1:\(port(number))
+                listen: 127.0.0.1:\(setting.port(of: number))
                 jetstream { store_dir: "\(root)/n\(number)"; max_file_store: 64GB; \(sync) }
                 cluster {
                   name: bench
-                  listen: 127.0.0.1:\(routePort(number))
+                  listen: 127.0.0.1:\(setting.peerPort(of: number))
                   routes: [ \(routes.map { "\"\($0)\"" }.joined(separator: ", ")) ]
                 }
 
@@ -81,7 +78,7 @@ final class NatsCluster: ReplicaCluster, @unchecked Sendable {
     }
 
     private func ask(_ server: Int, _ subject: String, _ payload: String) throws -> Info {
-        let answer = try Control.ask(port: port(server), on: setting.loop) {
+        let answer = try Control.ask(port: setting.port(of: server), on: setting.loop) {
             NatsLink(subjects: ["none"], inbox: "_C", isDeduplicated: false, report: $0)
         } _: { link, answer in
             link.call(subject, payload, answer)
@@ -117,11 +114,11 @@ final class NatsCluster: ReplicaCluster, @unchecked Sendable {
     func makeLink(
         _ index: Int, attempt: Int, on loop: any EventLoop, report: @escaping (LinkEvent) -> Void
     ) -> Link {
-        let first = setting.streams == 1 ? home : index
+        let first = setting.options.natsStreams == 1 ? home : index
         let link = NatsLink(
             subjects: streams, inbox: "_I\(index)x\(attempt)",
             isDeduplicated: setting.isDeduplicated, report: report)
-        link.connect(port: port((first + attempt) % ClusterSetting.servers), on: loop)
+        link.connect(port: setting.port(of: first + attempt), on: loop)
         return link
     }
 

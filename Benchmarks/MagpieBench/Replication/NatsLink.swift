@@ -3,9 +3,6 @@ import NIOCore
 /// A connection to a NATS server, in its text protocol. A message is a publish with a reply
 /// subject; the stream answers there once a majority of its servers has stored it.
 final class NatsLink: Link {
-    /// An answer to a request.
-    typealias Answer = (Result<ByteBuffer, ProtocolError>) -> Void
-
     private let subjects: [[UInt8]]
     private let isDeduplicated: Bool
     private let inbox: [UInt8]

@@ -48,22 +48,21 @@ extension ByteBuffer {
         guard let key = readVarint(), key < 1 << 32 else { return nil }
         let number = Int(key >> 3)
         switch key & 7 {
-        case 0: return readVarint().map { ProtobufField(number: number, value: .number($0)) }
-        case 1:
-            return readInteger(endianness: .little, as: UInt64.self).map {
-                ProtobufField(number: number, value: .number($0))
-            }
+        case 0: return readVarint().map { ProtobufField(number: number, integer: $0) }
+        case 1: return readSlice(length: 8).map { _ in ProtobufField(number: number) }
         case 2:
             guard let count = readVarint(), count <= UInt64(readableBytes),
                 let slice = readSlice(length: Int(count))
             else { return nil }
-            return ProtobufField(number: number, value: .bytes(slice))
-        case 5:
-            return readInteger(endianness: .little, as: UInt32.self).map {
-                ProtobufField(number: number, value: .number(UInt64($0)))
-            }
+            return ProtobufField(number: number, bytes: slice)
+        case 5: return readSlice(length: 4).map { _ in ProtobufField(number: number) }
         default: return nil
         }
+    }
+
+    /// The first field of a message that has this number.
+    func field(_ number: Int) -> ProtobufField? {
+        sequence(state: self) { $0.readField() }.first { $0.number == number }
     }
 
     private mutating func readVarint() -> UInt64? {
@@ -77,25 +76,9 @@ extension ByteBuffer {
     }
 }
 
-/// A field of a protobuf message as it stands on the wire.
+/// A field of a protobuf message as it stands on the wire. Values of fixed width are skipped.
 struct ProtobufField {
-    enum Value {
-        case number(UInt64)
-        case bytes(ByteBuffer)
-    }
-
     let number: Int
-    let value: Value
-
-    /// Its number, when it is one.
-    var integer: UInt64? {
-        if case .number(let value) = value { return value }
-        return nil
-    }
-
-    /// Its bytes, when it has some.
-    var bytes: ByteBuffer? {
-        if case .bytes(let value) = value { return value }
-        return nil
-    }
+    var integer: UInt64?
+    var bytes: ByteBuffer?
 }

@@ -92,49 +92,39 @@ struct ReplicationCommand: ParsableCommand {
         }
     }
 
-    private func levels() throws(UsageError) -> [Int] {
-        var levels: [Int] = []
-        for text in inFlight.split(separator: ",", omittingEmptySubsequences: false) {
+    func levels() throws -> [Int] {
+        try inFlight.split(separator: ",", omittingEmptySubsequences: false).map { text in
             guard let level = Int(text), (1...100_000).contains(level) else {
                 throw UsageError("--in-flight: \"\(text)\" is no number from 1 to 100000")
             }
-            levels.append(level)
+            return level
         }
-        return levels
     }
 
     func run() throws {
         signal(SIGPIPE, SIG_IGN)
         let engines = try ReplicationEngine.parse(engines)
-        var programs: [ReplicationEngine: String] = [:]
-        for engine in engines {
-            programs[engine] = try PeerProgram.path(engine, given: given(engine))
-        }
+        let programs = try engines.map { ($0, try program($0)) }
         let root = try Files.makeDirectory(place + "/magpie-bench-\(getpid())")
         defer { Files.remove(root) }
-        let plan = ReplicationRun.Plan(
-            engines: engines, programs: programs, inFlight: try levels(),
-            repetitions: repetitions, seconds: seconds, warmUp: warmUp, kills: kills,
-            connections: connections, conversations: conversations, members: members,
-            streams: natsStreams, directory: root, port: port)
         var setup = makeSetup(programs, in: root)
         setup.syncsPerSecondAlone = try DiskProbe.perform(
             processes: 1, directory: root, seconds: 2)
         setup.syncsPerSecondOfThree = try DiskProbe.perform(
             processes: ClusterSetting.servers, directory: root, seconds: 2)
-        var run = ReplicationRun(plan)
-        let (loads, kills) = try run.perform()
+        let (loads, kills) = try ReplicationRun(self, in: root).perform()
         setup.loadAverageAfter = ServerMeter.loadAverage
-        let report = ReplicationReport(setup: setup, loads: loads, kills: kills, plan: plan)
+        let report = ReplicationReport(setup: setup, loads: loads, kills: kills)
         let lines = json ? try report.jsonLines() : ReplicationTable(report: report).lines
         for line in lines { Terminal.out(line) }
     }
 
-    private func given(_ engine: ReplicationEngine) -> String? {
+    /// The path of an engine's server.
+    func program(_ engine: ReplicationEngine) throws -> String {
         switch engine {
-        case .magpie: magpie
-        case .etcd: etcd
-        case .nats, .natsDefault: natsServer
+        case .magpie: try PeerProgram.path(engine, given: magpie)
+        case .etcd: try PeerProgram.path(engine, given: etcd)
+        case .nats, .natsDefault: try PeerProgram.path(engine, given: natsServer)
         }
     }
 
@@ -147,13 +137,14 @@ struct ReplicationCommand: ParsableCommand {
         return Files.programDirectory
     }
 
-    private func makeSetup(_ programs: [ReplicationEngine: String], in root: String)
+    private func makeSetup(_ programs: [(ReplicationEngine, String)], in root: String)
         -> ReplicationSetup
     {
-        var versions: [String: String] = [:]
-        var settings: [String: String] = [:]
+        var setup = ReplicationSetup(
+            repetitions: repetitions, seconds: seconds, warmUpSeconds: warmUp)
         for (engine, path) in programs {
-            versions[engine.rawValue] = PeerProgram.version(path, log: "\(root)/\(engine).version")
+            setup.versions[engine.rawValue] = PeerProgram.version(
+                path, log: "\(root)/\(engine).version")
             let connections = connections ?? engine.connections
             let text =
                 switch engine {
@@ -162,13 +153,8 @@ struct ReplicationCommand: ParsableCommand {
                 case .etcd: EtcdCluster.settings
                 case .nats, .natsDefault: NatsCluster.settings(engine, streams: natsStreams)
                 }
-            settings[engine.rawValue] = "\(text); at most \(connections) connections"
+            setup.settings[engine.rawValue] = "\(text); at most \(connections) connections"
         }
-        return ReplicationSetup(
-            versions: versions, settings: settings, cpu: Meter.processor,
-            kernel: Meter.kernel,
-            loadAverageBefore: ServerMeter.loadAverage, loadAverageAfter: 0,
-            syncsPerSecondAlone: [], syncsPerSecondOfThree: [], bodyBytes: Bodies.bytes,
-            repetitions: repetitions, seconds: seconds, warmUpSeconds: warmUp)
+        return setup
     }
 }

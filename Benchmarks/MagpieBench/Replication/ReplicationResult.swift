@@ -103,17 +103,17 @@ struct KillResult: Encodable, Sendable {
 /// The first line of the results: where and with what.
 struct ReplicationSetup: Codable, Sendable {
     var workload = "setup"
-    var versions: [String: String]
-    var settings: [String: String]
-    var cpu: String
-    var kernel: String
+    var versions: [String: String] = [:]
+    var settings: [String: String] = [:]
+    var cpu = Meter.processor
+    var kernel = Meter.kernel
     /// Of the last minute, before and after the run.
-    var loadAverageBefore: Double
-    var loadAverageAfter: Double
+    var loadAverageBefore = ServerMeter.loadAverage
+    var loadAverageAfter = 0.0
     /// Of one process alone, and of each of three at once.
-    var syncsPerSecondAlone: [Double]
-    var syncsPerSecondOfThree: [Double]
-    var bodyBytes: Int
+    var syncsPerSecondAlone: [Double] = []
+    var syncsPerSecondOfThree: [Double] = []
+    var bodyBytes = Bodies.bytes
     var repetitions: Int
     var seconds: Double
     var warmUpSeconds: Double
@@ -125,22 +125,17 @@ struct ReplicationReport: Sendable {
     let loads: [LoadResult]
     let kills: [KillResult]
 
-    init(
-        setup: ReplicationSetup, loads: [LoadMeasurement], kills: [KillMeasurement],
-        plan: ReplicationRun.Plan
-    ) {
+    /// Levels and engines keep the order in which they were first measured.
+    init(setup: ReplicationSetup, loads: [LoadMeasurement], kills: [KillMeasurement]) {
         self.setup = setup
-        var results: [LoadResult] = []
-        for inFlight in plan.inFlight {
-            for engine in plan.engines {
-                let own = loads.filter { $0.engine == engine && $0.inFlight == inFlight }
-                if !own.isEmpty { results.append(LoadResult(own)) }
+        self.loads = loads.map(\.inFlight).distinct.flatMap { inFlight in
+            let level = loads.filter { $0.inFlight == inFlight }
+            return level.map(\.engine).distinct.map { engine in
+                LoadResult(level.filter { $0.engine == engine })
             }
         }
-        self.loads = results
-        self.kills = plan.engines.compactMap { engine in
-            let own = kills.filter { $0.engine == engine }
-            return own.isEmpty ? nil : KillResult(own)
+        self.kills = kills.map(\.engine).distinct.map { engine in
+            KillResult(kills.filter { $0.engine == engine })
         }
     }
 

@@ -1,42 +1,31 @@
-import Foundation
 import Glibc
 import NIOCore
 import NIOPosix
+import Platform
 
 /// Runs the engines one after the other, in every repetition all of them: a slow minute of the
 /// machine hits all alike. Each time three fresh servers are started in an empty directory.
-struct ReplicationRun {
-    /// What is wanted.
-    struct Plan: Sendable {
-        var engines: [ReplicationEngine]
-        var programs: [ReplicationEngine: String]
-        var inFlight: [Int]
-        var repetitions: Int
-        var seconds: Double
-        var warmUp: Double
-        var kills: Int
-        /// Nil: what is best for each engine.
-        var connections: Int?
-        var conversations: Int
-        var members: Int
-        var streams: Int
-        var directory: String
-        var port: Int
-    }
-
+final class ReplicationRun {
     /// Messages under way when a leader is killed.
     static let killInFlight = 64
 
-    private let plan: Plan
+    private let options: ReplicationCommand
+    private let engines: [ReplicationEngine]
+    private let levels: [Int]
+    private let root: String
     private let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
     private var progress: Progress
     private var starts = 0
 
-    init(_ plan: Plan, isQuiet: Bool = false) {
-        self.plan = plan
+    /// The servers' data goes below `root`.
+    init(_ options: ReplicationCommand, in root: String) throws {
+        self.options = options
+        self.root = root
+        engines = try ReplicationEngine.parse(options.engines)
+        levels = try options.levels()
         progress = Progress(
-            steps: plan.repetitions * plan.engines.count * plan.inFlight.count
-                + plan.kills * Self.killed(plan.engines).count, isQuiet: isQuiet)
+            steps: options.repetitions * engines.count * levels.count
+                + options.kills * Self.killed(engines).count, isQuiet: false)
     }
 
     /// Engines whose leader is killed: that syncs are late shows only when power fails.
@@ -45,25 +34,20 @@ struct ReplicationRun {
     }
 
     /// Measures everything.
-    mutating func perform() throws -> (loads: [LoadMeasurement], kills: [KillMeasurement]) {
+    func perform() throws -> (loads: [LoadMeasurement], kills: [KillMeasurement]) {
         defer { try? group.syncShutdownGracefully() }
         var loads: [LoadMeasurement] = []
         var kills: [KillMeasurement] = []
-        for repetition in 0..<plan.repetitions {
+        for repetition in 0..<options.repetitions {
             // Another engine is first in each repetition.
-            for place in plan.engines.indices {
-                let engine = plan.engines[(place + repetition) % plan.engines.count]
-                loads += try withCluster(engine, isDeduplicated: false) { run, cluster, directory in
-                    try run.load(cluster, directory)
-                }
+            for place in engines.indices {
+                let engine = engines[(place + repetition) % engines.count]
+                loads += try withCluster(engine, isDeduplicated: false, load)
             }
         }
-        for _ in 0..<plan.kills {
-            for engine in Self.killed(plan.engines) {
-                kills.append(
-                    try withCluster(engine, isDeduplicated: true) { run, cluster, _ in
-                        try run.kill(cluster)
-                    })
+        for _ in 0..<options.kills {
+            for engine in Self.killed(engines) {
+                kills.append(try withCluster(engine, isDeduplicated: true, kill))
             }
         }
         progress.end()
@@ -72,19 +56,18 @@ struct ReplicationRun {
 
     // MARK: A cluster's life
 
-    private mutating func withCluster<Result>(
+    private func withCluster<Result>(
         _ engine: ReplicationEngine, isDeduplicated: Bool,
-        _ body: (inout ReplicationRun, any ReplicaCluster, String) throws -> Result
+        _ body: (any ReplicaCluster) throws -> Result
     ) throws -> Result {
         starts += 1
-        let directory = "\(plan.directory)/\(starts)-\(engine.rawValue)"
+        let directory = "\(root)/\(starts)-\(engine.rawValue)"
         let setting = ClusterSetting(
-            directory: directory, program: plan.programs[engine] ?? "",
+            directory: directory, program: try options.program(engine),
             // Not the ports of the last cluster: its connections may linger.
-            port: plan.port + starts % 100 * ClusterSetting.servers,
-            connections: plan.connections ?? engine.connections, conversations: plan.conversations,
-            members: plan.members, streams: plan.streams, isDeduplicated: isDeduplicated,
-            loop: group.any())
+            port: options.port + starts % 100 * ClusterSetting.servers,
+            connections: options.connections ?? engine.connections, options: options,
+            isDeduplicated: isDeduplicated, loop: group.any())
         let cluster: any ReplicaCluster =
             switch engine {
             case .magpie: MagpieCluster(setting)
@@ -97,18 +80,14 @@ struct ReplicationRun {
         }
         progress.note("starting \(engine.rawValue)")
         try cluster.start()
-        return try body(&self, cluster, directory)
+        return try body(cluster)
     }
 
     /// Waits for a future of the load generator, for so long.
     private func wait(_ future: EventLoopFuture<Void>, seconds: Int64) -> Bool {
-        let promise = group.any().makePromise(of: Bool.self)
-        let limit = group.any().scheduleTask(in: .seconds(seconds)) { promise.succeed(false) }
-        future.whenComplete { result in
-            limit.cancel()
-            if case .success = result { promise.succeed(true) } else { promise.succeed(false) }
-        }
-        return (try? promise.futureResult.wait()) ?? false
+        let latch = Latch(1)
+        future.whenSuccess { latch.countDown() }
+        return latch.wait(.seconds(seconds))
     }
 
     private func makeGenerator(
@@ -116,10 +95,8 @@ struct ReplicationRun {
     ) throws -> LoadGenerator {
         let generator = LoadGenerator(
             cluster, on: group.any(),
-            options: .init(
-                connections: min(plan.connections ?? cluster.engine.connections, inFlight),
-                resendAfter: resendAfter),
-            after: last)
+            connections: min(options.connections ?? cluster.engine.connections, inFlight),
+            resendAfter: resendAfter, after: last)
         guard wait(group.any().flatSubmit { generator.open() }, seconds: 20) else {
             throw EngineError("\(cluster.engine.rawValue): no connection within 20 s")
         }
@@ -128,25 +105,23 @@ struct ReplicationRun {
 
     // MARK: Load
 
-    private mutating func load(
-        _ cluster: any ReplicaCluster, _ directory: String
-    ) throws -> [LoadMeasurement] {
+    private func load(_ cluster: any ReplicaCluster) throws -> [LoadMeasurement] {
         let loop = group.any()
         var last: UInt64 = 0
         var all: [LoadMeasurement] = []
-        for inFlight in plan.inFlight {
+        for inFlight in levels {
             progress.step("\(cluster.engine.rawValue), \(inFlight) in flight")
             let generator = try makeGenerator(
                 cluster, inFlight: inFlight, after: last, resendAfter: .seconds(10))
             try loop.submit { generator.start(inFlight: inFlight) }.wait()
-            Pause.seconds(plan.warmUp)
-            let before = ServerMeter(servers: cluster.servers, directory: directory)
+            Pause.seconds(options.warmUp)
+            let before = ServerMeter(servers: cluster.servers, directory: root)
             let start = Meter.now()
             try loop.submit { generator.beginWindow() }.wait()
-            Pause.seconds(plan.seconds)
+            Pause.seconds(options.seconds)
             let window = try loop.submit { generator.endWindow() }.wait()
             let seconds = Double(Meter.now() &- start) / 1e9
-            let after = ServerMeter(servers: cluster.servers, directory: directory)
+            let after = ServerMeter(servers: cluster.servers, directory: root)
             let isDrained = wait(loop.flatSubmit { generator.drain() }, seconds: 60)
             last = try loop.submit {
                 generator.close()
@@ -177,7 +152,7 @@ struct ReplicationRun {
 
     // MARK: Kill
 
-    private mutating func kill(_ cluster: any ReplicaCluster) throws -> KillMeasurement {
+    private func kill(_ cluster: any ReplicaCluster) throws -> KillMeasurement {
         progress.step("\(cluster.engine.rawValue), kill -9 of the leader")
         let loop = group.any()
         let generator = try makeGenerator(
