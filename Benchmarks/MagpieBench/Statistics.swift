@@ -11,6 +11,19 @@ extension [Double] {
     }
 }
 
+extension Array {
+    /// The first index for whose element `holds`, which is false up to some index.
+    @inline(__always)
+    func partitioningIndex(_ holds: (Element) -> Bool) -> Int {
+        var (low, high) = (0, count)
+        while low < high {
+            let middle = (low + high) / 2
+            if holds(self[middle]) { high = middle } else { low = middle + 1 }
+        }
+        return low
+    }
+}
+
 extension Sequence where Element: Hashable {
     /// Each element once, in the order of first appearance.
     var distinct: [Element] {

@@ -15,6 +15,7 @@ import Testing
             .init(conversation: 0, sender: 1, timeMs: 3_000, text: 2),
             .init(conversation: 0, sender: 0, timeMs: 3_000, text: 3),
         ])
+    private let oracle = SearchOracle(TokenCorpus(small, seed: 1))
 
     @Test(
         "The scan finds what each kind of query asks for",
@@ -27,13 +28,11 @@ import Testing
             (.prefix, ["tr"], [3]), (.prefix, ["t"], [0, 1, 2, 3]),
         ] as [(WordOperator, [String], [UInt32])])
     func scan(op: WordOperator, words: [String], expected: [UInt32]) {
-        let oracle = SearchOracle(TokenCorpus(Self.small, seed: 1))
         #expect(oracle.matches(WordQuery(op: op, words: words)) == expected)
     }
 
     @Test("Filters let through what they name, newest first")
     func filters() {
-        let oracle = SearchOracle(TokenCorpus(Self.small, seed: 1))
         let all: [UInt32] = [0, 1, 2, 3]
         func newest(_ change: (inout BenchFilter) -> Void) -> [UInt32] {
             var filter = BenchFilter(kind: .none)
@@ -50,7 +49,6 @@ import Testing
 
     @Test("A rarer word, more occurrences and a shorter message score higher; a dead word nothing")
     func scores() {
-        let oracle = SearchOracle(TokenCorpus(Self.small, seed: 1))
         let two = oracle.scores(WordQuery(op: .word, words: ["two"]), [0, 1, 2])
         #expect(two[0] > two[1] && two[1] > two[2] && two[2] > 0)
         let three = oracle.scores(WordQuery(op: .word, words: ["three"]), [2])
@@ -75,8 +73,8 @@ import Testing
 
     @Test("The checksum of hits is the one that Python's zlib reckons")
     func checksum() {
-        #expect(HitChecksum([1, 2, 70_000]).value == 3449148903)
-        #expect(HitChecksum([]).value == 0)
+        #expect(hitChecksum([1, 2, 70_000]) == 3449148903)
+        #expect(hitChecksum([]) == 0)
     }
 
     @Test("Recomposed messages keep their texts, and say that they are synthetic")
@@ -109,9 +107,9 @@ import Testing
 }
 
 @Suite struct QueryDrawerTests {
-    private static let corpus = SearchCorpus(synthetic: 4_000, seed: 5)
+    private let oracle = SearchOracle(TokenCorpus(SearchCorpus(synthetic: 4_000, seed: 5), seed: 5))
 
-    private static func draw(_ oracle: SearchOracle, seed: UInt64) -> QuerySet {
+    private func draw(seed: UInt64) -> QuerySet {
         var drawer = QueryDrawer(
             oracle, texts: ["so see a.b-c then x@y.org"], count: 6, seed: seed)
         return drawer.draw()
@@ -119,16 +117,14 @@ import Testing
 
     @Test("The same seed draws the same queries, another one others")
     func repeats() throws {
-        let oracle = SearchOracle(TokenCorpus(Self.corpus, seed: 5))
-        let first = try JSONLine.of(Self.draw(oracle, seed: 7))
-        #expect(try JSONLine.of(Self.draw(oracle, seed: 7)) == first)
-        #expect(try JSONLine.of(Self.draw(oracle, seed: 8)) != first)
+        let first = try JSONLine.of(draw(seed: 7))
+        #expect(try JSONLine.of(draw(seed: 7)) == first)
+        #expect(try JSONLine.of(draw(seed: 8)) != first)
     }
 
     @Test("Each class holds the queries that its name promises")
     func classes() {
-        let oracle = SearchOracle(TokenCorpus(Self.corpus, seed: 5))
-        let set = Self.draw(oracle, seed: 7)
+        let set = draw(seed: 7)
         let drawn = Set(set.queries.map(\.class))
         #expect(drawn == Set(SearchClass.allCases).subtracting([.cjk1, .cjk2, .cjk4]))
         for query in set.queries where query.filterKind == .none {
@@ -152,8 +148,7 @@ import Testing
 
     @Test("Every class is asked with every filter, and filters hold what they are called")
     func filters() {
-        let oracle = SearchOracle(TokenCorpus(Self.corpus, seed: 5))
-        let set = Self.draw(oracle, seed: 7)
+        let set = draw(seed: 7)
         for kind in FilterKind.allCases {
             let own = set.queries.filter { $0.filterKind == kind }
             #expect(own.count * FilterKind.allCases.count == set.queries.count)
@@ -175,7 +170,6 @@ import Testing
 
     @Test("Hits are compared of all queries without a filter, of the others as many as asked for")
     func checked() {
-        let oracle = SearchOracle(TokenCorpus(Self.corpus, seed: 5))
         var drawer = QueryDrawer(oracle, texts: [], count: 6, checked: 2, seed: 7)
         var begun: [SearchClass] = []
         let set = drawer.draw { begun.append($0) }
@@ -205,7 +199,7 @@ import Testing
             load: WriteLoad(rate: 5_000, firstBatch: 0))
         let run = try SearchRun(
             SearchCorpus(synthetic: 1_500, seed: 9), queries: 2, writeSeconds: 1,
-            settings: settings, engines: [.magpie], drivers: "", environment: "")
+            settings: settings)
         var records: [DriverRecord] = []
         var driver = MagpieSearchDriver(run.settings) { records.append($0) }
         try driver.perform()
@@ -285,8 +279,7 @@ import Testing
         let checks = run.check(.tantivy, merged, run.expectations(), runs: 3)
         #expect(checks.allSatisfy { $0.wrong == 0 && $0.queries == 3 * run.set.queries.count })
 
-        var stopped = DriverRecord(.stopped)
-        stopped.reason = "xapian was ended after its limit"
+        let stopped = DriverRecord(kind: .stopped, reason: "xapian was ended after its limit")
         let about = records.filter { $0.kind == .about }
         var results = SearchResults(
             [(.magpie, records), (.tantivy, merged), (.xapian, about + [stopped])], run.set,
@@ -311,8 +304,7 @@ import Testing
             if record.kind == .call { record.us = 1 }
             return record
         }
-        var skipped = DriverRecord(.skipped)
-        skipped.reason = "xapian is not measured"
+        let skipped = DriverRecord(kind: .skipped, reason: "xapian is not measured")
         let results = SearchResults(
             [(.magpie, records), (.tantivy, peer), (.xapian, [skipped])], run.set, checks: [])
         #expect(results.engines == [.magpie, .tantivy] && results.skipped.count == 1)

@@ -31,11 +31,6 @@ struct DriverRecord: Codable, Equatable, Sendable {
     var version: String?
     var settings: String?
     var reason: String?
-
-    init(_ kind: Kind, state: IndexState? = nil) {
-        self.kind = kind
-        self.state = state
-    }
 }
 
 extension [[DriverRecord]] {
@@ -93,17 +88,14 @@ struct WriteLoad: Sendable {
     /// Filters and orders that are searched meanwhile.
     static let filters: [FilterKind] = [.none, .small, .members500]
     static let orders: [HitOrder] = [.newest10, .relevance10]
+}
 
+extension WriteLoad {
     /// A load of about so many seconds at the end of a corpus, at most its second half.
     init(rate: Int, seconds: Int, documents: Int, batch: Int) {
         self.rate = rate
         let batches = (documents + batch - 1) / batch
         firstBatch = max(batches / 2, batches - max(1, rate * seconds / batch))
-    }
-
-    init(rate: Int, firstBatch: Int) {
-        self.rate = rate
-        self.firstBatch = firstBatch
     }
 }
 

@@ -7,8 +7,6 @@ import SearchIndex
 struct MagpieSearchDriver {
     let settings: DriverSettings
     let emit: (DriverRecord) throws -> Void
-    /// Numbers of the documents: hits are told by them.
-    private var numbers: [DocumentKey: UInt32] = [:]
     private var queries = QuerySet()
 
     static let tokens = TokenVersion(
@@ -21,28 +19,22 @@ struct MagpieSearchDriver {
 
     /// All stages.
     mutating func perform() throws {
-        var about = DriverRecord(.about)
-        about.version = "magpie \(Versions.magpie)"
-        about.settings =
+        let version = "magpie \(Versions.magpie)"
+        let setup =
             "\(DriverSettings.buildBytes >> 20) MiB to build in; every commit synced; merges on "
             + "the same thread; queries are prebuilt expressions, hits are identifiers"
-        try emit(about)
+        try emit(DriverRecord(kind: .about, version: version, settings: setup))
         if settings.states.contains(.one) { try performOne() }
         if settings.states.contains(.natural) { try performNatural() }
         if settings.states.contains(.writing) { try performWriting() }
     }
 
     private func stage(_ name: String) throws {
-        var record = DriverRecord(.stage)
-        record.name = name
-        try emit(record)
+        try emit(DriverRecord(kind: .stage, name: name))
     }
 
     private func figure(_ state: IndexState, _ name: String, _ value: Double) throws {
-        var record = DriverRecord(.figure, state: state)
-        record.name = name
-        record.value = value
-        try emit(record)
+        try emit(DriverRecord(kind: .figure, state: state, name: name, value: value))
     }
 
     private func open(_ directory: String) throws -> SearchStore {
@@ -104,7 +96,7 @@ struct MagpieSearchDriver {
         let start = Meter.now()
         let store = try open(directory)
         if let query = queries.queries.first {
-            _ = try store.snapshot.search(request(query, .newest10, filters()))
+            _ = try store.snapshot.search(SearchRequests.request(query, .newest10, filters()))
         }
         try figure(.one, "cold open ms", Double(Meter.now() - start) / 1e6)
         return store
@@ -123,10 +115,7 @@ struct MagpieSearchDriver {
             }
         }
         for (name, bytes) in sizes.sorted(by: { $0.key < $1.key }) {
-            var record = DriverRecord(.component, state: state)
-            record.name = name
-            record.value = Double(bytes)
-            try emit(record)
+            try emit(DriverRecord(kind: .component, state: state, name: name, value: Double(bytes)))
         }
         try figure(
             state, "bytes/message",
@@ -189,28 +178,23 @@ struct MagpieSearchDriver {
         var tasks: [SearchTask] = []
         for query in queries.queries where WriteLoad.filters.contains(query.filterKind) {
             for order in WriteLoad.orders {
-                tasks.append(
-                    SearchTask(
-                        id: query.id, order: order, request: request(query, order, filters)))
+                let request = SearchRequests.request(query, order, filters)
+                tasks.append(SearchTask(id: query.id, order: order, request: request))
             }
         }
         let writer = LoadWriter(
             consume store, try LoadEvents(documents, changes, settings), settings)
-        let samples = try SearchTasks(tasks, settings: settings).measure(beside: writer)
+        let samples = try SearchTasks(tasks: tasks, settings: settings).measure(beside: writer)
         for (task, samples) in zip(tasks, samples) {
-            var record = DriverRecord(.load, state: .writing)
-            record.id = task.id
-            record.order = task.order
-            record.samples = samples
-            try emit(record)
+            try emit(
+                DriverRecord(
+                    kind: .load, state: .writing, id: task.id, order: task.order, samples: samples))
         }
         let outcome = try writer.outcome.wait().get()
         for (name, value) in outcome.figures { try figure(.writing, name, value) }
         try stage("check writing")
-        try loadNumbers()
         // An engine that was too slow holds less than the scan knows.
         if outcome.isWhole { _ = try check(.writing, outcome.snapshot) }
-        numbers = [:]
         try calls(.writing, outcome.snapshot)
     }
 
@@ -249,57 +233,44 @@ struct MagpieSearchDriver {
 
     private func filters() -> [SearchFilter] { queries.filters.map(SearchRequests.filter) }
 
-    private func request(
-        _ query: BenchQuery, _ order: HitOrder, _ filters: [SearchFilter]
-    ) -> SearchRequest {
-        SearchRequests.request(query, order, filters)
-    }
-
-    private mutating func search(_ state: IndexState, _ snapshot: SearchSnapshot) throws {
+    private func search(_ state: IndexState, _ snapshot: SearchSnapshot) throws {
         try stage("check \(state.rawValue)")
-        try loadNumbers()
         let tasks = try check(state, snapshot)
-        numbers = [:]
         try stage("measure \(state.rawValue)")
-        try SearchTasks(tasks, settings: settings).measure(snapshot) { task, us in
-            var record = DriverRecord(.time, state: state)
-            record.id = task.id
-            record.order = task.order
-            record.us = us
-            try emit(record)
+        try SearchTasks(tasks: tasks, settings: settings).measure(snapshot) { task, us in
+            try emit(
+                DriverRecord(kind: .time, state: state, id: task.id, order: task.order, us: us))
         }
         try calls(state, snapshot)
     }
 
     /// Tells the hits of all queries that are compared, and gives the searches to be timed.
     private func check(_ state: IndexState, _ snapshot: SearchSnapshot) throws -> [SearchTask] {
+        let numbers = try documentNumbers()
         let filters = filters()
         var tasks: [SearchTask] = []
         for query in queries.queries {
             var ninetieth: SearchPosition?
             if query.isChecked {
                 let all = try SearchRequests.newest(query, filters[query.filter], in: snapshot)
-                ninetieth = all.hits.count > 90 ? all.ninetieth : nil
-                var record = DriverRecord(.check, state: state)
-                record.id = query.id
-                record.count = all.count
+                ninetieth = all.ninetieth
+                var record = DriverRecord(
+                    kind: .check, state: state, id: query.id, count: all.count)
                 let hits = all.hits.map { numbers[$0] ?? .max }
-                record.crc = HitChecksum(hits.prefix(1_000)).value
-                record.crcListed = HitChecksum(hits).value
+                record.crc = hitChecksum(hits.prefix(1_000))
+                record.crcListed = hitChecksum(hits)
                 try emit(record)
             }
             for order in query.orders {
-                var request = request(query, order, filters)
+                var request = SearchRequests.request(query, order, filters)
                 if order == .page10 {
                     guard let ninetieth else { continue }
                     request.after = ninetieth
                 }
                 if order == .relevance10, query.isChecked {
-                    var ranked = DriverRecord(.ranked, state: state)
-                    ranked.id = query.id
-                    ranked.hits = try snapshot.search(request).hits
+                    let hits = try snapshot.search(request).hits
                         .map { numbers[$0.document.key] ?? .max }
-                    try emit(ranked)
+                    try emit(DriverRecord(kind: .ranked, state: state, id: query.id, hits: hits))
                 }
                 tasks.append(SearchTask(id: query.id, order: order, request: request))
             }
@@ -309,18 +280,18 @@ struct MagpieSearchDriver {
 
     private func calls(_ state: IndexState, _ snapshot: SearchSnapshot) throws {
         for order in [HitOrder.newest10, .relevance10] {
-            var record = DriverRecord(.call, state: state)
-            record.order = order
-            record.us = try SearchTasks.call(order, snapshot)
-            try emit(record)
+            let us = try SearchTasks.call(order, snapshot)
+            try emit(DriverRecord(kind: .call, state: state, order: order, us: us))
         }
     }
 
-    private mutating func loadNumbers() throws {
+    /// Hits are reported by these numbers.
+    private func documentNumbers() throws -> [DocumentKey: UInt32] {
         let file = try TokenFile(settings.tokens)
+        var numbers: [DocumentKey: UInt32] = [:]
         while true {
             let lines = try file.batch(10_000)
-            if lines.isEmpty { break }
+            if lines.isEmpty { return numbers }
             for line in lines { numbers[line.document.key] = UInt32(line.number) }
         }
     }

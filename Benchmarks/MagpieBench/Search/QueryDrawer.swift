@@ -195,7 +195,7 @@ struct QueryDrawer {
         // Three pairs in a row are four characters.
         for _ in 0..<200 {
             guard let words = adjacent(3) else { continue }
-            if words.allSatisfy({ oracle.isUnspaced($0) }) {
+            if words.allSatisfy(SearchOracle.isPair) {
                 return WordQuery(op: .phrase, words: words)
             }
         }
@@ -230,17 +230,5 @@ struct QueryDrawer {
         case .none, .members50, .members500, .members5000: break
         }
         return filter
-    }
-}
-
-extension Array {
-    /// The first index for whose element `holds`, which is false up to some index.
-    fileprivate func partitioningIndex(_ holds: (Element) -> Bool) -> Int {
-        var (low, high) = (0, count)
-        while low < high {
-            let middle = (low + high) / 2
-            if holds(self[middle]) { high = middle } else { low = middle + 1 }
-        }
-        return low
     }
 }

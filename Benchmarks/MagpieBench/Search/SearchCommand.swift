@@ -159,11 +159,11 @@ struct SearchCommand: ParsableCommand {
         let size = try parsedSize()
         let run = try SearchRun(
             try messages(size), queries: queries ?? size.queries, checked: checks ?? size.checked,
-            writeSeconds: writeSeconds, settings: settings,
-            engines: try SearchEngineKind.parse(engines),
-            drivers: drivers ?? Self.beside("Benchmarks/search"),
-            environment: venv ?? Self.beside(".venv-search"))
-        let results = try run.perform(runs: runs, limitSeconds: limitMinutes * 60)
+            writeSeconds: writeSeconds, settings: settings)
+        let drivers = drivers ?? Self.beside("Benchmarks/search")
+        let results = try run.perform(
+            SearchEngineKind.parse(engines), runs: runs, limitSeconds: limitMinutes * 60
+        ) { $0.command(drivers: drivers, environment: venv ?? Self.beside(".venv-search")) }
         var setting = results.engines.compactMap { engine in
             results.about[engine].map { "\(engine.rawValue): \($0.version); \($0.settings)." }
         }

@@ -16,7 +16,9 @@ struct SearchCorpus {
     /// What is said; of recomposed messages many say the same.
     let texts: [String]
     private(set) var messages: [Message]
+}
 
+extension SearchCorpus {
     private struct Line: Decodable {
         let conversation: String
         let sender: String
@@ -54,13 +56,6 @@ struct SearchCorpus {
         let number = numbers[name] ?? numbers.count
         numbers[name] = number
         return number
-    }
-
-    /// Given messages.
-    init(source: String, texts: [String], messages: [Message]) {
-        self.source = source
-        self.texts = texts
-        self.messages = messages
     }
 
     /// Made-up messages: words with a Zipf law, about 36 messages a conversation.

@@ -33,8 +33,8 @@ struct SearchExpectations {
             guard let last else { continue }
             let own = oracle.newest(last.matches, set.filters[query.filter])
             hits[query.id] = Hits(
-                count: own.count, crc: HitChecksum(own.prefix(1_000)).value,
-                crcListed: HitChecksum(own.prefix(SearchRequests.listedMax)).value,
+                count: own.count, crc: hitChecksum(own.prefix(1_000)),
+                crcListed: hitChecksum(own.prefix(SearchRequests.listedMax)),
                 scores: hasScores ? Self.best(own, of: last.matches, last.scores) : [])
         }
         self.hits = hits

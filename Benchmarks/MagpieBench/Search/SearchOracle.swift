@@ -44,9 +44,7 @@ struct SearchOracle {
         conversationSizes.max { ($0.value, -$0.key) < ($1.value, -$1.key) }?.key ?? 0
     }
 
-    func isUnspaced(_ word: String) -> Bool { Self.isPair(word) }
-
-    private static func isPair(_ word: String) -> Bool {
+    static func isPair(_ word: String) -> Bool {
         word.unicodeScalars.count == 2
             && word.unicodeScalars.allSatisfy { scalar in
                 (0x3040...0x30FF).contains(scalar.value) || (0x3400...0x9FFF).contains(scalar.value)
@@ -75,15 +73,10 @@ struct SearchOracle {
     func match(_ documents: [UInt32], _ query: WordQuery, _ filter: BenchFilter) -> Bool {
         let test = WordTest(query, numbers, corpus.vocabulary)
         let members = Set(filter.conversations ?? [])
-        return corpus.tokens.withUnsafeBufferPointer { tokens in
-            documents.allSatisfy { number in
-                let document = Int(number)
-                guard corpus.documents.indices.contains(document), corpus.isAlive[document],
-                    filter.passes(corpus.documents[document], members: members)
-                else { return false }
-                let own = corpus.starts[document]..<corpus.starts[document + 1]
-                return test.holds(UnsafeBufferPointer(rebasing: tokens[own]))
-            }
+        return documents.map(Int.init).allSatisfy { document in
+            corpus.documents.indices.contains(document) && corpus.isAlive[document]
+                && filter.passes(corpus.documents[document], members: members)
+                && corpus.tokens(of: document).withUnsafeBufferPointer(test.holds)
         }
     }
 
@@ -171,24 +164,17 @@ struct SearchOracle {
 
 /// A number for a list of hits, which all drivers reckon alike (zlib's CRC-32 of the documents'
 /// numbers as little-endian 32-bit integers).
-struct HitChecksum {
-    private static let table: [UInt32] = (0..<256).map { byte in
-        (0..<8).reduce(UInt32(byte)) { value, _ in
-            value & 1 == 1 ? 0xEDB8_8320 ^ (value >> 1) : value >> 1
-        }
+func hitChecksum(_ documents: some Sequence<UInt32>) -> UInt32 {
+    var state = UInt32.max
+    for document in documents {
+        state ^= document
+        for _ in 0..<4 { state = crcTable[Int(state & 0xFF)] ^ (state >> 8) }
     }
-    private var state: UInt32 = .max
+    return ~state
+}
 
-    init(_ documents: some Sequence<UInt32>) {
-        for document in documents { add(document) }
+private let crcTable: [UInt32] = (0..<256).map { byte in
+    (0..<8).reduce(UInt32(byte)) { value, _ in
+        value & 1 == 1 ? 0xEDB8_8320 ^ (value >> 1) : value >> 1
     }
-
-    mutating func add(_ document: UInt32) {
-        for shift in stride(from: UInt32(0), to: 32, by: 8) {
-            let byte = UInt8(truncatingIfNeeded: document >> shift)
-            state = Self.table[Int(UInt8(truncatingIfNeeded: state) ^ byte)] ^ (state >> 8)
-        }
-    }
-
-    var value: UInt32 { state ^ .max }
 }

@@ -74,13 +74,8 @@ struct SearchTask {
 
 /// Queries that are timed.
 struct SearchTasks {
-    private let tasks: [SearchTask]
-    private let settings: DriverSettings
-
-    init(_ tasks: [SearchTask], settings: DriverSettings) {
-        self.tasks = tasks
-        self.settings = settings
-    }
+    let tasks: [SearchTask]
+    let settings: DriverSettings
 
     /// Runs all tasks shuffled, in a pass that is not counted and in `passes` that are, and gives
     /// the least time of each in microseconds. A task that has used up its budget is not repeated.

@@ -49,23 +49,19 @@ struct SearchCheck: Codable, Sendable {
 struct SearchResults: Sendable {
     /// Sides of a comparison, each of the same queries.
     struct Cell: Hashable, Sendable {
-        let state: IndexState
+        let group: Group
         let `class`: SearchClass
-        let filter: FilterKind
-        let order: HitOrder
     }
 
-    let engines: [SearchEngineKind]
-    let cells: [Cell]
-    private let results: [Cell: [SearchEngineKind: SearchResult]]
-    let figures: [SearchFigure]
-    let components: [SearchFigure]
+    private var results: [Cell: [SearchEngineKind: SearchResult]] = [:]
+    private(set) var figures: [SearchFigure] = []
+    private(set) var components: [SearchFigure] = []
     let checks: [SearchCheck]
-    let about: [SearchEngineKind: (version: String, settings: String)]
+    private(set) var about: [SearchEngineKind: (version: String, settings: String)] = [:]
     /// Why engines are missing.
-    let skipped: [String]
+    private(set) var skipped: [String] = []
     /// Engines that took too long.
-    let stopped: Set<SearchEngineKind>
+    private(set) var stopped: Set<SearchEngineKind> = []
     /// How far apart several runs were.
     var spreads: [SearchSpread] = []
 
@@ -76,13 +72,9 @@ struct SearchResults: Sendable {
         _ records: [(engine: SearchEngineKind, records: [DriverRecord])], _ set: QuerySet,
         checks: [SearchCheck]
     ) {
+        self.checks = checks
         var times: [Cell: [SearchEngineKind: [Double]]] = [:]
         var calls: [String: Double] = [:]
-        var figures: [SearchFigure] = []
-        var components: [SearchFigure] = []
-        var about: [SearchEngineKind: (version: String, settings: String)] = [:]
-        var skipped: [String] = []
-        var stopped: Set<SearchEngineKind> = []
         for (engine, records) in records {
             for record in records {
                 let state = record.state ?? .one
@@ -106,8 +98,8 @@ struct SearchResults: Sendable {
                         set.queries.indices.contains(id)
                     else { continue }
                     let query = set.queries[id]
-                    let cell = Cell(
-                        state: state, class: query.class, filter: query.filterKind, order: order)
+                    let group = Group(state: state, order: order, filter: query.filterKind)
+                    let cell = Cell(group: group, class: query.class)
                     let own = record.samples ?? [record.us].compactMap(\.self)
                     if own.isEmpty { continue }
                     times[cell, default: [:]][engine, default: []] += own
@@ -115,31 +107,18 @@ struct SearchResults: Sendable {
                 }
             }
         }
-        var results: [Cell: [SearchEngineKind: SearchResult]] = [:]
         for (cell, own) in times {
+            let key = "\(cell.group.state) \(cell.group.order == .relevance10)"
             for (engine, values) in own {
-                let call = calls["\(engine) \(cell.state) \(cell.order == .relevance10)"] ?? 0
+                let call = calls["\(engine) \(key)"] ?? 0
                 results[cell, default: [:]][engine] = Self.result(engine, cell, values, call)
             }
         }
-        self.results = results
-        self.figures = figures
-        self.components = components
-        self.checks = checks
-        self.about = about
-        self.skipped = skipped
-        self.stopped = stopped
-        engines = SearchEngineKind.allCases.filter { about[$0] != nil }
-        cells = IndexState.allCases.flatMap { state in
-            HitOrder.allCases.flatMap { order in
-                FilterKind.allCases.flatMap { filter in
-                    SearchClass.allCases.map {
-                        Cell(state: state, class: $0, filter: filter, order: order)
-                    }
-                }
-            }
-        }.filter { results[$0] != nil }
     }
+
+    var engines: [SearchEngineKind] { SearchEngineKind.allCases.filter { about[$0] != nil } }
+    var peers: [SearchEngineKind] { engines.filter { $0 != .magpie } }
+    var cells: [Cell] { groups.flatMap(cells(of:)) }
 
     private static func result(
         _ engine: SearchEngineKind, _ cell: Cell, _ values: [Double], _ call: Double
@@ -150,8 +129,8 @@ struct SearchResults: Sendable {
         func net(_ us: Double) -> Double { isNet ? max(us - call, leastUs) : us }
         func rounded(_ us: Double) -> Double { (us * 100).rounded() / 100 }
         return SearchResult(
-            workload: "search", engine: engine, state: cell.state, class: cell.class,
-            filter: cell.filter, order: cell.order, queries: values.count,
+            workload: "search", engine: engine, state: cell.group.state, class: cell.class,
+            filter: cell.group.filter, order: cell.group.order, queries: values.count,
             p50Us: rounded(percentile(0.5)), p99Us: rounded(percentile(0.99)),
             maxUs: rounded(percentile(1)), netP50Us: rounded(net(percentile(0.5))),
             netP99Us: rounded(net(percentile(0.99))), callUs: rounded(call))
@@ -180,7 +159,7 @@ struct SearchResults: Sendable {
 
     /// The same to the fastest of the peers.
     func ratioToBest(_ cell: Cell, _ figure: (SearchResult) -> Double) -> Double? {
-        engines.filter { $0 != .magpie }.compactMap { ratio(cell, to: $0, figure) }.min()
+        peers.compactMap { ratio(cell, to: $0, figure) }.min()
     }
 
     // MARK: Groups
@@ -199,18 +178,15 @@ struct SearchResults: Sendable {
 
     /// Those that have cells, in the order of the tables.
     var groups: [Group] {
-        var groups: [Group] = []
-        for cell in cells {
-            let group = Group(state: cell.state, order: cell.order, filter: cell.filter)
-            if groups.last != group { groups.append(group) }
-        }
-        return groups
+        IndexState.allCases.flatMap { state in
+            HitOrder.allCases.flatMap { order in
+                FilterKind.allCases.map { Group(state: state, order: order, filter: $0) }
+            }
+        }.filter { !cells(of: $0).isEmpty }
     }
 
     func cells(of group: Group) -> [Cell] {
-        cells.filter {
-            $0.state == group.state && $0.order == group.order && $0.filter == group.filter
-        }
+        SearchClass.allCases.map { Cell(group: group, class: $0) }.filter { results[$0] != nil }
     }
 
     /// How many times as long as Magpie a peer takes: the geometric mean of the classes' net p50,
@@ -225,18 +201,18 @@ struct SearchResults: Sendable {
 
     /// All goals of the search table.
     var goals: [GoalResult] {
-        var goals = [correctness]
-        goals += groups.compactMap(latencyGoal)
-        add(&goals, "bulk messages/s", .one, ">= 200,000 messages/s") { $0 >= 200_000 }
-        add(&goals, "bytes/message", .one, "<= 30 B/message, one segment") { $0 <= 30 }
-        add(&goals, "bytes/message", .natural, "<= 30 B/message, as naturally left") { $0 <= 30 }
-        add(&goals, "visible ms p99", .natural, "findable < 1,000 ms after") { $0 < 1_000 }
-        add(&goals, "findable ms max", .writing, "findable < 1,000 ms after, under load") {
-            $0 < 1_000
-        }
-        add(&goals, TokenizerRates.ascii, .one, ">= 200 MB/s") { $0 >= 200 }
-        add(&goals, TokenizerRates.mixed, .one, ">= 40 MB/s") { $0 >= 40 }
-        return goals
+        let figures = [
+            goal("bulk messages/s", .one, ">= 200,000 messages/s") { $0 >= 200_000 },
+            goal("bytes/message", .one, "<= 30 B/message, one segment") { $0 <= 30 },
+            goal("bytes/message", .natural, "<= 30 B/message, as naturally left") { $0 <= 30 },
+            goal("visible ms p99", .natural, "findable < 1,000 ms after") { $0 < 1_000 },
+            goal("findable ms max", .writing, "findable < 1,000 ms after, under load") {
+                $0 < 1_000
+            },
+            goal(TokenizerRates.ascii, .one, ">= 200 MB/s") { $0 >= 200 },
+            goal(TokenizerRates.mixed, .one, ">= 40 MB/s") { $0 >= 40 },
+        ]
+        return [correctness] + groups.compactMap(latencyGoal) + figures.compactMap(\.self)
     }
 
     private var correctness: GoalResult {
@@ -248,14 +224,14 @@ struct SearchResults: Sendable {
             reached: "\(wrong) of \(queries) differ", isReached: queries > 0 && wrong == 0)
     }
 
+    /// What the goal judges: the smaller of the ratios to tantivy at p50 and p99.
+    func lead(_ cell: Cell) -> Double? {
+        [ratio(cell, to: .tantivy, \.netP50Us), ratio(cell, to: .tantivy, \.netP99Us)]
+            .compactMap(\.self).min()
+    }
+
     private func latencyGoal(_ group: Group) -> GoalResult? {
-        let ratios = cells(of: group).compactMap { cell in
-            ratio(cell, to: .tantivy, \.netP50Us).flatMap { middle in
-                ratio(cell, to: .tantivy, \.netP99Us).map {
-                    (cell.class, min(middle, $0))
-                }
-            }
-        }
+        let ratios = cells(of: group).compactMap { cell in lead(cell).map { (cell.class, $0) } }
         guard let worst = ratios.min(by: { $0.1 < $1.1 }) else { return nil }
         let goal = group.goal
         let reached = ratios.count { $0.1 >= goal }
@@ -267,14 +243,11 @@ struct SearchResults: Sendable {
             isReached: reached == ratios.count)
     }
 
-    private func add(
-        _ goals: inout [GoalResult], _ name: String, _ state: IndexState, _ words: String,
-        _ holds: (Double) -> Bool
-    ) {
-        guard let value = figure(name, .magpie, state) else { return }
-        goals.append(
-            GoalResult(
-                workload: name, goal: words, reached: ResultTable.figure(value, digits: 1),
-                isReached: holds(value)))
+    private func goal(
+        _ name: String, _ state: IndexState, _ words: String, _ holds: (Double) -> Bool
+    ) -> GoalResult? {
+        guard let value = figure(name, .magpie, state) else { return nil }
+        let reached = ResultTable.figure(value, digits: 1)
+        return GoalResult(workload: name, goal: words, reached: reached, isReached: holds(value))
     }
 }

@@ -1,15 +1,7 @@
-import Foundation
-import Glibc
-import SearchIndex
-
 /// Makes the files of a run, lets each engine's driver work on them, and compares their hits with
 /// the scan's.
 struct SearchRun {
     let settings: DriverSettings
-    let engines: [SearchEngineKind]
-    /// Where the peers' drivers and Python's packages are.
-    let drivers: String
-    let environment: String
     let set: QuerySet
     private let oracle: SearchOracle
     private let changes: [TokenCorpus.Change]
@@ -22,12 +14,8 @@ struct SearchRun {
     /// - Parameter checked: queries of each class and filter whose hits are compared.
     init(
         _ corpus: SearchCorpus, queries: Int, checked: Int = .max, writeSeconds: Int = 20,
-        settings: DriverSettings, engines: [SearchEngineKind], drivers: String,
-        environment: String
+        settings: DriverSettings
     ) throws {
-        self.engines = engines
-        self.drivers = drivers
-        self.environment = environment
         tokenizerRates = TokenizerRates.of(corpus.texts)
         let tokens = TokenCorpus(corpus, seed: settings.seed)
         var settings = settings
@@ -71,7 +59,12 @@ struct SearchRun {
 
     /// Runs all drivers, all of them once in each run. An engine that takes longer than the limit
     /// is ended and not started again.
-    func perform(runs: Int = 1, limitSeconds: Int = .max / 2_000_000_000) throws -> SearchResults {
+    ///
+    /// - Parameter command: the program and first arguments of an engine's driver.
+    func perform(
+        _ engines: [SearchEngineKind], runs: Int, limitSeconds: Int,
+        command: (SearchEngineKind) -> [String]
+    ) throws -> SearchResults {
         var progress = Progress(
             weights: (0..<runs).flatMap { _ in
                 engines.flatMap { engine in settings.stages.map { $0.weight * engine.weight } }
@@ -85,7 +78,7 @@ struct SearchRun {
                 }
                 if isOver != true {
                     records[engine, default: []].append(
-                        try drive(engine, limitSeconds, &progress))
+                        try drive(engine, command(engine), limitSeconds, &progress))
                 }
                 progress.skip(
                     to: (run * engines.count + place + 1) * settings.stages.count)
@@ -113,14 +106,14 @@ struct SearchRun {
 
     /// Runs one driver.
     private func drive(
-        _ engine: SearchEngineKind, _ limitSeconds: Int, _ progress: inout Progress
+        _ engine: SearchEngineKind, _ command: [String], _ limitSeconds: Int,
+        _ progress: inout Progress
     ) throws -> [DriverRecord] {
         var own: [DriverRecord] = []
         let directory = try Files.makeDirectory(settings.directory + "/" + engine.rawValue)
         defer { Files.remove(directory) }
         var settings = settings
         settings.directory = directory
-        let command = engine.command(drivers: drivers, environment: environment)
         let isFinished = try DriverProcess.run(
             command + settings.arguments, log: directory + ".log", seconds: limitSeconds
         ) { record in
@@ -134,19 +127,12 @@ struct SearchRun {
         }
         if !isFinished {
             let stage = own.last { $0.kind == .stage }?.name ?? "nothing"
-            var record = DriverRecord(.stopped)
-            record.reason =
-                "\(engine.rawValue) was ended after its limit of \(limitSeconds) s, in \(stage)"
-            Terminal.error(record.reason ?? "")
-            own.append(record)
+            let reason = "\(engine) was ended after its limit of \(limitSeconds) s, in \(stage)"
+            Terminal.error(reason)
+            own.append(DriverRecord(kind: .stopped, reason: reason))
         }
         if engine == .magpie {
-            for (name, rate) in tokenizerRates {
-                var record = DriverRecord(.figure, state: .one)
-                record.name = name
-                record.value = rate
-                own.append(record)
-            }
+            own += tokenizerRates.map { .init(kind: .figure, state: .one, name: $0, value: $1) }
         }
         return own
     }

@@ -15,7 +15,7 @@ struct SearchSpread: Codable, Sendable {
     static func of(_ runs: [SearchResults]) -> [SearchSpread] {
         guard let first = runs.first else { return [] }
         return first.groups.flatMap { group in
-            first.engines.filter { $0 != .magpie }.compactMap { peer in
+            first.peers.compactMap { peer in
                 let means = runs.compactMap { $0.mean(group, to: peer) }
                 guard let least = means.min(), let most = means.max() else { return nil }
                 return SearchSpread(

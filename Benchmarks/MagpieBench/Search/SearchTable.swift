@@ -20,12 +20,11 @@ struct SearchTable {
 
     /// Ratios of groups of classes.
     private var overview: ResultTable.Section {
-        let peers = results.engines.filter { $0 != .magpie }
         var rows = [["state, order, filter", "classes"]]
-        rows[0] += peers.map { "\($0.rawValue) / magpie" } + ["classes lost to the best"]
+        rows[0] += results.peers.map { "\($0.rawValue) / magpie" } + ["classes lost to the best"]
         for group in results.groups {
             let own = results.cells(of: group)
-            let means = peers.map { peer in
+            let means = results.peers.map { peer in
                 results.mean(group, to: peer).map { ResultTable.ratio($0) } ?? missing(peer)
             }
             let lost = own.count { (results.ratioToBest($0, \.netP50Us) ?? .infinity) < 1 }
@@ -37,10 +36,9 @@ struct SearchTable {
     }
 
     private var spread: ResultTable.Section {
-        let peers = results.engines.filter { $0 != .magpie }
         let rows = results.groups.map { group in
             [group.words]
-                + peers.map { peer in
+                + results.peers.map { peer in
                     results.spreads.first {
                         $0.peer == peer && $0.state == group.state && $0.order == group.order
                             && $0.filter == group.filter
@@ -48,7 +46,7 @@ struct SearchTable {
                         ?? missing(peer)
                 }
         }
-        let head = ["state, order, filter"] + peers.map { "\($0.rawValue) / magpie" }
+        let head = ["state, order, filter"] + results.peers.map { "\($0.rawValue) / magpie" }
         return .init(
             title: "The same over \(results.spreads.map(\.runs).max() ?? 0) runs: "
                 + "least .. median .. most",
@@ -107,7 +105,6 @@ struct SearchTable {
 
     private func latency(_ group: SearchResults.Group) -> ResultTable.Section {
         let own = results.cells(of: group)
-        let goal = group.goal
         var rows = [["class"] + results.engines.map(\.rawValue)]
         rows[0] += ["tantivy / magpie p50", "p99", "best / magpie p50", "goal"]
         for cell in own {
@@ -117,10 +114,8 @@ struct SearchTable {
             }
             let middle = results.ratio(cell, to: .tantivy, \.netP50Us)
             let high = results.ratio(cell, to: .tantivy, \.netP99Us)
-            let verdict = middle.flatMap { middle in
-                high.map {
-                    String(format: "%.0f ", goal) + (min(middle, $0) >= goal ? "reached" : "missed")
-                }
+            let verdict = results.lead(cell).map {
+                String(format: "%.0f ", group.goal) + ($0 >= group.goal ? "reached" : "missed")
             }
             let best = results.ratioToBest(cell, \.netP50Us)
             let ratios = [middle, high, best].map { ResultTable.ratio($0) }

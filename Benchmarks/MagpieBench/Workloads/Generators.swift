@@ -63,11 +63,11 @@ struct ZipfNumbers: Sendable {
     private let cumulative: [Double]
     private let numbers: [Int]
 
-    init(count: Int, exponent: Double = 0.99, seed: UInt64) {
+    init(count: Int, seed: UInt64) {
         precondition(count > 0, "numbers to draw from")
         var total = 0.0
         cumulative = (1...count).map { rank in
-            total += 1 / pow(Double(rank), exponent)
+            total += 1 / pow(Double(rank), 0.99)
             return total
         }
         var generator = SplitMix64(seed: seed)
@@ -78,13 +78,7 @@ struct ZipfNumbers: Sendable {
     func next(_ generator: inout SplitMix64) -> Int {
         let unit = Double(generator.next() >> 11) * 0x1p-53
         let target = unit * cumulative[cumulative.count - 1]
-        var low = 0
-        var high = cumulative.count - 1
-        while low < high {
-            let middle = (low + high) / 2
-            if cumulative[middle] < target { low = middle + 1 } else { high = middle }
-        }
-        return numbers[low]
+        return numbers[cumulative.partitioningIndex { $0 >= target }]
     }
 }
 
