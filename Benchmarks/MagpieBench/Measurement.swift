@@ -10,7 +10,7 @@ struct Measurement: Sendable {
     let latency: LatencySummary
     /// Seconds of processor, for writes until the store has settled.
     let cpuSeconds: Double
-    let peakRssBytes: UInt64
+    let peakRssBytes = Meter.peakResidentBytes()
     /// Bytes given to write calls until the store has settled, for each byte handed over.
     var writeAmplification: Double?
     /// The same when a replicated log under the store holds its rows too, which of Magpie's is
@@ -29,41 +29,39 @@ struct Measurement: Sendable {
     /// Figures that only this row has, by name with unit.
     var details: [String: Double] = [:]
 
+    /// - Parameter seconds: the wall time, if it is not that of `reading`.
     init(
-        _ workload: Workload, _ engine: String, operations: Int, seconds: Double,
-        _ latencies: Latencies, cpuSeconds: Double,
-        peakRssBytes: UInt64 = Meter.peakResidentBytes()
+        _ workload: Workload, _ engine: String, operations: Int, _ reading: Meter.Reading,
+        _ latencies: Latencies = Latencies(), seconds: Double? = nil
     ) {
         self.workload = workload
         self.engine = engine
         self.operations = operations
-        self.seconds = seconds
+        self.seconds = seconds ?? reading.seconds
         latency = latencies.summary
-        self.cpuSeconds = cpuSeconds
-        self.peakRssBytes = peakRssBytes
+        cpuSeconds = reading.cpuSeconds
     }
 
-    /// A write's, taken when the store has settled.
+    /// Notes the bytes written, once the store has settled.
     ///
     /// - Parameters:
     ///   - userBytes: keys and values handed over.
-    ///   - logBytes: what they take in the log of a peer; nil for Magpie.
-    ///   - liveBytes: keys and values that are there now.
-    mutating func addBytes(
-        _ reading: Meter.Reading, userBytes: Int, logBytes: Int?, liveBytes: Int,
-        diskBytes: UInt64, peakDiskBytes: UInt64, tableBytes: UInt64
-    ) {
-        if userBytes > 0 {
-            writeAmplification = Double(reading.writtenBytes) / Double(userBytes)
-            loggedAmplification =
-                (Double(reading.writtenBytes) + Double(logBytes ?? 0)) / Double(userBytes)
-            deviceAmplification = Double(reading.deviceBytes) / Double(userBytes)
-        }
-        if liveBytes > 0 {
-            spaceAmplification = Double(diskBytes) / Double(liveBytes)
-            details["bytes of tables per live byte"] = Double(tableBytes) / Double(liveBytes)
-            peakSpaceAmplification = Double(max(peakDiskBytes, diskBytes)) / Double(liveBytes)
-        }
+    ///   - logBytes: what they take in the log of a peer; Magpie has no second log.
+    mutating func noteWritten(_ reading: Meter.Reading, userBytes: Int, logBytes: Int) {
+        guard userBytes > 0 else { return }
+        let logged = engine == EngineKind.magpie.rawValue ? 0 : Double(logBytes)
+        writeAmplification = Double(reading.writtenBytes) / Double(userBytes)
+        loggedAmplification = (Double(reading.writtenBytes) + logged) / Double(userBytes)
+        deviceAmplification = Double(reading.deviceBytes) / Double(userBytes)
+    }
+
+    /// Notes the size of a settled store that holds `liveBytes` of keys and values.
+    mutating func noteSpace(_ directory: String, liveBytes: Int, peakBytes: UInt64) {
+        guard liveBytes > 0 else { return }
+        let (diskBytes, live) = (Meter.diskBytes(directory), Double(liveBytes))
+        spaceAmplification = Double(diskBytes) / live
+        details["bytes of tables per live byte"] = Double(Meter.tableBytes(directory)) / live
+        peakSpaceAmplification = Double(max(peakBytes, diskBytes)) / live
     }
 
     /// Operations a second.

@@ -92,7 +92,9 @@ struct StorageRun {
         defer { Files.remove(place) }
         return try wanted.map { workload in
             progress.step("\(workload.rawValue), \(BareDisk.name)")
-            return try BareDisk.perform(directory: place, scale: scale)
+            return try BareDisk.perform(
+                file: place + "/bare", fileBytes: 32 << 20, seconds: scale.appendSeconds,
+                countMax: scale.appendsMax)
         }
     }
 

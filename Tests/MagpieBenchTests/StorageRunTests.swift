@@ -98,9 +98,7 @@ import Testing
     @Test("Several runs show their spread beside the median")
     func spread() {
         let runs = [300, 100, 200].map {
-            Measurement(
-                .chatPage, "magpie", operations: $0, seconds: 1, Latencies(), cpuSeconds: 1,
-                peakRssBytes: 1)
+            Measurement(.chatPage, "magpie", operations: $0, Meter.Reading(seconds: 1))
         }
         let result = BenchResult(
             runs, scale: .smoke, version: "1", settings: "none", data: "none")
@@ -135,12 +133,9 @@ import Testing
         for microseconds in 1...1_000 as ClosedRange<UInt64> {
             latencies.record(microseconds * 1_000)
         }
-        return BenchResult(
-            [
-                Measurement(
-                    workload, engine.rawValue, operations: operations, seconds: seconds, latencies,
-                    cpuSeconds: 1, peakRssBytes: 1)
-            ], scale: .smoke, version: "1", settings: "none", data: "none")
+        let reading = Meter.Reading(seconds: seconds, cpuSeconds: 1)
+        let run = Measurement(workload, engine.rawValue, operations: operations, reading, latencies)
+        return BenchResult([run], scale: .smoke, version: "1", settings: "none", data: "none")
     }
 }
 
@@ -181,7 +176,7 @@ import Testing
         let stream = OpenLoop.Stream(name: "note", rate: 2_000, threads: 2, burst: 4) { thread in
             { done.withLock { $0[thread, default: 0] += 4 } }
         }
-        let outcome = try OpenLoop(streams: [stream], seconds: 0.1).run()[0]
+        let outcome = try OpenLoop(streams: [stream], seconds: 0.1).wait()[0]
         // What a busy machine does not begin in twice the time is given up and counted.
         #expect(outcome.offered == 200)
         #expect(outcome.done == done.withLock { $0.values.reduce(0, +) })
@@ -195,7 +190,7 @@ import Testing
             { throw EngineError("no") }
         }
         #expect(throws: EngineError.self) {
-            try OpenLoop(streams: [stream], seconds: 10).run()
+            try OpenLoop(streams: [stream], seconds: 10).wait()
         }
     }
 

@@ -1,12 +1,9 @@
 import ArgumentParser
 import Foundation
-import Platform
 
 /// How many syncs a second this disk gives to several processes at once: the bound of every engine
 /// that syncs. Each appends 300 bytes to a file that was filled before, then fdatasync.
 enum DiskProbe {
-    private static let fileBytes = 8 << 20
-
     /// Syncs a second of each of `count` processes that run at the same time.
     static func perform(processes count: Int, directory: String, seconds: Double) throws -> [Double]
     {
@@ -21,30 +18,6 @@ enum DiskProbe {
             }
             return rate
         }
-    }
-
-    /// One process's part: syncs a second.
-    static func sync(file path: String, seconds: Double) throws -> Double {
-        let file = try LinuxFileSystem().open(path, .create)
-        defer { file.close() }
-        let zeros = [UInt8](repeating: 0, count: 1 << 20)
-        for offset in stride(from: 0, to: fileBytes, by: zeros.count) {
-            try file.write(zeros, at: UInt64(offset))
-        }
-        try file.sync()
-        let record = [UInt8](repeating: 0x5A, count: Bodies.bytes)
-        let start = Meter.now()
-        let end = start &+ UInt64(seconds * 1e9)
-        var (count, offset, now) = (0, 0, start)
-        while now < end {
-            if offset + record.count > fileBytes { offset = 0 }
-            try file.write(record, at: UInt64(offset))
-            try file.sync()
-            offset += record.count
-            count += 1
-            now = Meter.now()
-        }
-        return Double(count) / (Double(now &- start) / 1e9)
     }
 }
 
@@ -61,6 +34,7 @@ struct DiskProbeCommand: ParsableCommand {
     var seconds: Double
 
     func run() throws {
-        Terminal.out("\(try DiskProbe.sync(file: file, seconds: seconds))")
+        let measurement = try BareDisk.perform(file: file, fileBytes: 8 << 20, seconds: seconds)
+        Terminal.out("\(measurement.rate)")
     }
 }

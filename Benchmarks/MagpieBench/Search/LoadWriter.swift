@@ -152,13 +152,13 @@ final class LoadWriter: @unchecked Sendable {
             try takeMerge()
             if tail.eventCount >= settings.batch { try commit() }
             if next < load.events.count {
-                OpenLoopRun.sleep(until: max(due(next), turn &+ Self.turnNs))
+                OpenLoop.sleep(until: max(due(next), turn &+ Self.turnNs))
             }
         }
         result.seconds = Double(Meter.now() - start) / 1e9
         if !tail.isEmpty { try commit() }
         while isMerging {
-            OpenLoopRun.sleep(until: Meter.now() &+ Self.turnNs)
+            OpenLoop.sleep(until: Meter.now() &+ Self.turnNs)
             try takeMerge()
         }
         result.snapshot = store.snapshot

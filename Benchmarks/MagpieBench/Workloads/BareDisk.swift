@@ -5,12 +5,13 @@ import Platform
 enum BareDisk {
     /// Name of the column.
     static let name = "disk"
-    private static let fileBytes = 32 << 20
     private static let recordBytes = 300
 
-    /// Performs the workload in a directory, which exists.
-    static func perform(directory: String, scale: Scale) throws -> Measurement {
-        let file = try LinuxFileSystem().open(directory + "/bare", .create)
+    /// Appends until the time is up or `countMax` records are written, wrapping at `fileBytes`.
+    static func perform(
+        file path: String, fileBytes: Int, seconds: Double, countMax: Int = .max
+    ) throws -> Measurement {
+        let file = try LinuxFileSystem().open(path, .create)
         defer { file.close() }
         let zeros = [UInt8](repeating: 0, count: 1 << 20)
         for offset in stride(from: 0, to: fileBytes, by: zeros.count) {
@@ -19,11 +20,11 @@ enum BareDisk {
         try file.sync()
         let record = [UInt8](repeating: 0x5a, count: recordBytes)
         var latencies = Latencies()
-        let meter = Meter(directory)
+        let meter = Meter(path)
         var last = Meter.now()
-        let deadline = last &+ UInt64(scale.appendSeconds * 1e9)
+        let deadline = last &+ UInt64(seconds * 1e9)
         var (count, offset) = (0, 0)
-        while count < scale.appendsMax, last < deadline {
+        while count < countMax, last < deadline {
             if offset + recordBytes > fileBytes { offset = 0 }
             try file.write(record, at: UInt64(offset))
             try file.sync()
@@ -32,12 +33,8 @@ enum BareDisk {
             latencies.recordLap(since: &last)
         }
         let reading = meter.reading
-        var measurement = Measurement(
-            .bareFdatasync, name, operations: count, seconds: reading.seconds, latencies,
-            cpuSeconds: reading.cpuSeconds)
-        measurement.addBytes(
-            reading, userBytes: count * recordBytes, logBytes: nil, liveBytes: 0, diskBytes: 0,
-            peakDiskBytes: 0, tableBytes: 0)
+        var measurement = Measurement(.bareFdatasync, name, operations: count, reading, latencies)
+        measurement.noteWritten(reading, userBytes: count * recordBytes, logBytes: 0)
         measurement.stalls = latencies.stalls
         return measurement
     }

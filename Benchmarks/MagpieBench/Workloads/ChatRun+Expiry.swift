@@ -53,24 +53,14 @@ extension ChatRun {
             try verify(
                 dropped, dropped.places[Int(generator.next() % UInt64(dropped.places.count))])
         }
-        var latencies = Latencies()
-        let meter = Meter(directory)
-        let blocks = engine.blockReads
-        var last = Meter.now()
         let scans = max(10, scale.pages / 8)
         var rows = 0
-        for _ in 0..<scans {
+        var measurement = try closedLoop(.chatExpiry, while: { $0 < scans }) {
             let place = dropped.places[Int(generator.next() % UInt64(dropped.places.count))]
             try engine.scan(from: ConversationName(number: dropped.order[place]), rows: 50) { _ in
                 rows += 1
             }
-            latencies.recordLap(since: &last)
         }
-        let reading = meter.reading
-        var measurement = Measurement(
-            .chatExpiry, name, operations: scans, seconds: reading.seconds, latencies,
-            cpuSeconds: reading.cpuSeconds)
-        measurement.noteBlocks(from: blocks, to: engine.blockReads)
         measurement.details["rows a page"] = Double(rows) / Double(scans)
         measurement.details["ms to drop"] = dropped.seconds * 1_000
         return measurement
@@ -120,8 +110,8 @@ extension ChatRun {
         let seconds = Double(Meter.now() &- start) / 1e9
         let reading = dropped.meter.reading
         var measurement = Measurement(
-            .chatExpirySpace, name, operations: isBack ? dropped.bytes : 0, seconds: seconds,
-            Latencies(), cpuSeconds: reading.cpuSeconds)
+            .chatExpirySpace, name, operations: isBack ? dropped.bytes : 0, reading,
+            seconds: seconds)
         if isBack { measurement.details["seconds until back"] = seconds }
         measurement.details["share back unasked"] = isBackUnasked ? 1 : unasked
         measurement.details["bytes written per byte dropped"] =

@@ -4,58 +4,38 @@ import Synchronization
 
 /// Pages, and look-ups of dedup rows.
 extension ChatRun {
-    /// The newest 50 rows of Zipf conversations, one after the other, as many as the scale says.
-    func page() throws -> Measurement {
-        var count = 0
-        return try page(.chatPage) {
-            count += 1
-            return count <= scale.pages
-        }
-    }
-
-    /// The same for a time, while nothing stays in the page cache.
+    /// Pages for a time, while nothing stays in the page cache.
     func coldPage() throws -> Measurement {
         let dropper = PageCacheDropper(directory)
         defer { dropper.stop() }
         let end = Meter.now() &+ UInt64(scale.coldSeconds * 1e9)
-        return try page(.chatPageCold) { Meter.now() < end }
+        return try page(.chatPageCold) { _ in Meter.now() < end }
     }
 
-    private func page(_ workload: Workload, while goesOn: () -> Bool) throws -> Measurement {
+    /// The newest 50 rows of Zipf conversations, one after the other.
+    func page(_ workload: Workload, while goesOn: (Int) -> Bool) throws -> Measurement {
         var generator = SplitMix64(seed: seed &+ 11)
-        var latencies = Latencies()
-        let meter = Meter(directory)
-        let blocks = engine.blockReads
-        var last = Meter.now()
-        var (count, wrong) = (0, 0)
-        while goesOn() {
+        var wrong = 0
+        let measurement = try closedLoop(workload, while: goesOn) {
             let conversation = zipf.next(&generator)
             let page = try engine.page(
                 ConversationName(number: conversation), below: .max, rows: 50)
             let there = sequences[conversation].load(ordering: .relaxed)
             if page.rows != Int(min(50, there)) { wrong += 1 }
-            count += 1
-            latencies.recordLap(since: &last)
         }
-        let reading = meter.reading
         guard wrong == 0 else { throw EngineError("\(name): \(wrong) pages are not whole") }
-        var measurement = Measurement(
-            workload, name, operations: count, seconds: reading.seconds, latencies,
-            cpuSeconds: reading.cpuSeconds)
-        measurement.noteBlocks(from: blocks, to: engine.blockReads)
         return measurement
     }
 
     /// Look-ups of dedup rows by one thread in a closed loop: 99 of 100 are of messages that nobody
     /// sent, one is of a message that was loaded lately. Four threads append at a fixed rate.
     func dedup() throws -> Measurement {
-        let appends = OpenLoop(streams: [appender], seconds: scale.openSeconds)
         let builder = ChatRowBuilder()
         var generator = SplitMix64(seed: seed &+ 12)
         var latencies = Latencies()
         let meter = Meter(directory)
         let blocks = engine.blockReads
-        let background = OpenLoopRun(appends)
+        let background = OpenLoop(streams: [appender], seconds: scale.openSeconds)
         let start = Meter.now()
         let end = start &+ UInt64(scale.openSeconds * 1e9)
         var (count, wrong, last) = (0, 0, start)
@@ -81,8 +61,7 @@ extension ChatRun {
             throw EngineError("\(name): \(wrong) dedup look-ups answered wrongly")
         }
         var measurement = Measurement(
-            .chatDedup, name, operations: count, seconds: seconds, latencies,
-            cpuSeconds: meter.reading.cpuSeconds)
+            .chatDedup, name, operations: count, meter.reading, latencies, seconds: seconds)
         measurement.noteBlocks(from: blocks, to: engine.blockReads)
         measurement.noteWriters(outcome)
         return measurement
@@ -96,20 +75,8 @@ extension ChatRun {
             var generator = SplitMix64(seed: seed &+ 20 &+ UInt64(thread))
             return { [self] in try readMixed(&generator) }
         }
-        let meter = Meter(directory)
-        let outcomes = try OpenLoop(
-            streams: [pages, appender],
-            seconds: workload == .chatMixed
-                ? scale.openSeconds : scale.coldSeconds
-        ).run()
-        let reading = meter.reading
-        var measurement = Measurement(
-            workload, name, operations: outcomes[0].done, seconds: reading.seconds,
-            outcomes[0].latencies, cpuSeconds: reading.cpuSeconds)
-        measurement.details["offered pages/s"] = pagesPerSecond
-        measurement.details["share of pages served"] = outcomes[0].share
-        measurement.noteWriters(outcomes[1])
-        return measurement
+        let seconds = workload == .chatMixed ? scale.openSeconds : scale.coldSeconds
+        return try openLoop(workload, pages, beside: appender, seconds: seconds, unit: "pages")
     }
 
     /// The same while nothing stays in the page cache.

@@ -1,12 +1,11 @@
 import Bytes
-import Foundation
 import Platform
 import Synchronization
 
 /// Chat workloads on one store: messages are loaded, appended by writers, read as pages, looked up,
 /// dropped.
 // What changes between the workloads only is plain; threads share atomics alone.
-final class ChatRun<Engine: StorageEngine>: @unchecked Sendable {
+final class ChatRun<Engine: StorageEngine>: EngineRun, @unchecked Sendable {
     /// A message that is there, for look-ups of its dedup row.
     struct Known {
         let conversation: Int
@@ -96,7 +95,7 @@ final class ChatRun<Engine: StorageEngine>: @unchecked Sendable {
     func perform(_ workload: Workload) throws -> Measurement {
         switch workload {
         case .chatAppend1, .chatAppend8, .chatAppend64: try append(workload)
-        case .chatPage: try page()
+        case .chatPage: try page(workload) { $0 < scale.pages }
         case .chatDedup: try dedup()
         case .chatMixed: try mixed(workload, pagesPerSecond: scale.rates.pages)
         case .checkpoint: try checkpoint()
@@ -153,14 +152,10 @@ final class ChatRun<Engine: StorageEngine>: @unchecked Sendable {
         let peak = watch.stop()
         let reading = meter.reading
         var measurement = Measurement(
-            workload, name, operations: total.messages, seconds: seconds, total.latencies,
-            cpuSeconds: reading.cpuSeconds)
-        measurement.addBytes(
-            reading, userBytes: total.userBytes,
-            logBytes: name == EngineKind.magpie.rawValue ? nil : total.logBytes,
-            liveBytes: liveBytes.load(ordering: .relaxed) + Self.headRowBytes * conversationsInUse,
-            diskBytes: Meter.diskBytes(directory), peakDiskBytes: peak,
-            tableBytes: Meter.tableBytes(directory))
+            workload, name, operations: total.messages, reading, total.latencies, seconds: seconds)
+        measurement.noteWritten(reading, userBytes: total.userBytes, logBytes: total.logBytes)
+        let live = liveBytes.load(ordering: .relaxed) + Self.headRowBytes * conversationsInUse
+        measurement.noteSpace(directory, liveBytes: live, peakBytes: peak)
         measurement.stalls = total.latencies.stalls
         return measurement
     }
@@ -181,9 +176,7 @@ final class ChatRun<Engine: StorageEngine>: @unchecked Sendable {
             while share.messages < max, last < deadline {
                 let message = next(&generator)
                 try writer.commit(message)
-                let now = Meter.now()
-                share.latencies.record(now &- last)
-                last = now
+                share.latencies.recordLap(since: &last)
                 share.messages += 1
                 share.userBytes += ChatRowBuilder.userBytes(message)
                 share.logBytes += ChatRowBuilder.peerLogBytes(message)
@@ -207,9 +200,7 @@ final class ChatRun<Engine: StorageEngine>: @unchecked Sendable {
         defer { Files.remove(place) }
         let tables = Meter.tables(in: place)
         guard !tables.isEmpty else { throw EngineError("\(name): a checkpoint without tables") }
-        var measurement = Measurement(
-            .checkpoint, name, operations: tables.count, seconds: reading.seconds, Latencies(),
-            cpuSeconds: reading.cpuSeconds)
+        var measurement = Measurement(.checkpoint, name, operations: tables.count, reading)
         measurement.details["tables"] = Double(tables.count)
         measurement.details["MiB written"] = Double(reading.writtenBytes) / 0x1p20
         measurement.details["MiB linked"] =

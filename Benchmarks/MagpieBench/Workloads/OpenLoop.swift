@@ -7,7 +7,7 @@ import Synchronization
 /// A closed loop asks less while the store is slow, so its percentiles hide the wait of everybody
 /// who would have asked meanwhile. Here each request has its time, and its latency counts from that
 /// time on, however late a thread gets to it.
-struct OpenLoop: Sendable {
+final class OpenLoop: Sendable {
     /// One kind of request.
     struct Stream: Sendable {
         let name: String
@@ -31,40 +31,24 @@ struct OpenLoop: Sendable {
         var share: Double { offered > 0 ? Double(done) / Double(offered) : 1 }
     }
 
-    let streams: [Stream]
-    let seconds: Double
-
-    /// Runs all streams side by side; the outcomes in their order. What has not begun when twice
-    /// the time has passed is given up.
-    func run() throws -> [Outcome] {
-        let background = OpenLoopRun(self)
-        return try background.wait()
-    }
-}
-
-/// Streams under way.
-// Outcomes are behind a mutex; the rest is immutable.
-final class OpenLoopRun: Sendable {
-    private let loop: OpenLoop
+    private let seconds: Double
     private let outcomes: Mutex<[OpenLoop.Outcome]>
-    private let isStopped = Atomic<Bool>(false)
     private let latch: Latch
     private let lanes: [any Lane]
 
-    /// Starts all threads.
-    init(_ loop: OpenLoop) {
-        self.loop = loop
-        outcomes = Mutex(
-            [OpenLoop.Outcome](repeating: OpenLoop.Outcome(), count: loop.streams.count))
+    /// Starts all streams side by side. What has not begun after twice the time is given up.
+    init(streams: [Stream], seconds: Double) {
+        self.seconds = seconds
+        outcomes = Mutex(streams.map { _ in Outcome() })
         let scheduler = ThreadScheduler()
-        lanes = loop.streams.flatMap { stream in
+        lanes = streams.flatMap { stream in
             (0..<stream.threads).map { scheduler.lane("\(stream.name)-\($0)") }
         }
         latch = Latch(lanes.count)
         // Threads get ready meanwhile.
         let start = Meter.now() &+ 10_000_000
         var lane = 0
-        for (place, stream) in loop.streams.enumerated() {
+        for (place, stream) in streams.enumerated() {
             for thread in 0..<stream.threads {
                 lanes[lane].submit { [self] in
                     let outcome = perform(stream, thread, start: start)
@@ -75,9 +59,6 @@ final class OpenLoopRun: Sendable {
             }
         }
     }
-
-    /// Lets nothing more begin.
-    func stop() { isStopped.store(true, ordering: .relaxed) }
 
     /// Returns when all threads have ended; throws what one of them failed with.
     func wait() throws -> [OpenLoop.Outcome] {
@@ -95,19 +76,17 @@ final class OpenLoopRun: Sendable {
         all.failure = all.failure ?? one.failure
     }
 
-    private func perform(
-        _ stream: OpenLoop.Stream, _ thread: Int, start: UInt64
-    ) -> OpenLoop.Outcome {
-        var outcome = OpenLoop.Outcome()
+    private func perform(_ stream: Stream, _ thread: Int, start: UInt64) -> Outcome {
+        var outcome = Outcome()
         let interval = Double(stream.burst) / stream.rate * 1e9
-        let end = start &+ UInt64(loop.seconds * 1e9)
-        let last = start &+ UInt64(loop.seconds * 2e9)
+        let end = start &+ UInt64(seconds * 1e9)
+        let last = start &+ UInt64(seconds * 2e9)
         do {
             let work = try stream.makeWorker(thread)
             for number in 0... {
                 let place = number * stream.threads + thread
                 let intended = start &+ UInt64(Double(place) * interval)
-                if intended >= end || isStopped.load(ordering: .relaxed) { break }
+                if intended >= end { break }
                 outcome.offered += stream.burst
                 if Meter.now() >= last { continue }
                 Self.sleep(until: intended)

@@ -15,8 +15,7 @@ final class PageCacheDropper: Sendable {
     /// Drops the pages now and every 20 ms until ``stop()``.
     init(_ directory: String) {
         self.directory = directory
-        Self.drop(directory)
-        lane.submit(after: .milliseconds(20)) { [weak self] in self?.tick() }
+        tick()
     }
 
     /// Ends it.

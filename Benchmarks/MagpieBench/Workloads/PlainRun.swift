@@ -1,7 +1,7 @@
 import Bytes
 
 /// Workloads of `db_bench` on one store: fills first, then reads over what they left.
-struct PlainRun<Engine: StorageEngine> {
+struct PlainRun<Engine: StorageEngine>: EngineRun {
     /// Another one over the same files may take its place.
     var engine: Engine
     let name: String
@@ -64,17 +64,13 @@ struct PlainRun<Engine: StorageEngine> {
         let peak = watch.stop()
         let reading = meter.reading
         var measurement = Measurement(
-            workload, name, operations: scale.keys, seconds: seconds, latencies,
-            cpuSeconds: reading.cpuSeconds)
+            workload, name, operations: scale.keys, reading, latencies, seconds: seconds)
         let rowBytes = PlainKeys.bytes + PlainValues.bytes
         // In the log of a peer a put takes 22 bytes more than its row: the record's head of 7, the
         // batch's of 12, kind and lengths.
         let logBytes = scale.keys * (rowBytes + 22)
-        measurement.addBytes(
-            reading, userBytes: scale.keys * rowBytes,
-            logBytes: name == EngineKind.magpie.rawValue ? nil : logBytes,
-            liveBytes: presentCount * rowBytes, diskBytes: Meter.diskBytes(directory),
-            peakDiskBytes: peak, tableBytes: Meter.tableBytes(directory))
+        measurement.noteWritten(reading, userBytes: scale.keys * rowBytes, logBytes: logBytes)
+        measurement.noteSpace(directory, liveBytes: presentCount * rowBytes, peakBytes: peak)
         measurement.stalls = latencies.stalls
         return measurement
     }
@@ -82,20 +78,14 @@ struct PlainRun<Engine: StorageEngine> {
     private func look(_ workload: Workload, isMissing: Bool) throws -> Measurement {
         var keys = PlainKeys(isMissing: isMissing)
         var generator = SplitMix64(seed: seed &+ 3)
-        var latencies = Latencies()
-        let meter = Meter(directory)
-        let blocks = engine.blockReads
-        var last = Meter.now()
         var wrong = 0
-        for _ in 0..<scale.reads {
+        let measurement = try closedLoop(workload, while: { $0 < scale.reads }) {
             let number = generator.next() % UInt64(scale.keys)
             let found = try keys.with(number) { try engine.get($0) }
             if (found != nil) != (isPresent[Int(number)] && !isMissing) { wrong += 1 }
-            latencies.recordLap(since: &last)
         }
-        let reading = meter.reading
         guard wrong == 0 else { throw EngineError("\(name): \(wrong) look-ups answered wrongly") }
-        return measurement(workload, scale.reads, reading, latencies, blocks)
+        return measurement
     }
 
     /// Latencies are means over 1,000 rows: a row is cheaper than a look at the clock.
@@ -121,24 +111,20 @@ struct PlainRun<Engine: StorageEngine> {
         guard count == presentCount, bytes == count * (PlainKeys.bytes + PlainValues.bytes) else {
             throw EngineError("\(name): walked \(count) rows of \(presentCount)")
         }
-        return measurement(workload, count, reading, latencies, blocks)
+        var measurement = Measurement(workload, name, operations: count, reading, latencies)
+        measurement.noteBlocks(from: blocks, to: engine.blockReads)
+        return measurement
     }
 
     private func seek() throws -> Measurement {
         var keys = PlainKeys()
         var generator = SplitMix64(seed: seed &+ 4)
-        var latencies = Latencies()
-        let meter = Meter(directory)
-        let blocks = engine.blockReads
-        var last = Meter.now()
         var bytes = 0
-        for _ in 0..<scale.seeks {
+        let measurement = try closedLoop(.seekrandom, while: { $0 < scale.seeks }) {
             bytes += try seekOnce(&keys, generator.next() % UInt64(scale.keys))
-            latencies.recordLap(since: &last)
         }
-        let reading = meter.reading
         guard bytes > 0 else { throw EngineError("\(name): seeks found nothing") }
-        return measurement(.seekrandom, scale.seeks, reading, latencies, blocks)
+        return measurement
     }
 
     /// A seek and 50 steps; bytes of the rows. An iterator for each seek, as in `db_bench`.
@@ -152,17 +138,6 @@ struct PlainRun<Engine: StorageEngine> {
             steps += 1
         }
         return bytes
-    }
-
-    private func measurement(
-        _ workload: Workload, _ operations: Int, _ reading: Meter.Reading,
-        _ latencies: Latencies, _ blocks: UInt64?
-    ) -> Measurement {
-        var measurement = Measurement(
-            workload, name, operations: operations, seconds: reading.seconds, latencies,
-            cpuSeconds: reading.cpuSeconds)
-        measurement.noteBlocks(from: blocks, to: engine.blockReads)
-        return measurement
     }
 
     // MARK: At a fixed rate
@@ -211,16 +186,7 @@ struct PlainRun<Engine: StorageEngine> {
                 }
             }
         }
-        let meter = Meter(directory)
-        let outcomes = try OpenLoop(streams: [readers, writer], seconds: scale.openSeconds).run()
-        let reading = meter.reading
-        try engine.drain()
-        var measurement = Measurement(
-            workload, name, operations: outcomes[0].done, seconds: reading.seconds,
-            outcomes[0].latencies, cpuSeconds: reading.cpuSeconds)
-        measurement.details["offered reads/s"] = readers.rate
-        measurement.details["share of reads served"] = outcomes[0].share
-        measurement.noteWriters(outcomes[1])
-        return measurement
+        return try openLoop(
+            workload, readers, beside: writer, seconds: scale.openSeconds, unit: "reads")
     }
 }

@@ -45,8 +45,8 @@ struct RestartRun<Engine: StorageEngine> {
             }
         }
         var measurement = Measurement(
-            .restart, kind.rawValue, operations: scale.backlog,
-            seconds: Double(read &- start) / 1e9, Latencies(), cpuSeconds: reading.cpuSeconds)
+            .restart, kind.rawValue, operations: scale.backlog, reading,
+            seconds: Double(read &- start) / 1e9)
         measurement.details["tables at the kill"] = Double(tables)
         measurement.details["ms to open"] = Double(opened &- start) / 1e6
         measurement.details["ms to first read"] = Double(read &- start) / 1e6
@@ -73,8 +73,8 @@ struct RestartRun<Engine: StorageEngine> {
         let reading = meter.reading
         let files = Meter.tables(in: place).count
         var measurement = Measurement(
-            .openTables, kind.rawValue, operations: files, seconds: Double(read &- start) / 1e9,
-            Latencies(), cpuSeconds: reading.cpuSeconds)
+            .openTables, kind.rawValue, operations: files, reading,
+            seconds: Double(read &- start) / 1e9)
         measurement.details["ms to open"] = Double(opened &- start) / 1e6
         measurement.details["ms to first read"] = Double(read &- start) / 1e6
         measurement.details["tables"] = Double(files)

@@ -1,0 +1,47 @@
+/// Workloads on one open store.
+protocol EngineRun {
+    associatedtype Engine: StorageEngine
+
+    var engine: Engine { get }
+    var name: String { get }
+    var directory: String { get }
+}
+
+extension EngineRun {
+    /// Times one read after the other. `goesOn` is told how many are done.
+    @inline(__always)
+    func closedLoop(
+        _ workload: Workload, while goesOn: (Int) -> Bool, _ read: () throws -> Void
+    ) rethrows -> Measurement {
+        var latencies = Latencies()
+        let meter = Meter(directory)
+        let blocks = engine.blockReads
+        var last = Meter.now()
+        var count = 0
+        while goesOn(count) {
+            try read()
+            count += 1
+            latencies.recordLap(since: &last)
+        }
+        var measurement = Measurement(workload, name, operations: count, meter.reading, latencies)
+        measurement.noteBlocks(from: blocks, to: engine.blockReads)
+        return measurement
+    }
+
+    /// Times readers beside writers, both at a fixed rate. `unit` names the reads in the results.
+    func openLoop(
+        _ workload: Workload, _ readers: OpenLoop.Stream, beside writers: OpenLoop.Stream,
+        seconds: Double, unit: String
+    ) throws -> Measurement {
+        let meter = Meter(directory)
+        let outcomes = try OpenLoop(streams: [readers, writers], seconds: seconds).wait()
+        let reading = meter.reading
+        try engine.drain()
+        var measurement = Measurement(
+            workload, name, operations: outcomes[0].done, reading, outcomes[0].latencies)
+        measurement.details["offered \(unit)/s"] = readers.rate
+        measurement.details["share of \(unit) served"] = outcomes[0].share
+        measurement.noteWriters(outcomes[1])
+        return measurement
+    }
+}
