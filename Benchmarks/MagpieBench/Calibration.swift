@@ -29,7 +29,7 @@
                 throw UsageError("there is no \(Self.program): install rocksdb-tools")
             }
             var (own, theirs): ([[Reading]], [[Reading]]) = ([], [])
-            var progress = Progress(steps: 2 * Self.pairs, isQuiet: false)
+            let progress = Progress(steps: 2 * Self.pairs)
             for pair in 1...Self.pairs {
                 progress.step("db_bench, pair \(pair)")
                 theirs.append(try runTheirs())

@@ -1,5 +1,5 @@
 /// Says on standard error how far a run has come.
-struct Progress {
+final class Progress {
     /// How long each step takes about, in any unit.
     private let weights: [Double]
     private let isQuiet: Bool
@@ -7,18 +7,16 @@ struct Progress {
     private var done = 0
 
     /// Steps that take about as long as each other.
-    init(steps: Int, isQuiet: Bool) {
-        self.init(weights: [Double](repeating: 1, count: steps), isQuiet: isQuiet)
-    }
+    convenience init(steps: Int) { self.init(weights: [Double](repeating: 1, count: steps)) }
 
     /// Steps of different lengths, in the order in which they come.
-    init(weights: [Double], isQuiet: Bool) {
+    init(weights: [Double], isQuiet: Bool = false) {
         self.weights = weights
         self.isQuiet = isQuiet
     }
 
     /// The next row starts.
-    mutating func step(_ what: String) {
+    func step(_ what: String) {
         let elapsed = Double(Meter.now() &- start) / 1e9
         let left = Self.secondsLeft(weights, done: done, elapsed: elapsed)
         done += 1
@@ -34,7 +32,7 @@ struct Progress {
     }
 
     /// Steps before `count` are over, whether they came or not.
-    mutating func skip(to count: Int) { done = count }
+    func skip(to count: Int) { done = count }
 
     /// Something between rows.
     func note(_ what: String) { show("[\(done)/\(weights.count)] \(what)") }

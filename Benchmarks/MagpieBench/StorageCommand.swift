@@ -78,7 +78,7 @@ struct StorageCommand: ParsableCommand {
         // Before the measuring rather than after it.
         if let html { try Files.write("", to: html) }
         let bodies = try MessageBodies(corpus: corpus, seed: seed)
-        var run = StorageRun(
+        let run = StorageRun(
             workloads: try Workload.parse(workloads), engines: kinds, scale: scale.scale,
             directory: directory, bodies: bodies, seed: seed)
         let results = try run.perform()

@@ -1,4 +1,3 @@
-import Foundation
 import Platform
 
 /// Runs workloads on engines, interleaved: in every run, each family of workloads goes over all
@@ -10,21 +9,7 @@ struct StorageRun {
     let directory: String
     let bodies: MessageBodies
     let seed: UInt64
-    private var progress: Progress
-
-    init(
-        workloads: [Workload], engines: [EngineKind], scale: Scale, directory: String,
-        bodies: MessageBodies, seed: UInt64, isQuiet: Bool = false
-    ) {
-        self.workloads = workloads
-        self.engines = engines
-        self.scale = scale
-        self.directory = directory
-        self.bodies = bodies
-        self.seed = seed
-        let weights = Self.weights(workloads, engines, scale)
-        progress = Progress(weights: weights, isQuiet: isQuiet)
-    }
+    var isQuiet = false
 
     /// About how many seconds each row takes, in the order of ``perform()``; a family's first row
     /// takes the loading of its data too.
@@ -48,7 +33,8 @@ struct StorageRun {
     }
 
     /// Measures; a result for each workload and engine, in the order of the workloads.
-    mutating func perform() throws -> [BenchResult] {
+    func perform() throws -> [BenchResult] {
+        let progress = Progress(weights: Self.weights(workloads, engines, scale), isQuiet: isQuiet)
         var all: [Measurement] = []
         defer { Files.remove(directory) }
         for run in 0..<scale.runs {
@@ -56,14 +42,20 @@ struct StorageRun {
                 let wanted = workloads.filter { $0.family == family }
                 if wanted.isEmpty { continue }
                 if family == .disk {
-                    all += try performBare(wanted)
+                    progress.step("\(Workload.bareFdatasync.rawValue), \(BareDisk.name)")
+                    all.append(try performBare())
                     continue
                 }
                 // Another engine is first in each run.
                 for place in engines.indices {
                     let engine = engines[(place + run) % engines.count]
                     let own = wanted.filter { $0.isOffered(by: engine) }
-                    if !own.isEmpty { all += try perform(engine, family, own) }
+                    if own.isEmpty { continue }
+                    var job = FamilyJob(
+                        run: self, family: family, wanted: own,
+                        directory: directory + "/" + engine.rawValue, progress: progress)
+                    try engine.run(&job)
+                    all += job.measurements
                 }
             }
         }
@@ -71,31 +63,13 @@ struct StorageRun {
         return summarize(all)
     }
 
-    /// The workloads of a family on one engine, in a directory of its own.
-    private mutating func perform(
-        _ kind: EngineKind, _ family: Family, _ wanted: [Workload]
-    ) throws -> [Measurement] {
-        let place = directory + "/" + kind.rawValue
-        try LinuxFileSystem().makeDirectory(place)
-        defer { Files.remove(place) }
-        var job = FamilyJob(
-            family: family, wanted: wanted, scale: scale, directory: place, bodies: bodies,
-            seed: seed, progress: progress)
-        defer { progress = job.progress }
-        try kind.run(&job)
-        return job.measurements
-    }
-
-    private mutating func performBare(_ wanted: [Workload]) throws -> [Measurement] {
+    private func performBare() throws -> Measurement {
         let place = directory + "/" + BareDisk.name
         try LinuxFileSystem().makeDirectory(place)
         defer { Files.remove(place) }
-        return try wanted.map { workload in
-            progress.step("\(workload.rawValue), \(BareDisk.name)")
-            return try BareDisk.perform(
-                file: place + "/bare", fileBytes: 32 << 20, seconds: scale.appendSeconds,
-                countMax: scale.appendsMax)
-        }
+        return try BareDisk.perform(
+            file: place + "/bare", fileBytes: 32 << 20, seconds: scale.appendSeconds,
+            countMax: scale.appendsMax)
     }
 
     private func summarize(_ all: [Measurement]) -> [BenchResult] {
@@ -119,25 +93,25 @@ struct StorageRun {
 
 /// The workloads of a family on one engine, in the order of the table.
 struct FamilyJob: EngineJob {
+    let run: StorageRun
     let family: Family
     let wanted: [Workload]
-    let scale: Scale
     let directory: String
-    let bodies: MessageBodies
-    let seed: UInt64
-    var progress: Progress
+    let progress: Progress
     private(set) var measurements: [Measurement] = []
 
     mutating func perform<Engine: StorageEngine>(
         _ kind: EngineKind, open: @escaping (EngineSetup) throws -> Engine
     ) throws {
+        try LinuxFileSystem().makeDirectory(directory)
+        defer { Files.remove(directory) }
         switch family {
         case .sequential, .plain: try performPlain(kind, open)
         case .chat, .cold, .expiry: try performChat(kind, open)
         case .restart, .tables:
-            let run = RestartRun(
-                kind: kind, open: open, directory: directory, scale: scale, seed: seed)
-            try measure(kind) { try run.perform($0) }
+            let restart = RestartRun(
+                kind: kind, open: open, directory: directory, scale: run.scale, seed: run.seed)
+            try measure(kind, restart.perform)
         case .disk: preconditionFailure("the bare disk has no engine")
         }
     }
@@ -148,7 +122,8 @@ struct FamilyJob: EngineJob {
         let engine = try open(EngineSetup(directory: directory, layout: .plain))
         defer { engine.close() }
         var plain = PlainRun(
-            engine: engine, name: kind.rawValue, directory: directory, scale: scale, seed: seed)
+            engine: engine, name: kind.rawValue, directory: directory, scale: run.scale,
+            seed: run.seed)
         // Reads need rows, whether their making is asked for or not.
         if family == .plain, !wanted.contains(.fillrandom) {
             progress.note("fillrandom, \(kind.rawValue), unmeasured")
@@ -162,14 +137,14 @@ struct FamilyJob: EngineJob {
     ) throws {
         let setup = EngineSetup(
             directory: directory, layout: .chat,
-            budget: family == .cold ? scale.coldBudget : .standard)
+            budget: family == .cold ? run.scale.coldBudget : .standard)
         let engine = try open(setup)
         defer { engine.close() }
         let chat = ChatRun(
-            engine: engine, name: kind.rawValue, directory: directory, scale: scale,
-            bodies: bodies, seed: seed)
+            engine: engine, name: kind.rawValue, directory: directory, scale: run.scale,
+            bodies: run.bodies, seed: run.seed)
         progress.note("loading messages, \(kind.rawValue)")
-        try chat.load(family == .cold ? scale.coldMessages : scale.messages)
+        try chat.load(family == .cold ? run.scale.coldMessages : run.scale.messages)
         try engine.settle()
         try measure(kind) { try chat.perform($0) }
     }

@@ -28,9 +28,11 @@ private struct VictimJob: EngineJob {
         _ kind: EngineKind, open: @escaping (EngineSetup) throws -> Engine
     ) throws {
         let engine = try open(EngineSetup(directory: command.data, layout: .chat))
+        // Loading needs nothing else of a scale.
+        var scale = Scale.smoke
+        scale.conversations = command.conversations
         let chat = ChatRun(
-            engine: engine, name: kind.rawValue, directory: command.data,
-            scale: .victim(conversations: command.conversations),
+            engine: engine, name: kind.rawValue, directory: command.data, scale: scale,
             bodies: try MessageBodies(corpus: nil, seed: command.seed), seed: command.seed)
         try chat.load(command.messages)
         Terminal.out(Victim.readyLine)

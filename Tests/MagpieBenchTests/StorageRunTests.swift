@@ -12,7 +12,7 @@ import Testing
     @Test("Every workload of an engine is measured, and its reads are right", arguments: engines)
     func everyWorkload(of engine: EngineKind) throws {
         let directory = FileManager.default.temporaryDirectory.path + "/bench-\(UUID().uuidString)"
-        var run = StorageRun(
+        let run = StorageRun(
             workloads: Workload.allCases, engines: [engine], scale: .smoke, directory: directory,
             bodies: try MessageBodies(corpus: nil, seed: 1), seed: 1, isQuiet: true)
         let results = try run.perform()
@@ -36,7 +36,7 @@ import Testing
     @Test("Reads that are asked for alone get their rows first")
     func readsAlone() throws {
         let directory = FileManager.default.temporaryDirectory.path + "/bench-\(UUID().uuidString)"
-        var run = StorageRun(
+        let run = StorageRun(
             workloads: [.readrandom, .chatPage], engines: [.magpie], scale: .smoke,
             directory: directory, bodies: try MessageBodies(corpus: nil, seed: 2), seed: 2,
             isQuiet: true)

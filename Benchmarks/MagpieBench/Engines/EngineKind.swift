@@ -15,64 +15,38 @@ enum EngineKind: String, CaseIterable, Sendable {
     /// Opens, or makes, a store and gives it to `job`, by concrete types, so that the loops are
     /// compiled for each engine.
     func run<Job: EngineJob>(_ job: inout Job) throws {
-        switch self {
-        case .magpie:
-            try job.perform(self) { try MagpieEngine($0) }
-        case .rocksdb, .rocksdbTuned:
-            #if canImport(CRocksDB)
-                let isTuned = self == .rocksdbTuned
-                try job.perform(self) { try RocksEngine($0, isTuned: isTuned) }
-            #else
-                throw UsageError(missingAdvice ?? "")
-            #endif
-        case .leveldb:
-            #if canImport(CLevelDB)
-                try job.perform(self) { try LevelEngine($0) }
-            #else
-                throw UsageError(missingAdvice ?? "")
-            #endif
-        }
+        #if canImport(CRocksDB)
+            let isTuned = self == .rocksdbTuned
+            if isRocksDB { return try job.perform(self) { try RocksEngine($0, isTuned: isTuned) } }
+        #endif
+        #if canImport(CLevelDB)
+            if self == .leveldb { return try job.perform(self) { try LevelEngine($0) } }
+        #endif
+        if let missingAdvice { throw UsageError(missingAdvice) }
+        try job.perform(self) { try MagpieEngine($0) }
     }
+
+    private var isRocksDB: Bool { self == .rocksdb || self == .rocksdbTuned }
 
     /// True when a checkpoint is one call.
     var hasCheckpoints: Bool { self != .leveldb }
 
     /// What to install when the engine is not linked; nil when it is.
     var missingAdvice: String? {
-        switch self {
-        case .magpie: return nil
-        case .rocksdb, .rocksdbTuned:
-            #if canImport(CRocksDB)
-                return nil
-            #else
-                return "\(rawValue) is not linked: install librocksdb-dev and build again"
-            #endif
-        case .leveldb:
-            #if canImport(CLevelDB)
-                return nil
-            #else
-                return "leveldb is not linked: install libleveldb-dev and build again"
-            #endif
-        }
+        let library = isRocksDB ? "librocksdb-dev" : "libleveldb-dev"
+        guard version == nil else { return nil }
+        return "\(rawValue) is not linked: install \(library) and build again"
     }
 
-    /// Name and version of what is measured.
-    var version: String {
-        switch self {
-        case .magpie: return "Magpie \(Versions.magpie)"
-        case .rocksdb, .rocksdbTuned:
-            #if canImport(CRocksDB)
-                return RocksEngine.version
-            #else
-                return "not linked"
-            #endif
-        case .leveldb:
-            #if canImport(CLevelDB)
-                return LevelEngine.version
-            #else
-                return "not linked"
-            #endif
-        }
+    /// Name and version of what is measured; nil when the engine is not linked.
+    var version: String? {
+        #if canImport(CRocksDB)
+            if isRocksDB { return RocksEngine.version }
+        #endif
+        #if canImport(CLevelDB)
+            if self == .leveldb { return LevelEngine.version }
+        #endif
+        return self == .magpie ? "Magpie \(Versions.magpie)" : nil
     }
 
     /// How the engine is set up, for the results.

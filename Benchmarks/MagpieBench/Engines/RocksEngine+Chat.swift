@@ -34,18 +34,13 @@
                 return (lower, lower + [UInt8](repeating: 0xff, count: 33))
             }
             for (lower, upper) in ranges {
-                Self.withChars(lower, upper) { lower, upper in
-                    rocksdb_writebatch_delete_range(
-                        batch, lower.chars, lower.count, upper.chars, upper.count)
-                }
+                rocksdb_writebatch_delete_range(batch, lower, lower.count, upper, upper.count)
             }
             try Self.checked { rocksdb_write(database, asyncWrites, batch, $0) }
             for (lower, upper) in ranges {
-                try Self.withChars(lower, upper) { lower, upper in
-                    try Self.checked {
-                        rocksdb_delete_file_in_range(
-                            database, lower.chars, lower.count, upper.chars, upper.count, $0)
-                    }
+                try Self.checked {
+                    rocksdb_delete_file_in_range(
+                        database, lower, lower.count, upper, upper.count, $0)
                 }
             }
         }
@@ -65,15 +60,6 @@
             guard let context = rocksdb_perfcontext_create() else { return nil }
             defer { rocksdb_perfcontext_destroy(context) }
             return rocksdb_perfcontext_metric(context, Int32(rocksdb_block_read_count))
-        }
-
-        private static func withChars<Result>(
-            _ lower: [UInt8], _ upper: [UInt8],
-            _ body: (UnsafeRawBufferPointer, UnsafeRawBufferPointer) throws -> Result
-        ) rethrows -> Result {
-            try lower.withUnsafeBytes { lower in
-                try upper.withUnsafeBytes { try body(lower, $0) }
-            }
         }
     }
 #endif

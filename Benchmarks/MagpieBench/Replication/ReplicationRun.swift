@@ -14,7 +14,7 @@ final class ReplicationRun {
     private let levels: [Int]
     private let root: String
     private let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-    private var progress: Progress
+    private let progress: Progress
     private var starts = 0
 
     /// The servers' data goes below `root`.
@@ -25,7 +25,7 @@ final class ReplicationRun {
         levels = try options.levels()
         progress = Progress(
             steps: options.repetitions * engines.count * levels.count
-                + options.kills * Self.killed(engines).count, isQuiet: false)
+                + options.kills * Self.killed(engines).count)
     }
 
     /// Engines whose leader is killed: that syncs are late shows only when power fails.

@@ -30,7 +30,7 @@ struct SearchRun {
         oracle = SearchOracle(tokens)
         var drawer = QueryDrawer(
             oracle, texts: corpus.texts, count: queries, checked: checked, seed: settings.seed)
-        var progress = Progress(steps: SearchClass.allCases.count, isQuiet: false)
+        let progress = Progress(steps: SearchClass.allCases.count)
         set = drawer.draw { progress.step("drawing queries: \($0.rawValue)") }
         progress.end()
         try Files.write(JSONLine.of(set) + "\n", to: settings.queries)
@@ -65,11 +65,10 @@ struct SearchRun {
         _ engines: [SearchEngineKind], runs: Int, limitSeconds: Int,
         command: (SearchEngineKind) -> [String]
     ) throws -> SearchResults {
-        var progress = Progress(
+        let progress = Progress(
             weights: (0..<runs).flatMap { _ in
                 engines.flatMap { engine in settings.stages.map { $0.weight * engine.weight } }
-            },
-            isQuiet: false)
+            })
         var records: [SearchEngineKind: [[DriverRecord]]] = [:]
         for run in 0..<runs {
             for (place, engine) in engines.enumerated() {
@@ -78,7 +77,7 @@ struct SearchRun {
                 }
                 if isOver != true {
                     records[engine, default: []].append(
-                        try drive(engine, command(engine), limitSeconds, &progress))
+                        try drive(engine, command(engine), limitSeconds, progress))
                 }
                 progress.skip(
                     to: (run * engines.count + place + 1) * settings.stages.count)
@@ -106,8 +105,7 @@ struct SearchRun {
 
     /// Runs one driver.
     private func drive(
-        _ engine: SearchEngineKind, _ command: [String], _ limitSeconds: Int,
-        _ progress: inout Progress
+        _ engine: SearchEngineKind, _ command: [String], _ limitSeconds: Int, _ progress: Progress
     ) throws -> [DriverRecord] {
         var own: [DriverRecord] = []
         let directory = try Files.makeDirectory(settings.directory + "/" + engine.rawValue)

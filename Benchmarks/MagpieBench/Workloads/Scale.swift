@@ -9,7 +9,7 @@ struct Scale: Sendable {
     /// Seeks, each with 50 steps.
     let seeks: Int
     /// Conversations that messages go to.
-    let conversations: Int
+    var conversations: Int
     /// Messages there before the chat rows.
     let messages: Int
     /// Messages of an append row at most.
@@ -80,14 +80,6 @@ struct Scale: Sendable {
         messages: 2_000_000, appendsMax: .max, appendSeconds: 20, pages: 300_000, openSeconds: 30,
         rates: .standard, coldMessages: 4_000_000, coldSeconds: 30, spaceSeconds: 30,
         backlog: 80_000, tables: 1_000, runs: 3)
-
-    /// What a process that only loads messages needs.
-    static func victim(conversations: Int) -> Scale {
-        Scale(
-            name: "victim", keys: 0, reads: 0, seeks: 0, conversations: conversations, messages: 0,
-            appendsMax: 0, appendSeconds: 0, pages: 0, openSeconds: 0, rates: .standard,
-            coldMessages: 0, coldSeconds: 0, spaceSeconds: 0, backlog: 0, tables: 0, runs: 1)
-    }
 
     /// Bytes that a message adds to a store, with a body of the synthetic corpus.
     static let messageBytes = 240
