@@ -1,45 +1,61 @@
 import ChatModel
 import ChatNode
 import Session
+import Synchronization
 
 // What every node shows in the end.
 extension SimulationRun {
     /// Reads every conversation and every feed from every node.
     func readEverything() {
         for member in world.members {
-            var logs: [(room: Town.Room, log: WholeLog)] = []
+            logs = []
             for room in town.rooms {
-                let reader = town.devices.first { room.residents.contains($0.identity.user) }
-                guard let reader else { continue }
-                let log = WholeLog(
-                    world: world, member: member, room: room, identity: reader.identity)
-                log.start()
-                guard pass(ms: 60_000, until: { log.isDone }) else {
-                    _ = fail("node \(member.number) does not answer a reader")
-                    return
+                guard let reader = town.people.first(where: room.residents.contains) else {
+                    continue
                 }
+                guard let entries = entries(of: room, as: reader, on: member) else { return }
                 // Clocks of leaders may differ, and people see no time go back for that.
                 let nowMs = world.clock.wallMilliseconds() + 60_000
                 world.history.finish(
-                    room.id, log.entries, founders: room.founders, nowMs: nowMs,
+                    room.id, entries, founders: room.founders, nowMs: nowMs,
                     on: "node \(member.number)")
-                readAsGuest(room, log.entries, on: member)
-                checkClients(room, head: log.entries.last?.seq ?? 0)
-                logs.append((room, log))
+                readAsGuest(room, entries, on: member)
+                checkClients(room, head: entries.last?.seq ?? 0)
+                logs.append(WholeLog(room: room, entries: entries))
                 if world.verdict.violation != nil { return }
             }
-            self.logs = logs
-            readFeeds(member, logs)
-            checkStrangers(member, logs)
+            readFeeds(member)
+            checkStrangers(member)
         }
+    }
+
+    /// Runs the world until a read from the person's first device ends; nil when the run failed.
+    func read<Value: Sendable>(
+        _ what: String, as person: UserID, on member: SimulatedMember,
+        _ start: (WholeReads, @escaping WholeReads.Done<Value>) -> Void
+    ) -> Value? {
+        guard let device = town.devices.first(where: { $0.identity.user == person }) else {
+            preconditionFailure("every person has a device")
+        }
+        let result = Mutex<Value?>(nil)
+        start(WholeReads(world: world, member: member, identity: device.identity)) { value in
+            result.withLock { $0 = value }
+        }
+        if !pass(ms: 60_000, until: { result.withLock { $0 != nil } }) {
+            world.verdict.fail(.liveness, "node \(member.number) does not give \(person) \(what)")
+        }
+        return world.verdict.violation == nil ? result.withLock { $0 } : nil
+    }
+
+    func entries(of room: Town.Room, as person: UserID, on member: SimulatedMember) -> [Entry]? {
+        read("a conversation", as: person, on: member) { $0.entries(of: room, done: $1) }
     }
 
     /// All nodes come to the same rows, and those of different partitions agree.
     func checkRows() {
         guard settle(ms: 60_000, until: { world.isLevel }) else {
             explain()
-            _ = fail("the nodes do not come to the same index")
-            return
+            return world.verdict.fail(.liveness, "the nodes do not come to the same index")
         }
         world.compareRows()
         checkMaps()
@@ -80,49 +96,33 @@ extension SimulationRun {
     }
 
     /// Each person's list shows the rooms they belong to, at their heads, and no others.
-    private func readFeeds(_ member: SimulatedMember, _ logs: [(room: Town.Room, log: WholeLog)]) {
+    private func readFeeds(_ member: SimulatedMember) {
         for person in town.people {
-            guard let device = town.devices.first(where: { $0.identity.user == person }) else {
-                continue
-            }
-            let feed = WholeFeed(world: world, member: member, identity: device.identity)
-            feed.start()
-            guard pass(ms: 60_000, until: { feed.isDone }) else {
-                _ = fail("node \(member.number) does not list changes")
-                return
-            }
-            for (room, log) in logs where room.founders.contains(person) {
-                check(feed.views[room.id], log, of: person, on: member)
+            let feed = read("the list of changes", as: person, on: member) { $0.feed(done: $1) }
+            guard let feed else { return }
+            for log in logs where log.room.founders.contains(person) {
+                check(feed.last { $0.conversation == log.room.id }, log, of: person, on: member)
             }
         }
     }
 
     /// Who was put out of a room sees nothing of those they share no other room with, though these
     /// are online.
-    private func checkStrangers(
-        _ member: SimulatedMember, _ logs: [(room: Town.Room, log: WholeLog)]
-    ) {
-        for (room, log) in logs {
-            guard let guest = room.guest, !log.hasMember(guest),
-                let device = town.devices.first(where: { $0.identity.user == guest })
-            else { continue }
-            let strangers = room.founders.filter { person in
-                person != guest
-                    && !logs.contains { $0.log.hasMember(person) && $0.log.hasMember(guest) }
+    private func checkStrangers(_ member: SimulatedMember) {
+        for log in logs {
+            guard let guest = log.room.guest, !log.hasMember(guest) else { continue }
+            let strangers = log.room.founders.filter { person in
+                person != guest && !logs.contains { $0.hasMember(person) && $0.hasMember(guest) }
             }
             if strangers.isEmpty { continue }
-            let question = PresenceQuestion(
-                world: world, member: member, users: strangers, identity: device.identity)
-            question.start()
-            guard pass(ms: 60_000, until: { question.isDone }) else {
-                _ = fail("node \(member.number) does not tell who is there")
-                return
+            let views = read("the presence of others", as: guest, on: member) {
+                $0.presence(of: strangers, done: $1)
             }
-            for view in question.views where view.state != .offline || view.lastSeenMs != nil {
+            for view in views ?? [] where view.state != .offline || view.lastSeenMs != nil {
                 world.verdict.fail(
                     .membership,
                     "node \(member.number) shows \(view.user) to \(guest), who was "
-                        + "put out of \(room.id)")
+                        + "put out of \(log.room.id)")
             }
         }
     }

@@ -27,24 +27,18 @@ extension SimulationRun {
     func readAsGuest(_ room: Town.Room, _ log: [Entry], on member: SimulatedMember) {
         // Older programs forget what somebody could read before they were put out.
         guard let guest = room.guest, !world.options.isMixed,
-            let device = town.devices.first(where: { $0.identity.user == guest })
+            let found = entries(of: room, as: guest, on: member)
         else { return }
         let readable = ReadableEntries(of: guest, log, founders: room.founders)
-        let reader = WholeLog(world: world, member: member, room: room, identity: device.identity)
-        reader.start()
-        guard pass(ms: 60_000, until: { reader.isDone }) else {
-            _ = fail("node \(member.number) does not answer a guest")
-            return
-        }
         let wanted = log.filter { readable.contains($0.seq) }
-        if let wrong = Set(wanted.map(\.seq)).symmetricDifference(reader.entries.map(\.seq)).min() {
+        if let wrong = Set(wanted.map(\.seq)).symmetricDifference(found.map(\.seq)).min() {
             return world.verdict.fail(
                 .membership,
-                "in the end node \(member.number) shows \(guest) \(reader.entries.count) entries "
+                "in the end node \(member.number) shows \(guest) \(found.count) entries "
                     + "of \(room.id), \(wanted.count) are theirs to read; seq \(wrong) makes a "
                     + "difference")
         }
-        for (entry, shown) in zip(wanted, reader.entries) {
+        for (entry, shown) in zip(wanted, found) {
             guard case .message(let message) = shown.body, message.isErased == readable.shows(entry)
             else { continue }
             return world.verdict.fail(

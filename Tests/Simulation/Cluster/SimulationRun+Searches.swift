@@ -19,13 +19,13 @@ extension SimulationRun {
             _ = fail("some node's search index is not whole six minutes after the faults ended")
             return
         }
-        for (room, log) in logs {
-            world.searches.finish(room.id, log.entries, founders: room.founders)
+        for log in logs {
+            world.searches.finish(log.room.id, log.entries, founders: log.room.founders)
         }
         for member in world.members {
-            for (room, log) in logs {
-                for person in [room.residents.first, room.guest].compactMap({ $0 }) {
-                    searchRoom(room, log.entries, of: person, on: member)
+            for log in logs {
+                for person in [log.room.residents.first, log.room.guest].compactMap({ $0 }) {
+                    searchRoom(log.room, log.entries, of: person, on: member)
                 }
             }
             for client in clients { searchWord(client, on: member) }
@@ -65,14 +65,7 @@ extension SimulationRun {
         guard let client = clients.first(where: { $0.user == person }) else { return nil }
         var question = question
         question.limit = SearchQuery.limitMax
-        let search = WholeSearch(
-            world: world, member: member, identity: client.device.identity,
-            SearchPaging(question, asker: person, rooms: client.searchRooms), text)
-        search.start()
-        guard pass(ms: 60_000, until: { search.isDone }) else {
-            _ = fail("node \(member.number) does not answer a search in full")
-            return nil
-        }
-        return world.verdict.violation == nil ? search.hits : nil
+        let paging = SearchPaging(question, asker: person, rooms: client.searchRooms)
+        return read("all hits", as: person, on: member) { $0.search(text, paging, done: $1) }
     }
 }

@@ -49,7 +49,7 @@ package final class SimulationRun {
     private(set) var clients: [SimulatedClient] = []
     private(set) var town = Town()
     /// Every conversation, read from one node in the end.
-    var logs: [(room: Town.Room, log: WholeLog)] = []
+    var logs: [WholeLog] = []
 
     /// A run of a seed.
     package init(_ options: SimulationOptions) {

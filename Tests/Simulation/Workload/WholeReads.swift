@@ -1,26 +1,10 @@
 import ChatModel
 import Session
 
-/// Reads a whole conversation from one node, page by page.
-// Confined to the thread that steps the scheduler.
-final class WholeLog: @unchecked Sendable {
-    private let world: SimulatedWorld
-    private let member: SimulatedMember
-    private let room: Town.Room
-    private let identity: Identity
-    private(set) var entries: [Entry] = []
-    private(set) var isDone = false
-
-    init(
-        world: SimulatedWorld, member: SimulatedMember, room: Town.Room, identity: Identity
-    ) {
-        self.world = world
-        self.member = member
-        self.room = room
-        self.identity = identity
-    }
-
-    func start() { next() }
+/// All entries of a conversation.
+struct WholeLog {
+    let room: Town.Room
+    let entries: [Entry]
 
     /// True when the log says that a user belongs to the room in the end.
     func hasMember(_ user: UserID) -> Bool {
@@ -32,80 +16,75 @@ final class WholeLog: @unchecked Sendable {
         }
         return isMember
     }
-
-    private func next() {
-        let after = entries.last?.seq ?? 0
-        let (room, identity) = (room, identity)
-        world.call(member) { node, answer in
-            node.page(room.id, .after(after), limit: 200, for: identity, answer: answer)
-        } done: { [self] (outcome: SimulatedWorld.Outcome<PageView>) in
-            guard case .answer(.success(let page)) = outcome else {
-                return world.later(ms: 300) { [self] in next() }
-            }
-            entries += page.entries
-            if page.hasMoreAfter, !page.entries.isEmpty { next() } else { isDone = true }
-        }
-    }
 }
 
-/// Reads a user's whole list of changes from one node, as a new device does.
-// Confined to the thread that steps the scheduler.
-final class WholeFeed: @unchecked Sendable {
-    private let world: SimulatedWorld
-    private let member: SimulatedMember
-    private let identity: Identity
-    private(set) var views: [ConversationID: ChangedView] = [:]
-    private(set) var isDone = false
+/// One user's reads from one node. Each goes on page by page until it has everything.
+struct WholeReads {
+    typealias Done<Value> = @Sendable (Value) -> Void
 
-    init(world: SimulatedWorld, member: SimulatedMember, identity: Identity) {
-        self.world = world
-        self.member = member
-        self.identity = identity
+    let world: SimulatedWorld
+    let member: SimulatedMember
+    let identity: Identity
+
+    func entries(of room: Town.Room, after known: [Entry] = [], done: @escaping Done<[Entry]>) {
+        let anchor = PageAnchor.after(known.last?.seq ?? 0)
+        retry { node, answer in
+            node.page(room.id, anchor, limit: 200, for: identity, answer: answer)
+        } done: { (page: PageView) in
+            let all = known + page.entries
+            guard page.hasMoreAfter, !page.entries.isEmpty else { return done(all) }
+            entries(of: room, after: all, done: done)
+        }
     }
 
-    func start() { next(after: 0) }
-
-    private func next(after position: FeedPosition) {
-        let identity = identity
-        world.call(member) { node, answer in
+    /// The list of changes, as a new device reads it. A conversation may appear again.
+    func feed(
+        since position: FeedPosition = 0, after known: [ChangedView] = [],
+        done: @escaping Done<[ChangedView]>
+    ) {
+        retry { node, answer in
             node.changes(since: position, for: identity, answer: answer)
-        } done: { [self] (outcome: SimulatedWorld.Outcome<FeedChanges>) in
-            guard case .answer(.success(let changes)) = outcome else {
-                return world.later(ms: 300) { [self] in next(after: position) }
-            }
-            for view in changes.changed { views[view.conversation] = view }
-            if changes.isComplete { isDone = true } else { next(after: changes.position) }
+        } done: { (changes: FeedChanges) in
+            let all = known + changes.changed
+            if changes.isComplete { return done(all) }
+            feed(since: changes.position, after: all, done: done)
         }
     }
-}
 
-/// Asks one node who is there.
-// Confined to the thread that steps the scheduler.
-final class PresenceQuestion: @unchecked Sendable {
-    private let world: SimulatedWorld
-    private let member: SimulatedMember
-    private let users: [UserID]
-    private let identity: Identity
-    private(set) var views: [PresenceView] = []
-    private(set) var isDone = false
-
-    init(world: SimulatedWorld, member: SimulatedMember, users: [UserID], identity: Identity) {
-        self.world = world
-        self.member = member
-        self.users = users
-        self.identity = identity
+    func presence(of users: [UserID], done: @escaping Done<[PresenceView]>) {
+        retry({ $0.presence(of: users, for: identity, answer: $1) }, done: done)
     }
 
-    func start() {
-        let (users, identity) = (users, identity)
-        world.call(member) { node, answer in
-            node.presence(of: users, for: identity, answer: answer)
-        } done: { [self] (outcome: SimulatedWorld.Outcome<[PresenceView]>) in
-            guard case .answer(.success(let views)) = outcome else {
-                return world.later(ms: 300) { [self] in start() }
+    /// An answer that admits to missing hits starts the search again.
+    func search(_ text: String, _ start: SearchPaging, done: @escaping Done<[Entry]>) {
+        @Sendable func next(_ paging: SearchPaging, cursor: String?, after known: [Entry]) {
+            let query = SearchQuery(
+                text: text, conversation: paging.question.conversation,
+                limit: paging.question.limit, cursor: cursor)
+            let asked = world.searches.asks()
+            world.call(member) { node, answer in
+                node.search(query, for: identity, answer: answer)
+            } done: { (outcome: SimulatedWorld.Outcome<SearchView>) in
+                guard case .answer(.success(let view)) = outcome, !view.isIndexing, !view.isPartial
+                else { return world.later(ms: 300) { search(text, start, done: done) } }
+                var paging = paging
+                let observer = "\(identity.user) at node \(member.number)"
+                world.searches.answered(view, &paging, asked, by: observer)
+                let all = known + view.hits.map(\.entry)
+                guard let cursor = view.cursor else { return done(all) }
+                next(paging, cursor: cursor, after: all)
             }
-            self.views = views
-            isDone = true
+        }
+        next(start, cursor: nil, after: [])
+    }
+
+    private func retry<Value: Sendable>(
+        _ body: @escaping @Sendable (any NodePort, @escaping Answer<Value>) -> Void,
+        done: @escaping Done<Value>
+    ) {
+        world.call(member, body) { outcome in
+            if case .answer(.success(let value)) = outcome { return done(value) }
+            world.later(ms: 300) { retry(body, done: done) }
         }
     }
 }
