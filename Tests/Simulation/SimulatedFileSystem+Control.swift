@@ -193,11 +193,7 @@ extension SimulatedFileSystem {
                 throw DiskError(.closed, name, path)
             }
             if let reason = state.strike(operation, path) {
-                if operation == .write, reason == .noSpace {
-                    var generator = SplitMix64(seed: state.generator.next())
-                    partly?(&state, &generator)
-                }
-                if operation == .sync {
+                if operation == .sync || (operation == .write && reason == .noSpace) {
                     var generator = SplitMix64(seed: state.generator.next())
                     partly?(&state, &generator)
                 }

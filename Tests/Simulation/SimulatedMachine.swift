@@ -48,19 +48,8 @@ package struct SimulatedMachine: Scheduler {
 
     /// Drops all its jobs and refuses further ones, as a crash does.
     package func kill() {
-        let (timers, jobs) = scheduler.state.withLock { state in
-            var jobs: [SimulatedScheduler.Job] = []
-            let lanes = state.groups[group].lanes
-            for lane in lanes {
-                state.lanes[lane].isStopped = true
-                state.makeUnready(lane)
-                jobs += state.lanes[lane].takeAll()
-            }
-            state.groups[group].lanes = []
-            return (state.timers.removeAll { lanes.contains($0) }, jobs)
-        }
-        // What they hold goes here, outside of the lock.
-        withExtendedLifetime((timers, jobs)) {}
+        let lanes = scheduler.state.withLock { exchange(&$0.groups[group].lanes, with: []) }
+        scheduler.kill(lanes: lanes)
     }
 
     /// Stops the world for this machine: no lane runs, but its clocks go on.

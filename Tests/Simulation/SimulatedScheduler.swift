@@ -144,14 +144,20 @@ package final class SimulatedScheduler: Scheduler {
 
     /// Drops everything that would still happen: the world ends.
     package func abandon() {
+        kill(lanes: state.withLock { Array($0.lanes.indices) })
+    }
+
+    /// Drops the jobs and timers of some lanes, and refuses further ones.
+    func kill(lanes: [Int]) {
         let dropped = state.withLock { state in
-            let jobs = state.lanes.indices.flatMap { lane in
+            let jobs = lanes.flatMap { lane in
                 state.lanes[lane].isStopped = true
                 state.makeUnready(lane)
                 return state.lanes[lane].takeAll()
             }
-            return (jobs, state.timers.removeAll { _ in true })
+            return (jobs, state.timers.removeAll { lanes.contains($0) })
         }
+        // What they hold is released here, outside of the lock.
         withExtendedLifetime(dropped) {}
     }
 

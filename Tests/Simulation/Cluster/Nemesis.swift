@@ -14,7 +14,6 @@ final class Nemesis: @unchecked Sendable {
     private let world: SimulatedWorld
     private let kinds: [FaultKind]
     private let weight: UInt64
-    private var faults: Int { world.faultCount }
 
     init(world: SimulatedWorld) {
         self.world = world
@@ -101,14 +100,10 @@ final class Nemesis: @unchecked Sendable {
             world.marks.reach(.killed)
             member.kill()
             world.restartLater(member)
-        case .powerCut:
-            world.trace.note(.powerCut, number)
-            world.marks.reach(.powerCut)
-            member.cutPower(seed: world.generator.next())
-            world.restartLater(member)
-        case .powerCutAll:
-            world.marks.reach(.powerCutAll)
-            for member in world.members where member.isRunning {
+        case .powerCut, .powerCutAll:
+            let all = kind == .powerCutAll
+            world.marks.reach(all ? .powerCutAll : .powerCut)
+            for member in all ? world.members : [member] where member.isRunning {
                 world.trace.note(.powerCut, UInt64(member.number))
                 member.cutPower(seed: world.generator.next())
                 world.restartLater(member)
@@ -229,6 +224,12 @@ final class Nemesis: @unchecked Sendable {
         let number = UInt64(member.number)
         let disk = member.disk
         let lasting = lastingMs
+        func inject(_ fault: DiskFault, _ traceCode: UInt64) {
+            member.troubleUntilMs = max(member.troubleUntilMs, world.nowMs + lasting)
+            disk.inject(fault)
+            world.later(ms: lasting) { disk.clearFaults() }
+            world.trace.note(.diskFault, number, traceCode)
+        }
         switch kind {
         case .diskStall:
             let until = world.clock.monotonicNanoseconds() + lasting * 1_000_000
@@ -239,29 +240,16 @@ final class Nemesis: @unchecked Sendable {
             let usual = world.options.disk
             let mean = (5 + world.around(ms: 60)) * 1_000_000
             member.diskDelay = LaneDelay(minimumNanoseconds: mean / 2, meanNanoseconds: mean)
-            member.machine?.setDiskDelay(member.diskDelay)
             world.trace.note(.diskSlow, number, mean / 1_000_000)
-            world.later(ms: lasting) {
-                member.diskDelay = usual
-                member.machine?.setDiskDelay(usual)
-            }
+            world.later(ms: lasting) { member.diskDelay = usual }
         case .syncFails:
-            member.troubleUntilMs = max(member.troubleUntilMs, world.nowMs + lasting)
-            disk.inject(DiskFault([.sync, .syncDirectory], .inputOutput, .after(world.draw(20))))
-            world.later(ms: lasting) { disk.clearFaults() }
-            world.trace.note(.diskFault, number, 1)
+            inject(DiskFault([.sync, .syncDirectory], .inputOutput, .after(world.draw(20))), 1)
             world.marks.reach(.syncFailed)
         case .writeFails:
-            member.troubleUntilMs = max(member.troubleUntilMs, world.nowMs + lasting)
-            disk.inject(DiskFault([.write], .inputOutput, .after(world.draw(20))))
-            world.later(ms: lasting) { disk.clearFaults() }
-            world.trace.note(.diskFault, number, 2)
+            inject(DiskFault([.write], .inputOutput, .after(world.draw(20))), 2)
             world.marks.reach(.writeFailed)
         case .readFails:
-            disk.inject(DiskFault([.read], .inputOutput, .chance(2_000)))
-            member.troubleUntilMs = max(member.troubleUntilMs, world.nowMs + lasting)
-            world.later(ms: lasting) { disk.clearFaults() }
-            world.trace.note(.diskFault, number, 3)
+            inject(DiskFault([.read], .inputOutput, .chance(2_000)), 3)
             world.marks.reach(.readFailed)
         default:
             disk.setCapacity(disk.usedBytes + UInt64(world.draw(100_000)))
@@ -284,13 +272,9 @@ final class Nemesis: @unchecked Sendable {
         else { return false }
         world.trace.note(.killed, UInt64(member.number))
         member.kill()
-        if kind == .wipe {
-            world.replace(member)
-        } else if !flip(member) {
-            world.restartLater(member)
-            return false
-        }
-        world.restartLater(member)
+        defer { world.restartLater(member) }
+        guard kind == .wipe else { return flip(member) }
+        world.replace(member)
         return true
     }
 

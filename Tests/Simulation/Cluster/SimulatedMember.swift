@@ -53,7 +53,9 @@ package final class SimulatedMember: @unchecked Sendable {
     var isGone = false
     /// Until then the disk may fail or be full: a start may fail too.
     var troubleUntilMs: UInt64 = 0
-    var diskDelay: LaneDelay
+    var diskDelay: LaneDelay {
+        didSet { machine?.setDiskDelay(diskDelay) }
+    }
 
     init(number: NodeNumber, world: SimulatedWorld) {
         self.number = number
@@ -213,7 +215,7 @@ package final class SimulatedMember: @unchecked Sendable {
     func stop() {
         guard let node, machine?.isPaused == false else { return kill() }
         world.trace.note(.stopped, UInt64(number))
-        host?.close()
+        host?.close(.restart)
         let life = lives
         node.handOver { [self] in
             world.lane.submit { self.finishStop(life) }
@@ -248,7 +250,7 @@ package final class SimulatedMember: @unchecked Sendable {
         port = nil
         world.network.processEnded(on: number)
         machine?.kill()
-        host?.abandon()
+        host?.close(nil)
         machine = nil
         node = nil
         host = nil

@@ -19,23 +19,20 @@ extension SimulatedWorld {
 
     /// Looks at all replicas, again and again.
     func startProbing() {
-        probe()
-        compareRowsLater()
-    }
-
-    private func probe() {
-        later(ms: Self.probeMs) { [self] in
+        every(ms: Self.probeMs) { [self] in
             for member in members { look(at: member) }
-            probe()
         }
-    }
-
-    private func compareRowsLater() {
-        later(ms: Self.rowsMs) { [self] in
+        every(ms: Self.rowsMs) { [self] in
             compareRows()
             for member in members { checkLogSize(of: member) }
             noteLevels()
-            compareRowsLater()
+        }
+    }
+
+    private func every(ms: UInt64, _ job: @escaping @Sendable () -> Void) {
+        later(ms: ms) { [self] in
+            job()
+            every(ms: ms, job)
         }
     }
 

@@ -139,7 +139,6 @@ package final class SimulationRun {
             member.disk.clearFaults()
             member.disk.plan(nil)
             member.diskDelay = LaneDelay(minimumNanoseconds: 50_000, meanNanoseconds: 100_000)
-            member.machine?.setDiskDelay(member.diskDelay)
             member.machine?.stallDisk(until: 0)
             member.machine?.resume()
             member.clock.correct()

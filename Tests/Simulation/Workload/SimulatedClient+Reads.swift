@@ -57,11 +57,8 @@ extension SimulatedClient {
         let seq = session.whole(room.id)
         guard seq > 0, let member = world.pick(world.serving) else { return }
         let request = MarkRequest(conversation: room.id, delivered: seq, read: seq)
-        let identity = device.identity
-        world.call(member) { node, answer in
-            node.submit(.mark(request), by: identity, answer: answer)
-        } done: { [self] (outcome: SimulatedWorld.Outcome<CommandResult>) in
-            guard case .answer(.success(.done)) = outcome else { return }
+        submit(.mark(request), to: member) { [self] result in
+            guard case .done = result else { return }
             world.trace.note(.marked, UInt64(index), room.id.low, seq)
             world.history.marked(room.id, user, upTo: seq)
         }
@@ -88,12 +85,7 @@ extension SimulatedClient {
             let member = world.pick(world.serving)
         else { return }
         let role: Role? = world.isDrawn(2) ? nil : .member
-        let identity = device.identity
-        world.call(member) { node, answer in
-            node.submit(
-                .changeMember(room.id, user: guest, role: role), by: identity, answer: answer)
-        } done: { [self] (outcome: SimulatedWorld.Outcome<CommandResult>) in
-            guard case .answer(.success) = outcome else { return }
+        submit(.changeMember(room.id, user: guest, role: role), to: member) { [world] _ in
             world.marks.reach(role == nil ? .memberRemoved : .memberReturned)
         }
     }
@@ -104,21 +96,23 @@ extension SimulatedClient {
             let member = world.pick(world.serving)
         else { return }
         let request = ChangeRequest.setHistory(room.id, isOpen: world.isDrawn(2))
-        let identity = device.identity
-        world.call(member) { node, answer in
-            node.submit(request, by: identity, answer: answer)
-        } done: { [self] (outcome: SimulatedWorld.Outcome<CommandResult>) in
-            if case .answer(.success) = outcome { world.marks.reach(.historyOpened) }
-        }
+        submit(request, to: member) { [world] _ in world.marks.reach(.historyOpened) }
     }
 
     func setTitle(_ room: Town.Room) {
         guard room.kind == .group, let member = world.pick(world.serving) else { return }
-        let identity = device.identity
-        let title = "title \(world.draw(1_000))"
-        world.call(member) { node, answer in
-            node.submit(.setTitle(room.id, title), by: identity, answer: answer)
-        } done: { (_: SimulatedWorld.Outcome<CommandResult>) in
+        submit(.setTitle(room.id, "title \(world.draw(1_000))"), to: member) { _ in }
+    }
+
+    /// Tries a change once; `done` runs only when the node answers with a result.
+    private func submit(
+        _ request: ChangeRequest, to member: SimulatedMember,
+        done: @escaping @Sendable (CommandResult) -> Void
+    ) {
+        world.call(member) { [device] node, answer in
+            node.submit(request, by: device.identity, answer: answer)
+        } done: { (outcome: SimulatedWorld.Outcome<CommandResult>) in
+            if case .answer(.success(let result)) = outcome { done(result) }
         }
     }
 }

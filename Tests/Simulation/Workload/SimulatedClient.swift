@@ -74,9 +74,14 @@ final class SimulatedClient: @unchecked Sendable {
 
     func start() {
         connect()
-        think()
-        glance()
-        wonder()
+        repeatedly(meanMs: world.options.thinkMs) { [self] in
+            if pending.isEmpty { act() }
+        }
+        // A stale read shows only just after an election, so reads go on beside everything else.
+        repeatedly(meanMs: world.options.thinkMs) { [self] in
+            if let room = world.pick(rooms) { readNewest(room, limit: 5) }
+        }
+        repeatedly(meanMs: world.options.thinkMs * 7) { [self] in search() }
         heartbeat()
     }
 
@@ -99,28 +104,10 @@ final class SimulatedClient: @unchecked Sendable {
 
     // MARK: Habits
 
-    /// Does something, again and again.
-    private func think() {
-        world.later(ms: 1 + world.around(ms: world.options.thinkMs)) { [self] in
-            if !isDraining, pending.isEmpty { act() }
-            think()
-        }
-    }
-
-    /// Reads the end of some room, whatever else is going on: a stale read shows only in the
-    /// moments after an election, so there must be many.
-    private func glance() {
-        world.later(ms: 1 + world.around(ms: world.options.thinkMs)) { [self] in
-            if !isDraining, let room = world.pick(rooms) { readNewest(room, limit: 5) }
-            glance()
-        }
-    }
-
-    /// Searches for something.
-    private func wonder() {
-        world.later(ms: 1 + world.around(ms: world.options.thinkMs * 7)) { [self] in
-            if !isDraining { search() }
-            wonder()
+    private func repeatedly(meanMs: UInt64, _ habit: @escaping @Sendable () -> Void) {
+        world.later(ms: 1 + world.around(ms: meanMs)) { [self] in
+            if !isDraining { habit() }
+            repeatedly(meanMs: meanMs, habit)
         }
     }
 
@@ -138,7 +125,7 @@ final class SimulatedClient: @unchecked Sendable {
         case ..<95: changeGuest(room)
         case ..<96: setTitle(room)
         case ..<97: openHistory(room)
-        default: move()
+        default: drop(isClean: world.isDrawn(2))
         }
     }
 
@@ -156,8 +143,4 @@ final class SimulatedClient: @unchecked Sendable {
         }
     }
 
-    /// Another node, or the same one again.
-    private func move() {
-        drop(isClean: world.isDrawn(2))
-    }
 }

@@ -57,17 +57,10 @@ final class SocketHost: DeliveryLoop, @unchecked Sendable {
         }
     }
 
-    /// The process stops: clients are asked to come back.
-    func close() {
-        for slot in sockets.keys.sorted() { sockets[slot]?.close(.restart) }
+    /// Ends all sockets: with a code when the process stops, without one when it died.
+    func close(_ code: CloseCode?) {
+        for slot in sockets.keys.sorted() { sockets[slot]?.close(code) }
         sockets = [:]
-    }
-
-    /// The process is dead: clients find out.
-    func abandon() {
-        let last = sockets
-        sockets = [:]
-        for slot in last.keys.sorted() { last[slot]?.abandon() }
     }
 }
 
@@ -108,14 +101,9 @@ final class ServerSocket: @unchecked Sendable {
 
     func lost(isClean: Bool) { perform(machine.peerClosed(isClean: isClean, at: moment)) }
 
-    func close(_ code: CloseCode) {
+    func close(_ code: CloseCode?) {
         isOver = true
         closed(code)
-    }
-
-    func abandon() {
-        isOver = true
-        closed(nil)
     }
 
     private var moment: SessionMoment {
@@ -136,8 +124,7 @@ final class ServerSocket: @unchecked Sendable {
                 }
             case .tell(let notice): node.tell(notice, from: endpoint)
             case .close(let code, _):
-                isOver = true
-                closed(code)
+                close(code)
                 host.removed(slot: slot)
             }
         }
