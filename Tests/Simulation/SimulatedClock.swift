@@ -27,29 +27,9 @@ package final class SimulatedClock: Clock {
         nanoseconds.add(step, ordering: .relaxed)
     }
 
-    /// The clock of one machine: wall time off by `wallOffset` milliseconds, and running fast by
-    /// `driftPartsPerMillion`.
-    package func skewed(wallOffset: Int64, driftPartsPerMillion: Int64 = 0) -> SkewedClock {
-        SkewedClock(base: self, wallOffset: wallOffset, drift: driftPartsPerMillion)
-    }
-}
-
-/// A view of a simulated clock that is off.
-package struct SkewedClock: Clock {
-    let base: SimulatedClock
-    let wallOffset: Int64
-    let drift: Int64
-
-    package func monotonicNanoseconds() -> UInt64 {
-        let now = base.monotonicNanoseconds()
-        let change = Int64(clamping: now / 1_000_000) &* drift
-        return change >= 0 ? now &+ change.magnitude : now - min(now, change.magnitude)
-    }
-
-    package func wallMilliseconds() -> WallMilliseconds {
-        let change = Int64(clamping: base.monotonicNanoseconds() / 1_000_000) / 1_000_000 &* drift
-        let now = Int64(clamping: base.wallMilliseconds()) &+ wallOffset &+ change
-        return WallMilliseconds(max(0, now))
+    /// The clock of one machine, whose wall time is off by `wallOffset` milliseconds.
+    package func skewed(wallOffset: Int64) -> MachineClock {
+        MachineClock(base: self, wallOffset: wallOffset)
     }
 }
 

@@ -67,7 +67,7 @@ extension SimulatedFileSystem {
 
     /// Calls `tell` when a planned power cut strikes, on the thread of the operation.
     package func onPowerCut(_ tell: (@Sendable () -> Void)?) {
-        state.withLock { $0.onPowerCut = tell.map { PowerCutHook(tell: $0) } }
+        state.withLock { $0.onPowerCut = tell }
     }
 
     /// Adds a fault.
@@ -213,7 +213,7 @@ extension SimulatedFileSystem {
     /// Tells of a planned power cut, outside of the lock.
     private func tellPowerCut() {
         let hook = state.withLock { $0.onPowerCut }
-        hook?.tell()
+        hook?()
     }
 
     private static func cutPower(_ state: inout State) {

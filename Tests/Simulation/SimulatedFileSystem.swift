@@ -28,12 +28,7 @@ package final class SimulatedFileSystem: FileSystem {
         /// Syncs of files whose names end so return without doing anything.
         var lyingEnding: String?
         var watch: (any PlatterWatch)?
-        var onPowerCut: PowerCutHook?
-    }
-
-    // A closure in a struct: a mutex over a bare closure type wraps it anew at every access.
-    struct PowerCutHook: Sendable {
-        let tell: @Sendable () -> Void
+        var onPowerCut: (@Sendable () -> Void)?
     }
 
     /// The capacity at which nobody counts.

@@ -24,9 +24,6 @@ struct SimulatedInode {
     /// Handles that are open on it.
     var handles = 0
 
-    /// Bytes that chunks hold in memory.
-    var allocatedBytes: Int { chunks.reduce(0) { $0 + $1.count } }
-
     /// True when a crash could change the contents.
     var isDirty: Bool { !unsynced.isEmpty || !abandoned.isEmpty || size != durableSize }
 

@@ -18,15 +18,6 @@ package enum FaultKind: Int, Sendable, CaseIterable {
         }
     }
 
-    /// Takes something away that was durable: at most one node at a time may suffer it, and only
-    /// while the others are whole.
-    var destroysData: Bool {
-        switch self {
-        case .bitFlip, .wipe: true
-        default: false
-        }
-    }
-
     /// How often it comes when it comes at all, against the others.
     var weight: UInt64 {
         switch self {

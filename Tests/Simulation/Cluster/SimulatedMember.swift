@@ -215,7 +215,7 @@ package final class SimulatedMember: @unchecked Sendable {
     func stop() {
         guard let node, machine?.isPaused == false else { return kill() }
         world.trace.note(.stopped, UInt64(number))
-        host?.close(.restart)
+        host?.close()
         let life = lives
         node.handOver { [self] in
             world.lane.submit { self.finishStop(life) }
@@ -250,7 +250,7 @@ package final class SimulatedMember: @unchecked Sendable {
         port = nil
         world.network.processEnded(on: number)
         machine?.kill()
-        host?.close(nil)
+        host?.close()
         machine = nil
         node = nil
         host = nil

@@ -4,6 +4,7 @@ import ChatNode
 import Platform
 import Replication
 import Session
+import Synchronization
 
 /// Everything in one simulated run: time, network, machines, clients, checkers.
 // Confined to the thread that steps the scheduler.
@@ -163,9 +164,9 @@ final class SimulatedWorld: @unchecked Sendable {
         _ body: @escaping @Sendable (any NodePort, @escaping Answer<Value>) -> Void,
         done: @escaping @Sendable (Outcome<Value>) -> Void
     ) {
-        let isOpen = Once()
+        let isOpen = Atomic(true)
         let finish: @Sendable (Outcome<Value>) -> Void = { outcome in
-            if isOpen.take() { done(outcome) }
+            if isOpen.exchange(false, ordering: .relaxed) { done(outcome) }
         }
         later(ms: 1 + UInt64(draw(3))) { [self] in
             guard member.phase == .ready, let host = member.host else {
@@ -179,17 +180,5 @@ final class SimulatedWorld: @unchecked Sendable {
             }
         }
         later(ms: timeoutMs) { finish(.silence) }
-    }
-}
-
-/// Something that happens at most once.
-// Confined to the thread that steps the scheduler.
-final class Once: @unchecked Sendable {
-    private var isTaken = false
-
-    /// True the first time.
-    func take() -> Bool {
-        defer { isTaken = true }
-        return !isTaken
     }
 }

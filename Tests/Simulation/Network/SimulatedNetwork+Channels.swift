@@ -25,7 +25,7 @@ extension SimulatedNetwork {
             state.links[link].isConnecting = true
             return true
         }
-        if isNew { lane.run(after: wait) { [self] in shakeHands(from, to) } }
+        if isNew { run(after: wait) { [self] in shakeHands(from, to) } }
     }
 
     private func shakeHands(_ from: Int, _ to: Int) {
@@ -52,7 +52,7 @@ extension SimulatedNetwork {
             let delay = state.profile.delay
             return delay.draw(&state.generator) + delay.draw(&state.generator)
         }
-        lane.run(after: wait) { [self] in open(from, to, sender, receiver, ours, theirs) }
+        run(after: wait) { [self] in open(from, to, sender, receiver, ours, theirs) }
     }
 
     /// Nodes of different clusters don't talk.
@@ -166,7 +166,7 @@ extension SimulatedNetwork {
             return (channel.number, channel.lastArrival)
         }
         guard let timing else { return }
-        lane.run(after: timing.arrival - now) { [self] in
+        run(after: timing.arrival - now) { [self] in
             arrive(frame, from, to, channel: timing.number)
         }
     }
@@ -178,7 +178,7 @@ extension SimulatedNetwork {
         let now = scheduler.clock.monotonicNanoseconds()
         let clogged = state.withLock { $0.links[link].cloggedUntil }
         if clogged > now {
-            return lane.run(after: clogged - now) { [self] in
+            return run(after: clogged - now) { [self] in
                 arrive(frame, from, to, channel: number)
             }
         }
@@ -216,7 +216,7 @@ extension SimulatedNetwork {
         let number = state.withLock { $0.links[index(from, to)].channel?.number }
         guard let number else { return }
         if wait == 0 { return closeNow(from, to, number) }
-        lane.run(after: wait) { [self] in closeNow(from, to, number) }
+        run(after: wait) { [self] in closeNow(from, to, number) }
     }
 
     private func closeNow(_ from: Int, _ to: Int, _ number: UInt64) {

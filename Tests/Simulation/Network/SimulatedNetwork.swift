@@ -63,7 +63,8 @@ package final class SimulatedNetwork: Sendable {
     }
 
     let scheduler: SimulatedScheduler
-    let lane: SimulatedNetworkLane
+    /// The lane of the wires themselves, which no machine's pause stops.
+    private let lane: any Lane
     let numbers: [NodeNumber]
     let trace: SimulationTrace
     let marks: ReachMarks
@@ -78,7 +79,7 @@ package final class SimulatedNetwork: Sendable {
         self.numbers = numbers
         self.trace = trace
         self.marks = marks
-        lane = SimulatedNetworkLane(scheduler.lane("network"))
+        lane = scheduler.lane("network")
         state = Mutex(
             State(
                 nodes: numbers.map { _ in Node() },
@@ -154,7 +155,7 @@ package final class SimulatedNetwork: Sendable {
         }
         guard let (wait, count) = timeout else { return }
         trace.note(.cut, UInt64(sender), UInt64(receiver))
-        lane.run(after: wait) { [self] in
+        run(after: wait) { [self] in
             let isStill = state.withLock {
                 $0.links[link].isCut && $0.links[link].cutCount == count
             }
@@ -222,9 +223,8 @@ package final class SimulatedNetwork: Sendable {
         state.withLock { $0.links.contains { $0.isCut } }
     }
 
-    /// The most frames under way or parked on a link now.
-    package var framesUnderWay: Int {
-        state.withLock { $0.links.map { $0.channel?.load ?? 0 }.max() ?? 0 }
+    func run(after nanoseconds: UInt64, _ job: @escaping @Sendable () -> Void) {
+        lane.submit(after: .nanoseconds(Int64(clamping: nanoseconds)), job)
     }
 
     // MARK: Places
@@ -245,15 +245,4 @@ package protocol FrameWatch: AnyObject, Sendable {
     func sends(_ frame: [UInt8], from sender: NodeNumber, to receiver: NodeNumber)
     /// A process gets a frame next.
     func takes(_ frame: [UInt8], from sender: NodeNumber, on receiver: NodeNumber)
-}
-
-/// The lane of the wires themselves, which no machine's pause stops.
-struct SimulatedNetworkLane: Sendable {
-    private let lane: any Lane
-
-    init(_ lane: any Lane) { self.lane = lane }
-
-    func run(after nanoseconds: UInt64, _ job: @escaping @Sendable () -> Void) {
-        lane.submit(after: .nanoseconds(Int64(clamping: nanoseconds)), job)
-    }
 }

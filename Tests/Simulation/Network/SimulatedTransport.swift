@@ -57,10 +57,7 @@ final class SimulatedTransport: PeerTransport {
 
     /// Lets the node go: nothing is told any more.
     func forget() {
-        let last = state.withLock { state in
-            defer { state = State() }
-            return state
-        }
+        let last = state.withLock { exchange(&$0, with: State()) }
         withExtendedLifetime(last) {}
     }
 
@@ -70,18 +67,18 @@ final class SimulatedTransport: PeerTransport {
 
     /// What this process says of itself now; nil before it has begun.
     var hello: PeerHello? {
-        let ask = state.withLock { $0.hello.map { Asker(ask: $0) } }
-        return ask?.ask()
+        let ask = state.withLock { $0.hello }
+        return ask?()
     }
 
     /// Tells the process something, on a lane of its machine.
     func tell(_ event: PeerEvent, then done: @escaping @Sendable () -> Void = {}) {
         lane.submit { [self] in
-            let taker = state.withLock { $0.take.map { Taker(take: $0) } }
-            if taker != nil, case .frame(let hello, let bytes) = event {
+            let take = state.withLock { $0.take }
+            if take != nil, case .frame(let hello, let bytes) = event {
                 network.watch?.takes(bytes, from: hello.node, on: network.numbers[place])
             }
-            taker?.take(event)
+            take?(event)
             done()
         }
     }
@@ -94,12 +91,4 @@ final class SimulatedTransport: PeerTransport {
         }
     }
 
-    // A closure in a struct: a mutex over a bare closure type wraps it anew at every access.
-    private struct Asker: Sendable {
-        let ask: @Sendable () -> PeerHello
-    }
-
-    private struct Taker: Sendable {
-        let take: @Sendable (PeerEvent) -> Void
-    }
 }

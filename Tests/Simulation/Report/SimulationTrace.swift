@@ -48,8 +48,7 @@ package enum TraceKind: UInt8, Sendable {
             .diskStall, .diskSlow, .diskFault, .diskFull, .diskRoom, .bitFlip, .wiped:
             ["node", "value", "value"]
         case .role: ["node", "shard", "role", "term"]
-        case .applied: ["node", "shard", "index", "hash"]
-        case .installed: ["node", "shard", "index", "hash"]
+        case .applied, .installed: ["node", "shard", "index", "hash"]
         case .clientOpen, .clientLive, .clientLost: ["client", "node"]
         case .invoked, .acknowledged, .refusedRequest, .unknownOutcome:
             ["client", "node", "request", "seq"]
@@ -132,9 +131,6 @@ package final class SimulationTrace: Sendable {
     /// The hash of everything so far.
     package var hash: UInt64 { state.withLock { $0.hash } }
 
-    /// Events so far.
-    package var count: UInt64 { state.withLock { $0.count } }
-
     /// The last events, oldest first, one a line; the frequent ones only when asked for.
     package func lines(isVerbose: Bool) -> [String] {
         let events = state.withLock { isVerbose ? $0.rings[0] + $0.rings[1] : $0.rings[0] }
@@ -161,12 +157,9 @@ package final class SimulationTrace: Sendable {
         guard let kind = event.kind else { return padding + time + "  " + event.text }
         let values = [event.values.0, event.values.1, event.values.2, event.values.3]
         let shown = zip(kind.names, values).map { name, value in
-            name == "hash" ? "\(name) \(Hex.encode(bigEndian(value)))" : "\(name) \(value)"
+            name == "hash" ? "\(name) \(Hex.encode(word: value))" : "\(name) \(value)"
         }
         return "\(padding)\(time)  \(kind.label): \(shown.joined(separator: ", "))"
     }
 
-    private static func bigEndian(_ value: UInt64) -> [UInt8] {
-        withUnsafeBytes(of: value.bigEndian) { [UInt8]($0) }
-    }
 }

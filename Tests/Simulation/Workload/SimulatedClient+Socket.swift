@@ -15,11 +15,10 @@ extension SimulatedClient {
         let number = connectionCount
         connection = Connection(number: number, member: member, lastHeardMs: world.nowMs)
         world.trace.note(.clientOpen, UInt64(index), UInt64(member.number))
-        let way = ClientWay(client: self, number: number)
         world.later(ms: 1) { [self] in
             guard let host = member.host else { return lost(number) }
             host.lane.submit { [self] in
-                let slot = host.accept(send: way.send, close: way.close)
+                let slot = host.accept(ClientWay(client: self, number: number))
                 world.lane.submit { [self] in opened(number, host, slot) }
             }
         }
@@ -172,7 +171,7 @@ extension SimulatedClient {
 
 /// The server's way to one socket of a client; frames keep their order.
 // Confined to the thread that steps the scheduler.
-private final class ClientWay: @unchecked Sendable {
+final class ClientWay: @unchecked Sendable {
     private let client: SimulatedClient
     private let number: UInt64
     private var lastArrival: UInt64 = 0
@@ -182,11 +181,11 @@ private final class ClientWay: @unchecked Sendable {
         self.number = number
     }
 
-    @Sendable func send(_ frame: ServerFrame, _ id: String?) {
+    func send(_ frame: ServerFrame, _ id: String?) {
         later { [self] in client.received(frame, id, on: number) }
     }
 
-    @Sendable func close(_ code: CloseCode?) {
+    func close() {
         later { [self] in client.lost(number) }
     }
 

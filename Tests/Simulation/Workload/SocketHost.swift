@@ -21,15 +21,11 @@ final class SocketHost: DeliveryLoop, @unchecked Sendable {
         lane = machine.lane("sockets")
     }
 
-    /// A client's socket reaches the process. `send` carries frames to the client, `close` the end.
-    func accept(
-        send: @escaping @Sendable (ServerFrame, String?) -> Void,
-        close: @escaping @Sendable (CloseCode?) -> Void
-    ) -> UInt64 {
+    /// A client's socket reaches the process.
+    func accept(_ client: ClientWay) -> UInt64 {
         let slot = nextSlot
         nextSlot += 1
-        let socket = ServerSocket(
-            host: self, slot: slot, node: node, clock: clock, send: send, close: close)
+        let socket = ServerSocket(host: self, slot: slot, node: node, clock: clock, client: client)
         sockets[slot] = socket
         socket.open()
         return slot
@@ -57,9 +53,9 @@ final class SocketHost: DeliveryLoop, @unchecked Sendable {
         }
     }
 
-    /// Ends all sockets: with a code when the process stops, without one when it died.
-    func close(_ code: CloseCode?) {
-        for slot in sockets.keys.sorted() { sockets[slot]?.close(code) }
+    /// The process stops or dies: its clients lose their sockets.
+    func close() {
+        for slot in sockets.keys.sorted() { sockets[slot]?.close() }
         sockets = [:]
     }
 }
@@ -72,22 +68,16 @@ final class ServerSocket: @unchecked Sendable {
     private let clock: MachineClock
     private let node: ChatNode
     private let endpoint: SessionEndpoint
-    private let send: @Sendable (ServerFrame, String?) -> Void
-    private let closed: @Sendable (CloseCode?) -> Void
+    private let client: ClientWay
     private var machine: SessionMachine
     private var armedMs: Milliseconds?
     private var isOver = false
 
-    init(
-        host: SocketHost, slot: UInt64, node: ChatNode, clock: MachineClock,
-        send: @escaping @Sendable (ServerFrame, String?) -> Void,
-        close: @escaping @Sendable (CloseCode?) -> Void
-    ) {
+    init(host: SocketHost, slot: UInt64, node: ChatNode, clock: MachineClock, client: ClientWay) {
         self.host = host
         self.slot = slot
         self.clock = clock
-        self.send = send
-        closed = close
+        self.client = client
         self.node = node
         endpoint = SessionEndpoint(loop: host, slot: slot)
         machine = SessionMachine(facts: node.facts)
@@ -101,9 +91,9 @@ final class ServerSocket: @unchecked Sendable {
 
     func lost(isClean: Bool) { perform(machine.peerClosed(isClean: isClean, at: moment)) }
 
-    func close(_ code: CloseCode?) {
+    func close() {
         isOver = true
-        closed(code)
+        client.close()
     }
 
     private var moment: SessionMoment {
@@ -115,16 +105,16 @@ final class ServerSocket: @unchecked Sendable {
     private func perform(_ actions: [SessionAction]) {
         for action in actions where !isOver {
             switch action {
-            case .send(let frame, let id): send(frame, id)
-            case .sendShared(let event): if let frame = event.body.frame { send(frame, nil) }
+            case .send(let frame, let id): client.send(frame, id)
+            case .sendShared(let event): if let frame = event.body.frame { client.send(frame, nil) }
             case .ask(let question, let token):
                 let (host, slot) = (host, slot)
                 node.ask(question, from: endpoint) { answer in
                     host.lane.submit { host.socket(slot)?.answered(token, answer) }
                 }
             case .tell(let notice): node.tell(notice, from: endpoint)
-            case .close(let code, _):
-                close(code)
+            case .close:
+                close()
                 host.removed(slot: slot)
             }
         }
