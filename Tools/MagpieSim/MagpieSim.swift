@@ -73,10 +73,8 @@ struct MagpieSim: ParsableCommand {
         plan.replayEvery = replayEvery
         plan.isVerbose = verbose
         if worker { return try work(plan) }
-        let count = jobs > 0 ? jobs : Console.coreCount
-        let report = Workers(plan, jobs: min(count, Int(clamping: seeds))).run { line in
-            Console.progress(line)
-        }
+        plan.jobs = jobs > 0 ? jobs : Console.coreCount
+        let report = Workers.run(plan)
         Console.endProgress()
         if verbose || seeds == 1, report.failure == nil, let options = report.lastOptions {
             print(options)

@@ -1,84 +1,24 @@
 import Bytes
 import Foundation
-import Platform
 import Simulation
-import Synchronization
 
 /// Runs seeds in child processes, some at a time: a seed that traps takes only its own process with
 /// it, and is reported like any other broken promise.
-final class Workers: Sendable {
-    private struct State {
-        var next: UInt64
-        var report = SimulationReport()
-    }
-
+enum Workers {
     /// Seeds for one process: enough that its start costs nothing.
     private static let seedsPerProcess: UInt64 = 10
     /// What a child prints in front of what it has to say.
     static let seedMark = "seed: "
     static let reportMark = "report: "
 
-    private let plan: SimulationPlan
-    private let jobs: Int
-    private let state: Mutex<State>
-    private let clock = LinuxClock()
-
-    init(_ plan: SimulationPlan, jobs: Int) {
-        self.plan = plan
-        self.jobs = jobs
-        state = Mutex(State(next: plan.firstSeed))
+    /// Runs all seeds, or until one fails, and shows the progress.
+    static func run(_ plan: SimulationPlan) -> SimulationReport {
+        SimulationBatch(plan).run(
+            seedsPerPart: seedsPerProcess,
+            progress: { Console.progress($0.progress(of: plan.seedCount)) }, runChild)
     }
 
-    /// Runs them all, or until one fails; `progress` gets a line now and then.
-    func run(_ progress: @escaping @Sendable (String) -> Void) -> SimulationReport {
-        let began = clock.monotonicNanoseconds()
-        let lanes = (0..<jobs).map { ThreadScheduler().lane("worker-\($0)") }
-        let done = Latch(jobs)
-        for lane in lanes {
-            lane.submit { [self] in
-                while let part = take() {
-                    let report = runChild(part)
-                    let total = state.withLock { state in
-                        state.report.add(report)
-                        return state.report
-                    }
-                    progress(line(total, began))
-                }
-                done.countDown()
-            }
-        }
-        done.wait()
-        for lane in lanes { lane.stop() }
-        var report = state.withLock { $0.report }
-        report.realSeconds = seconds(since: began)
-        return report
-    }
-
-    private func seconds(since began: UInt64) -> Double {
-        Double(clock.monotonicNanoseconds() - began) / 1e9
-    }
-
-    private func line(_ report: SimulationReport, _ began: UInt64) -> String {
-        var report = report
-        report.realSeconds = seconds(since: began)
-        return report.progress(of: plan.seedCount)
-    }
-
-    private func take() -> SimulationPlan? {
-        state.withLock { state in
-            let end = plan.firstSeed &+ plan.seedCount
-            if state.report.failure != nil || state.next >= end { return nil }
-            var part = plan
-            part.firstSeed = state.next
-            part.seedCount = min(Self.seedsPerProcess, end - state.next)
-            state.next += part.seedCount
-            return part
-        }
-    }
-
-    // MARK: Children
-
-    private func runChild(_ part: SimulationPlan) -> SimulationReport {
+    private static func runChild(_ part: SimulationPlan) -> SimulationReport {
         let process = Process()
         process.executableURL = URL(fileURLWithPath: "/proc/self/exe")
         process.arguments = arguments(part)
@@ -103,7 +43,7 @@ final class Workers: Sendable {
         return trapped(part, output)
     }
 
-    private func arguments(_ part: SimulationPlan) -> [String] {
+    private static func arguments(_ part: SimulationPlan) -> [String] {
         var arguments = [
             "--worker", "--seed", "\(part.firstSeed)", "--seeds", "\(part.seedCount)",
             "--replay-every", "\(part.replayEvery)",
@@ -115,7 +55,7 @@ final class Workers: Sendable {
     }
 
     /// The child ended without a report: the last seed it named is to blame.
-    private func trapped(_ part: SimulationPlan, _ output: [Substring]) -> SimulationReport {
+    private static func trapped(_ part: SimulationPlan, _ output: [Substring]) -> SimulationReport {
         let seeds = output.filter { $0.hasPrefix(Self.seedMark) }
         let last = seeds.last.flatMap { UInt64($0.dropFirst(Self.seedMark.count)) }
         let seed = last ?? part.firstSeed

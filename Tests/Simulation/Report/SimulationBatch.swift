@@ -44,17 +44,29 @@ package final class SimulationBatch: Sendable {
 
     /// Runs them; stops early when one fails. `begins` hears of every seed, on any thread.
     package func run(_ begins: @escaping @Sendable (UInt64) -> Void) -> SimulationReport {
-        let count = min(max(1, plan.jobs), Int(clamping: plan.seedCount))
         Plant.plant(plan.plant)
         defer { Plant.plant(nil) }
+        return run(seedsPerPart: 1, progress: { _ in }) { [self] part in
+            begins(part.firstSeed)
+            return report(of: part.firstSeed)
+        }
+    }
+
+    /// Hands the seeds to `runPart`, until one fails. `progress` gets the total after each part.
+    package func run(
+        seedsPerPart: UInt64, progress: @escaping @Sendable (SimulationReport) -> Void,
+        _ runPart: @escaping @Sendable (SimulationPlan) -> SimulationReport
+    ) -> SimulationReport {
+        let count = min(max(1, plan.jobs), Int(clamping: plan.seedCount))
         let began = clock.monotonicNanoseconds()
         let done = Latch(count)
         let lanes = (0..<count).map { ThreadScheduler().lane("seeds-\($0)") }
         for lane in lanes {
             lane.submit { [self] in
-                while let seed = take() {
-                    begins(seed)
-                    one(seed)
+                while let part = take(seedsPerPart) {
+                    let found = runPart(part)
+                    state.withLock { $0.report.add(found) }
+                    progress(report(since: began))
                 }
                 done.countDown()
             }
@@ -64,38 +76,35 @@ package final class SimulationBatch: Sendable {
         return report(since: began)
     }
 
-    private func take() -> UInt64? {
+    private func take(_ count: UInt64) -> SimulationPlan? {
         state.withLock { state in
-            if state.report.failure != nil || state.next >= plan.firstSeed &+ plan.seedCount {
-                return nil
-            }
-            defer { state.next += 1 }
-            return state.next
+            let end = plan.firstSeed &+ plan.seedCount
+            if state.report.failure != nil || state.next >= end { return nil }
+            var part = plan
+            part.firstSeed = state.next
+            part.seedCount = min(count, end - state.next)
+            state.next += part.seedCount
+            return part
         }
     }
 
-    private func one(_ seed: UInt64) {
+    private func report(of seed: UInt64) -> SimulationReport {
         var outcome = run(seed)
-        var isReplayed = false
+        var report = SimulationReport()
+        report.add(outcome)
         if plan.replayEvery > 0, seed % plan.replayEvery == 0, outcome.violation == nil {
-            let again = run(seed)
-            isReplayed = true
-            if again.traceHash != outcome.traceHash {
+            report.replays = 1
+            if run(seed).traceHash != outcome.traceHash {
                 outcome.violation = Violation(
                     invariant: .replay, text: "the second run's trace has another hash")
             }
         }
-        let finished = outcome
-        let wasReplayed = isReplayed
-        state.withLock { state in
-            state.report.add(finished)
-            if wasReplayed { state.report.replays += 1 }
-            guard let violation = finished.violation else { return }
-            state.report.note(
-                SimulationFailure(
-                    seed: seed, options: finished.options, violation: violation,
-                    trace: finished.trace, plant: plan.plant))
+        if let violation = outcome.violation {
+            report.failure = SimulationFailure(
+                seed: seed, options: outcome.options, violation: violation,
+                trace: outcome.trace, plant: plan.plant)
         }
+        return report
     }
 
     private func run(_ seed: UInt64) -> SimulationOutcome {

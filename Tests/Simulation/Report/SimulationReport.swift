@@ -69,7 +69,7 @@ package struct SimulationReport: Sendable, Codable {
         lastOptions = outcome.options
     }
 
-    /// Adds what another process ran.
+    /// Adds other seeds. Of two failures, that of the lower seed stays.
     package mutating func add(_ other: SimulationReport) {
         seeds += other.seeds
         counted += other.counted
@@ -82,13 +82,7 @@ package struct SimulationReport: Sendable, Codable {
         faults += other.faults
         for (place, count) in other.marks.enumerated() { marks[place] += count }
         lastOptions = other.lastOptions ?? lastOptions
-        if let found = other.failure { note(found) }
-    }
-
-    /// Keeps a failure, unless one of a lower seed is known.
-    mutating func note(_ found: SimulationFailure) {
-        if let failure, failure.seed < found.seed { return }
-        failure = found
+        if let found = other.failure, found.seed <= failure?.seed ?? .max { failure = found }
     }
 
     /// Marks that no seed reached.
