@@ -1,7 +1,6 @@
 import ArgumentParser
 import Foundation
 import MagpieServer
-import Synchronization
 
 /// `magpie cluster`: a cluster of processes on this machine.
 struct Cluster: AsyncParsableCommand {
@@ -63,15 +62,20 @@ struct Cluster: AsyncParsableCommand {
                 "\(data) cannot be made or written by this user: choose another --data, or change "
                     + "its owner")
         }
-        let stops = StopSignals()
+        let (stops, stop) = AsyncStream<Void>.makeStream()
+        let sources = [SIGINT, SIGTERM].map { number in trap(number) { stop.finish() } }
+        defer { withExtendedLifetime(sources) {} }
         try processes.start()
         try layout.writeIndex(processes.identifiers)
         let waiting = Task { try await processes.waitUntilReady() }
-        stops.onSignal { waiting.cancel() }
+        let stopped = Task {
+            for await _ in stops {}
+            waiting.cancel()
+        }
         do {
             try await waiting.value
             FileHandle.standardOutput.write(Data("ready\n".utf8))
-            await stops.wait()
+            await stopped.value
         } catch is CancellationError {
             // Stopped before it was ready.
         } catch {
@@ -82,48 +86,13 @@ struct Cluster: AsyncParsableCommand {
     }
 }
 
-/// SIGINT and SIGTERM, heard once.
-private final class StopSignals: Sendable {
-    private struct State {
-        var isHeard = false
-        var actions: [@Sendable () -> Void] = []
-    }
-
-    private let state = Mutex(State())
-    // Dispatch's sources are made here and never changed.
-    nonisolated(unsafe) private var sources: [any DispatchSourceSignal] = []
-
-    init() {
-        for number in [SIGINT, SIGTERM] {
-            signal(number, SIG_IGN)
-            let source = DispatchSource.makeSignalSource(signal: number)
-            source.setEventHandler { [weak self] in self?.hear() }
-            source.resume()
-            sources.append(source)
-        }
-    }
-
-    func onSignal(_ action: @escaping @Sendable () -> Void) {
-        let isHeard = state.withLock { state in
-            if !state.isHeard { state.actions.append(action) }
-            return state.isHeard
-        }
-        if isHeard { action() }
-    }
-
-    func wait() async {
-        await withCheckedContinuation { continuation in
-            onSignal { continuation.resume() }
-        }
-    }
-
-    private func hear() {
-        let actions = state.withLock { state -> [@Sendable () -> Void] in
-            if state.isHeard { return [] }
-            state.isHeard = true
-            defer { state.actions = [] }
-            return state.actions
-        }
-        for action in actions { action() }
-    }
+/// Calls `action` at each such signal, as long as the returned source lives.
+private func trap(_ number: Int32, _ action: @escaping @Sendable () -> Void)
+    -> any DispatchSourceSignal
+{
+    signal(number, SIG_IGN)
+    let source = DispatchSource.makeSignalSource(signal: number)
+    source.setEventHandler(handler: action)
+    source.resume()
+    return source
 }
