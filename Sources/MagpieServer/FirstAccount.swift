@@ -15,7 +15,7 @@ final class FirstAccount: Sendable {
     private let clock: any Clock
     private var key: [UInt8] { node.secret(for: "first account") }
     /// Somebody makes it right now.
-    private let isTaken = Mutex(false)
+    private let isTaken = Atomic(false)
 
     init(node: ChatNode, clock: any Clock) {
         self.node = node
@@ -47,15 +47,11 @@ final class FirstAccount: Sendable {
             throw ServiceError(
                 .permissionDenied, "this link is not valid any more: ask the operator for another")
         }
-        let isFree = isTaken.withLock { isTaken in
-            defer { isTaken = true }
-            return !isTaken
-        }
-        guard isFree else {
+        guard !isTaken.exchange(true, ordering: .acquiring) else {
             throw ServiceError(
                 .rateLimited, "somebody uses this link right now", retryAfterMs: 2_000)
         }
-        let release: @Sendable () -> Void = { [self] in isTaken.withLock { $0 = false } }
+        let release: @Sendable () -> Void = { [self] in isTaken.store(false, ordering: .releasing) }
         do throws(ServiceError) {
             guard try await !hasAccounts() else {
                 throw ServiceError(

@@ -1,6 +1,6 @@
 /// Lines of the Prometheus format under their names.
 struct MetricLines {
-    private(set) var text = ""
+    var text = ""
     private var name = ""
 
     mutating func start(_ name: String, _ help: String, _ kind: String = "gauge") {
@@ -12,8 +12,14 @@ struct MetricLines {
         text += "magpie_\(name){\(labels)} \(value)\n"
     }
 
-    mutating func add(_ name: String, _ help: String, _ value: UInt64) {
-        start(name, help)
+    mutating func count(_ name: String, _ help: String, _ value: some BinaryInteger) {
+        add(name, help, value, kind: "counter")
+    }
+
+    mutating func add(
+        _ name: String, _ help: String, _ value: some BinaryInteger, kind: String = "gauge"
+    ) {
+        start(name, help, kind)
         text += "magpie_\(name) \(value)\n"
     }
 }

@@ -90,19 +90,19 @@ final class NodeHost: GatewayHost {
         case .nodes: return ClusterStatus.json(node.nodeReports())
         case .shards: return ClusterStatus.json(node.shardReports())
         case .transfer(let shard, let number):
-            try await done { node.transfer(shard: shard, to: number, answer: $0) }
+            try await answer { node.transfer(shard: shard, to: number, answer: $0) }
         case .addNode(let number, let peer, let url):
             let added = ClusterMap.Node(number: number, peerAddress: peer, url: url)
-            try await done { node.addNode(added, answer: $0) }
+            try await answer { node.addNode(added, answer: $0) }
         case .replaceNode(let number, let peer, let url):
             let moved = ClusterMap.Node(number: number, peerAddress: peer, url: url)
-            try await done { node.replaceNode(moved, answer: $0) }
+            try await answer { node.replaceNode(moved, answer: $0) }
         case .removeNode(let number):
-            try await done { node.removeNode(number, answer: $0) }
+            try await answer { node.removeNode(number, answer: $0) }
         case .addUser(let name, let displayName):
             return try await addUser(name, displayName)
         case .newKey:
-            try await done { node.changeKey(answer: $0) }
+            try await answer { node.changeKey(answer: $0) }
         case .firstAccount(let base):
             let code = try await firstAccount.invite()
             let url = ClusterStatus.text("\(outsideURL ?? base)/#invite=\(code)")
@@ -123,7 +123,7 @@ final class NodeHost: GatewayHost {
         }
         let identity = Identity(
             user: made.user.id, device: made.device, expiresAtMs: made.expiresAtMs)
-        try await done { node.signOut(identity, device: made.device, answer: $0) }
+        try await answer { node.signOut(identity, device: made.device, answer: $0) }
         let username = ClusterStatus.text(made.user.username)
         return #"{"username":\#(username),"password":"\#(password)"}"#
     }
@@ -134,10 +134,6 @@ final class NodeHost: GatewayHost {
         try await withCheckedThrowingContinuation { continuation in
             ask { continuation.resume(with: $0.mapError { $0 as any Error }) }
         }
-    }
-
-    private func done(_ ask: (@escaping Answer<Void>) -> Void) async throws {
-        try await answer(ask)
     }
 
     func randomSeed() -> UInt64 { random.word() }
@@ -177,81 +173,73 @@ final class NodeHost: GatewayHost {
     }
 
     /// What the limits refused, by what there was too much of.
-    private func refusedMetrics(_ figures: GatewayFigures) -> String {
-        var lines = MetricLines()
+    private func addRefusals(_ figures: GatewayFigures, to lines: inout MetricLines) {
         lines.start("refused_total", "Requests refused by a rate limit.", "counter")
         let refusals =
             node.refusals + [
                 ("connections", figures.connectionsRefused), ("requests", figures.requestsRefused),
             ]
         for (limit, count) in refusals { lines.add(count, #"limit="\#(limit)""#) }
-        return lines.text
     }
 
     func metrics() -> String {
         let (meters, store) = (node.meters, node.store.meters)
         let report = node.storageReport()
-        var text = ""
-        func add(_ name: String, _ kind: String, _ help: String, _ value: some BinaryInteger) {
-            text += "# HELP magpie_\(name) \(help)\n# TYPE magpie_\(name) \(kind)\n"
-            text += "magpie_\(name) \(value)\n"
-        }
-        add(
-            "sockets", "gauge", "Live WebSocket sessions.", meters.sockets.load(ordering: .relaxed))
-        add(
-            "commands_applied_total", "counter", "Commands applied.",
+        var lines = MetricLines()
+        lines.add("sockets", "Live WebSocket sessions.", meters.sockets.load(ordering: .relaxed))
+        lines.count(
+            "commands_applied_total", "Commands applied.",
             store.commands)
-        add(
-            "log_entries_applied_total", "counter", "Log entries applied.",
+        lines.count(
+            "log_entries_applied_total", "Log entries applied.",
             store.entries)
-        add(
-            "deliveries_total", "counter", "Events handed to sockets.",
+        lines.count(
+            "deliveries_total", "Events handed to sockets.",
             meters.deliveries.load(ordering: .relaxed))
-        add(
-            "incidents_total", "counter", "Internal errors told to clients.",
+        lines.count(
+            "incidents_total", "Internal errors told to clients.",
             meters.incidents.load(ordering: .relaxed))
-        add(
-            "memtable_bytes", "gauge", "Bytes in the memtable that takes writes.",
+        lines.add(
+            "memtable_bytes", "Bytes in the memtable that takes writes.",
             report.memtableBytes)
-        add(
-            "table_bytes", "gauge", "Bytes in sorted tables.",
+        lines.add(
+            "table_bytes", "Bytes in sorted tables.",
             report.levels.reduce(0) { $0 + $1.bytes })
-        text += StorageStatus.metrics(report)
-        text += SearchStatus.metrics(node.searchReport())
+        lines.text += StorageStatus.metrics(report)
+        lines.text += SearchStatus.metrics(node.searchReport())
         let figures = gateway.figures
-        add("frames_received_total", "counter", "WebSocket frames in.", figures.framesReceived)
-        add("frames_refused_total", "counter", "Those refused by a limit.", figures.framesRefused)
-        add("frames_sent_total", "counter", "WebSocket frames out.", figures.framesSent)
-        add("sent_bytes_total", "counter", "Bytes of those.", figures.bytesSent)
-        add(
-            "events_dropped_total", "counter", "Events that a busy event loop dropped.",
+        lines.count("frames_received_total", "WebSocket frames in.", figures.framesReceived)
+        lines.count("frames_refused_total", "Those refused by a limit.", figures.framesRefused)
+        lines.count("frames_sent_total", "WebSocket frames out.", figures.framesSent)
+        lines.count("sent_bytes_total", "Bytes of those.", figures.bytesSent)
+        lines.count(
+            "events_dropped_total", "Events that a busy event loop dropped.",
             figures.eventsDropped)
-        add(
-            "commands_refused_total", "counter",
-            "Commands refused because writes came faster than tables.",
+        lines.count(
+            "commands_refused_total", "Commands refused because writes came faster than tables.",
             store.refusals)
-        add(
-            "log_turns_total", "counter", "Turns of the log: one write and one sync each.",
+        lines.count(
+            "log_turns_total", "Turns of the log: one write and one sync each.",
             store.logTurns)
-        add(
-            "log_turn_microseconds_total", "counter", "Time that they took.",
+        lines.count(
+            "log_turn_microseconds_total", "Time that they took.",
             store.logTurnMicroseconds)
-        add(
-            "log_turn_microseconds_max", "gauge", "The longest since the start.",
+        lines.add(
+            "log_turn_microseconds_max", "The longest since the start.",
             store.logTurnMicrosecondsMax)
         let tails = node.pageCounts
-        add("page_hits_total", "counter", "Newest pages served from memory.", tails.hits)
-        add("page_misses_total", "counter", "Newest pages looked up in the rows.", tails.misses)
-        add(
-            "page_shared_total", "counter", "Readers that shared another one's look-up.",
+        lines.count("page_hits_total", "Newest pages served from memory.", tails.hits)
+        lines.count("page_misses_total", "Newest pages looked up in the rows.", tails.misses)
+        lines.count(
+            "page_shared_total", "Readers that shared another one's look-up.",
             tails.shared)
-        text += ClusterStatus.metrics(node.shardReports())
-        text += refusedMetrics(figures)
-        add(
-            "peer_frames_dropped_total", "counter",
+        lines.text += ClusterStatus.metrics(node.shardReports())
+        addRefusals(figures, to: &lines)
+        lines.count(
+            "peer_frames_dropped_total",
             "Frames of other nodes dropped because the node could not keep up.",
             store.peerFramesDropped)
-        add("ready", "gauge", "1 when the node serves.", isReady() ? 1 : 0)
-        return text
+        lines.add("ready", "1 when the node serves.", isReady() ? 1 : 0)
+        return lines.text
     }
 }

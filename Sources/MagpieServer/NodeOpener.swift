@@ -107,13 +107,9 @@ final class NodeOpener: Sendable {
         starter.submit { [starter] in starter.stop() }
     }
 
-    private var note: @Sendable (String) -> Void {
-        { [self] text in told.withLock { $0 = text } }
-    }
+    private func note(_ text: String) { told.withLock { $0 = text } }
 
-    private var notice: @Sendable (String) -> Void {
-        { [logger] text in logger.notice("\(text)") }
-    }
+    private func notice(_ text: String) { logger.notice("\(text)") }
 
     private func perform(_ job: @escaping @Sendable () -> Void) async {
         await withCheckedContinuation { continuation in

@@ -20,10 +20,8 @@ enum SearchStatus {
     /// Lines of the Prometheus format.
     static func metrics(_ report: SearchReport) -> String {
         var lines = MetricLines()
-        lines.add(
-            "search_documents", "Messages in segments of the search index.",
-            UInt64(report.documents))
-        lines.add("search_segments", "Segments of the search index.", UInt64(report.segments))
+        lines.add("search_documents", "Messages in segments of the search index.", report.documents)
+        lines.add("search_segments", "Segments of the search index.", report.segments)
         lines.add("search_bytes", "Bytes of segments, on the disk.", report.bytes)
         lines.add(
             "search_opened_bytes",
@@ -31,13 +29,12 @@ enum SearchStatus {
             report.openedBytes)
         lines.add(
             "search_dead_documents", "Messages of segments that were edited or erased since.",
-            UInt64(report.deadDocuments))
+            report.deadDocuments)
         lines.add(
-            "search_tail", "Changes that the search index has in memory alone.",
-            UInt64(report.tailEvents))
+            "search_tail", "Changes that the search index has in memory alone.", report.tailEvents)
         lines.add(
             "search_shards_indexing", "Shards whose search index is being made anew.",
-            UInt64(report.indexing.count))
+            report.indexing.count)
         return lines.text
     }
 }

@@ -68,12 +68,9 @@ enum StorageStatus {
             last?.finishedMs ?? 0)
         lines.add("scrub_bytes", "Bytes checked since the start.", scrub.bytes)
         lines.add("scrub_yields", "Times that it gave way since the start.", scrub.yields)
+        lines.add("scrub_unread", "Tables that the last round could not read.", last?.unread ?? 0)
         lines.add(
-            "scrub_unread", "Tables that the last round could not read.",
-            UInt64(last?.unread ?? 0))
-        lines.add(
-            "tables_quarantined", "Tables in which damage was found.",
-            UInt64(report.quarantined.count))
+            "tables_quarantined", "Tables in which damage was found.", report.quarantined.count)
     }
 
     private static func addGarbage(_ garbage: TreeGarbage, to lines: inout MetricLines) {

@@ -7,10 +7,7 @@ import Synchronization
 /// again when they have changed; files that are no good leave the former certificate in use.
 package final class WatchedCertificate: Sendable {
     /// What was found in the files, or why nothing was.
-    private enum Reading: Equatable {
-        case texts(chain: String, key: String)
-        case failure(String)
-    }
+    private typealias Reading = Result<CertificatePair, ConfigurationError>
 
     private struct State {
         /// What was found last.
@@ -54,18 +51,14 @@ package final class WatchedCertificate: Sendable {
     package static func names(
         certificateFile: String, keyFile: String
     ) throws(ConfigurationError) -> [String] {
-        switch read(certificateFile, keyFile) {
-        case .failure(let line): throw ConfigurationError(line)
-        case .texts(let chain, let key):
-            return try facts(chain, key, certificateFile, keyFile).names
-        }
+        try facts(read(certificateFile, keyFile).get(), certificateFile, keyFile).names
     }
 
     private static func facts(
-        _ chain: String, _ key: String, _ certificateFile: String, _ keyFile: String
+        _ pair: CertificatePair, _ certificateFile: String, _ keyFile: String
     ) throws(ConfigurationError) -> CertificateFacts {
         do {
-            return try CertificateFacts(chain: chain, key: key)
+            return try CertificateFacts(chain: pair.certificate, key: pair.key)
         } catch {
             throw ConfigurationError(refusal(error, certificateFile, keyFile))
         }
@@ -101,10 +94,8 @@ package final class WatchedCertificate: Sendable {
     }
 
     private static func read(_ certificateFile: String, _ keyFile: String) -> Reading {
-        do {
-            return .texts(chain: try text(of: certificateFile), key: try text(of: keyFile))
-        } catch {
-            return .failure(error.description)
+        Result { () throws(ConfigurationError) in
+            try CertificatePair(certificate: text(of: certificateFile), key: text(of: keyFile))
         }
     }
 
@@ -125,22 +116,19 @@ package final class WatchedCertificate: Sendable {
     }
 
     private func use(_ reading: Reading, isFirst: Bool = false) throws(ConfigurationError) {
-        switch reading {
-        case .failure(let line): throw ConfigurationError(line)
-        case .texts(let chain, let key):
-            try check(chain: chain, key: key, isFirst: isFirst)
-            do {
-                try show(chain, key)
-            } catch {
-                throw ConfigurationError(
-                    "the certificate of \(certificateFile) with the key of \(keyFile) can't be "
-                        + "used for TLS: \(error)")
-            }
+        let pair = try reading.get()
+        try check(pair, isFirst: isFirst)
+        do {
+            try show(pair.certificate, pair.key)
+        } catch {
+            throw ConfigurationError(
+                "the certificate of \(certificateFile) with the key of \(keyFile) can't be "
+                    + "used for TLS: \(error)")
         }
     }
 
-    private func check(chain: String, key: String, isFirst: Bool) throws(ConfigurationError) {
-        let facts = try Self.facts(chain, key, certificateFile, keyFile)
+    private func check(_ pair: CertificatePair, isFirst: Bool) throws(ConfigurationError) {
+        let facts = try Self.facts(pair, certificateFile, keyFile)
         let now = Int64(clamping: clock.wallMilliseconds() / 1_000)
         if facts.validUntil <= now {
             let days = (now - facts.validUntil) / 86_400

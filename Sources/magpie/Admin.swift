@@ -42,7 +42,6 @@ struct Admin: AsyncParsableCommand {
     struct NodeLine: Decodable {
         let node: Int
         let url: String
-        let peer: String
         let connected: Bool
         let ready: Bool
         let load: Double
@@ -58,8 +57,6 @@ struct Admin: AsyncParsableCommand {
         let leader: Int?
         let commit: String
         let applied: String
-        let last: String
-        let base: String
         let voters: [Int]
         let learners: [Int]
         let lag: Int?

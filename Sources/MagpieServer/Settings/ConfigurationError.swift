@@ -1,5 +1,5 @@
 /// Settings that make no sense.
-package struct ConfigurationError: Error, Sendable {
+package struct ConfigurationError: Error, Equatable, Sendable {
     /// One sentence for each mistake: what is wrong, where, and what would be right.
     package let mistakes: [String]
     /// Whether options of the command line are among them.
