@@ -153,12 +153,8 @@ public final class ChatClient: Sendable {
     }
 
     private func create(_ change: ChangeRequest) async throws(ChatError) -> String {
-        do {
-            let view = try await api.createConversation(change, token: token)
-            return view.state.conversation.description
-        } catch {
-            throw ChatError(error)
-        }
+        let view = try await call { try await api.createConversation(change, token: token) }
+        return view.state.conversation.description
     }
 
     /// Messages of a conversation in order: those after a position, or the newest ones. Entries
@@ -168,12 +164,8 @@ public final class ChatClient: Sendable {
     ) async throws(ChatError) -> [ChatMessage] {
         let room: ConversationID = try id(conversation, "conversation")
         let anchor: PageAnchor = seq.map { .after($0) } ?? .newest
-        do {
-            let page = try await api.page(room, anchor, limit: limit, token: token)
-            return page.entries.compactMap { ChatMessage($0) }
-        } catch {
-            throw ChatError(error)
-        }
+        let page = try await call { try await api.page(room, anchor, limit: limit, token: token) }
+        return page.entries.compactMap { ChatMessage($0) }
     }
 
     /// Messages that have these words, newest first or by relevance. Words, `"phrases"`, `-not`,
@@ -186,11 +178,7 @@ public final class ChatClient: Sendable {
         var query = SearchQuery(
             text: text, sort: byRelevance ? .relevance : .newest, limit: limit, cursor: cursor)
         if let conversation { query.conversation = try id(conversation, "conversation") }
-        do {
-            return ChatSearchResults(try await api.search(query, token: token))
-        } catch {
-            throw ChatError(error)
-        }
+        return ChatSearchResults(try await call { try await api.search(query, token: token) })
     }
 
     // MARK: Messages
@@ -244,16 +232,16 @@ public final class ChatClient: Sendable {
     /// The positions of the pinned messages that the user may read, ascending.
     public func pins(in conversation: String) async throws(ChatError) -> [UInt64] {
         let room: ConversationID = try id(conversation, "conversation")
-        do {
-            return try await api.conversation(room, token: token).pins
-        } catch {
-            throw ChatError(error)
-        }
+        return try await call { try await api.conversation(room, token: token).pins }
     }
 
     private func change(_ request: MessageRequest) async throws(ChatError) -> UInt64 {
+        try await call { try await connection.submit(request).get().seq }
+    }
+
+    private func call<Value>(_ body: () async throws -> Value) async throws(ChatError) -> Value {
         do {
-            return try await connection.submit(request).get().seq
+            return try await body()
         } catch {
             throw ChatError(error)
         }

@@ -167,12 +167,9 @@ extension ClientCore {
     ) -> [Action] {
         guard var known = followed[conversation] else { return [] }
         known.head = max(known.head, head)
-        guard !known.isPulling, known.head > known.seq else {
-            followed[conversation] = known
-            return []
-        }
+        defer { followed[conversation] = known }
+        guard !known.isPulling, known.head > known.seq else { return [] }
         known.isPulling = true
-        followed[conversation] = known
         return [ask(.pull(conversation, .after(known.seq), limit: 200), .hole(conversation))]
     }
 

@@ -107,35 +107,32 @@ package final class HTTPClient: @unchecked Sendable {
 
     private func connect(for call: HTTPCall, _ promise: EventLoopPromise<HTTPReply>) {
         connectionCount += 1
-        let box = NIOLoopBound(self, eventLoop: loop)
         ClientBootstrap(group: loop)
             .connectTimeout(.seconds(10))
             .channelInitializer { [address, trust] channel in
                 channel.eventLoop.makeCompletedFuture { try trust.secure(channel, to: address) }
             }
             .connect(host: address.host, port: address.port)
-            .flatMapThrowing { channel -> NIOLoopBound<(any Channel, HTTPExchange)> in
+            .assumeIsolated()
+            .flatMapThrowing { channel in
                 let exchange = HTTPExchange()
                 try channel.pipeline.syncOperations.addHTTPClientHandlers()
                 try channel.pipeline.syncOperations.addHandler(exchange)
-                return NIOLoopBound((channel, exchange), eventLoop: channel.eventLoop)
+                return (channel, exchange)
             }
             .whenComplete { result in
                 switch result {
-                case .success(let pair):
-                    let (channel, exchange) = pair.value
-                    let identity = ObjectIdentifier(exchange)
-                    channel.closeFuture.whenComplete { _ in
-                        let owner = box.value
-                        owner.connectionCount -= 1
-                        owner.idle.removeAll { ObjectIdentifier($0.1) == identity }
-                        owner.pump()
+                case .success(let (channel, exchange)):
+                    channel.closeFuture.assumeIsolated().whenComplete { _ in
+                        self.connectionCount -= 1
+                        self.idle.removeAll { $0.1 === exchange }
+                        self.pump()
                     }
-                    box.value.start(call, promise, channel, exchange)
+                    self.start(call, promise, channel, exchange)
                 case .failure(let error):
-                    box.value.connectionCount -= 1
+                    self.connectionCount -= 1
                     promise.fail(ServiceError(.unavailable, "\(error)"))
-                    box.value.pump()
+                    self.pump()
                 }
             }
     }
@@ -144,19 +141,17 @@ package final class HTTPClient: @unchecked Sendable {
         _ call: HTTPCall, _ promise: EventLoopPromise<HTTPReply>, _ channel: any Channel,
         _ exchange: HTTPExchange
     ) {
-        let box = NIOLoopBound((self, exchange), eventLoop: loop)
         let limit = loop.scheduleTask(in: TimeAmount(call.timeout)) {
             promise.fail(ServiceError(.unavailable, "no answer in time"))
             channel.close(promise: nil)
         }
-        exchange.begin(call, at: address, on: channel).whenComplete { result in
+        exchange.begin(call, at: address, on: channel).assumeIsolated().whenComplete { result in
             limit.cancel()
-            let (owner, exchange) = box.value
             switch result {
             case .success(let (reply, keepsAlive)):
                 promise.succeed(reply)
-                if keepsAlive, channel.isActive, !owner.isClosed {
-                    owner.idle.append((channel, exchange))
+                if keepsAlive, channel.isActive, !self.isClosed {
+                    self.idle.append((channel, exchange))
                 } else {
                     channel.close(promise: nil)
                 }
@@ -164,7 +159,7 @@ package final class HTTPClient: @unchecked Sendable {
                 promise.fail(error as? ServiceError ?? ServiceError(.unavailable, "\(error)"))
                 channel.close(promise: nil)
             }
-            owner.pump()
+            self.pump()
         }
     }
 }
