@@ -80,7 +80,7 @@ struct IndexInspector {
             }
             if let key = IndexInspection.double(in: opened) {
                 report.addCorrupt(
-                    file: manifest, offset: 0, expected: "each document alive in one segment",
+                    file: manifest, expected: "each document alive in one segment",
                     found: "\(words(key)) alive in two")
             }
             for name in try index.strangers() {

@@ -41,5 +41,5 @@ struct KeyText {
 
 extension UInt64 {
     /// 16 hexadecimal digits.
-    var hex: String { Swift.withUnsafeBytes(of: bigEndian) { Hex.encode($0) } }
+    var hex: String { Hex.encode(word: self) }
 }

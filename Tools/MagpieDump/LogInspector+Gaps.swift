@@ -14,14 +14,13 @@ extension LogInspector {
     func gaps(_ path: String) throws {
         let coverage = try coverage(path, announces: true)
         let applied = try appliedPositions(beside: path)
-        for group in coverage.keys.sorted() {
-            guard let found = coverage[group] else { continue }
+        for (group, found) in coverage.sorted(by: { $0.key < $1.key }) {
             add(group, found)
             if let position = applied[group], position.replica == found.replica,
                 let missing = found.missing(above: position.index)
             {
                 report.addCorrupt(
-                    file: path, offset: 0,
+                    file: path,
                     expected: "entries \(missing.lowerBound)…\(missing.upperBound) of group "
                         + "\(group), as the tables end at \(position.index)",
                     found: "none")

@@ -145,7 +145,7 @@ struct LogInspector {
                 // A single segment was asked for: its neighbours are not ours to miss.
                 if segments.count > 1 {
                     report.addCorrupt(
-                        file: current.path, offset: 0,
+                        file: current.path,
                         expected: "the segment before it, \(header.previous.hex)",
                         found: "no such living segment")
                 }

@@ -153,8 +153,7 @@ struct ManifestInspector {
             do {
                 _ = try CutStateFormat.decode(state)
             } catch {
-                report.addCorrupt(
-                    file: manifest.path, offset: 0, expected: "a cut's state", found: "\(error)")
+                report.addCorrupt(file: manifest.path, expected: "a cut's state", found: "\(error)")
             }
         }
         report.add(
@@ -168,8 +167,7 @@ struct ManifestInspector {
         let path = manifest.directory + "/" + TableName.make(listed.summary.fileID)
         guard try places.fileSystem.exists(path) else {
             report.addCorrupt(
-                file: path, offset: 0,
-                expected: "the table that \(manifest.path) lists at \(listed.offset)",
+                file: path, expected: "the table that \(manifest.path) lists at \(listed.offset)",
                 found: "no file")
             return
         }
@@ -178,17 +176,14 @@ struct ManifestInspector {
             let digest = try reader.verify()
             if reader.bytes != listed.summary.bytes {
                 report.addCorrupt(
-                    file: path, offset: 0, expected: "\(listed.summary.bytes) bytes",
-                    found: "\(reader.bytes)")
+                    file: path, expected: "\(listed.summary.bytes) bytes", found: "\(reader.bytes)")
             } else if digest != listed.summary.digest {
                 report.addCorrupt(
-                    file: path, offset: 0,
-                    expected: "digest \(listed.summary.digest.hex)",
-                    found: digest.hex)
+                    file: path, expected: "digest \(listed.summary.digest.hex)", found: digest.hex)
             } else if reader.properties != listed.summary.properties {
                 report.addCorrupt(
-                    file: path, offset: 0, expected: "the properties that the manifest states",
-                    found: "others")
+                    file: path, expected: "the properties that the manifest states", found: "others"
+                )
             } else {
                 report.add("table", "ok: \(path)", ["file": path])
             }

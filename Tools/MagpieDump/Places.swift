@@ -63,23 +63,17 @@ struct Places {
     func files(_ path: String, _ isWanted: (String) -> Bool) throws -> [String] {
         try expectExists(path)
         guard let names = names(path) else { return [path] }
-        var found: [String] = []
-        walk(path, names, isWanted, &found)
-        return found
+        return walk(path, names, isWanted)
     }
 
-    private func walk(
-        _ directory: String, _ names: [String], _ isWanted: (String) -> Bool,
-        _ found: inout [String]
-    ) {
-        for name in names {
-            let path = directory.hasSuffix("/") ? directory + name : directory + "/" + name
-            if isWanted(name) {
-                found.append(path)
-            } else if !name.hasPrefix("damaged-"), let inner = self.names(path) {
-                // What a node set aside is damaged for certain; name it to look at it.
-                walk(path, inner, isWanted, &found)
-            }
+    private func walk(_ folder: String, _ names: [String], _ isWanted: (String) -> Bool) -> [String]
+    {
+        names.flatMap { name -> [String] in
+            let path = folder.hasSuffix("/") ? folder + name : folder + "/" + name
+            if isWanted(name) { return [path] }
+            // What a node set aside is damaged for certain; name it to look at it.
+            if name.hasPrefix("damaged-") { return [] }
+            return walk(path, self.names(path) ?? [], isWanted)
         }
     }
 

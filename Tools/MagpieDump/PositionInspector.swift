@@ -28,8 +28,7 @@ struct PositionInspector {
         for path in paths {
             let shards = try read(path)
             report.add("directory", "\(path):", ["directory": path])
-            for id in shards.keys.sorted() {
-                guard let shard = shards[id] else { continue }
+            for (id, shard) in shards.sorted(by: { $0.key < $1.key }) {
                 add(id, shard)
                 let known = best[id]
                 let isLonger =
@@ -38,8 +37,7 @@ struct PositionInspector {
             }
         }
         guard paths.count > 1 else { return }
-        for id in best.keys.sorted() {
-            guard let winner = best[id] else { continue }
+        for (id, winner) in best.sorted(by: { $0.key < $1.key }) {
             report.add(
                 "longest",
                 "shard \(id): \(winner.path) has most, up to \(winner.index)/\(winner.term)",
@@ -83,19 +81,17 @@ struct PositionInspector {
         guard let id = Places.id(Places.name(path), ending: ".log") else { return }
         let file = try places.fileSystem.open(path, .read)
         defer { file.close() }
-        var found = shards
         try report.guarding(path) {
             _ = try RecordFileReader.readAll(file, id: id) {
                 (position, type, payload) throws(LogError) in
                 guard type < RecordFormat.releaseType else { return }
                 do {
-                    Self.take(try RaftLogFormat.decode(type: type, payload), &found)
+                    Self.take(try RaftLogFormat.decode(type: type, payload), &shards)
                 } catch {
                     throw .rejected(position, "\(error)")
                 }
             }
         }
-        shards = found
     }
 
     private static func take(_ record: RaftLogFormat.Record, _ shards: inout [GroupID: Shard]) {

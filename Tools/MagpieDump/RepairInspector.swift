@@ -54,7 +54,7 @@ struct RepairInspector {
         positions.add(to: report, file: tree)
         guard wishes.writes else {
             report.addCorrupt(
-                file: tree, offset: 0, expected: "a tree that opens",
+                file: tree, expected: "a tree that opens",
                 found: "one that needs this repair; nothing was changed, --write does it")
             return
         }
@@ -179,8 +179,8 @@ struct RepairInspector {
         let listed = Set(repair.history.listed.map(\.summary.fileID))
         for (id, why) in repair.unreadable where !listed.contains(id) {
             report.addCorrupt(
-                file: tree + "/" + TableName.make(id), offset: 0,
-                expected: "a table that can be read", found: "\(why)")
+                file: tree + "/" + TableName.make(id), expected: "a table that can be read",
+                found: "\(why)")
         }
         if plan.isFromTables {
             report.add(
@@ -231,7 +231,7 @@ struct RepairInspector {
         let last = keys.describe([UInt8](summary.largestUserKey), keyspace: summary.keyspace)
         let isReplaced = loss.isMissing && repair.history.damage != nil
         report.addCorrupt(
-            file: tree + "/" + TableName.make(summary.fileID), offset: 0,
+            file: tree + "/" + TableName.make(summary.fileID),
             expected: "\(KeyText.keyspaceName(summary.keyspace)) level \(loss.level): "
                 + "\(summary.properties.rows) rows from \(first) to \(last), sequences "
                 + "\(summary.properties.minSequence)…\(summary.properties.maxSequence)",
@@ -242,7 +242,7 @@ struct RepairInspector {
     private func addConflicts(_ plan: RepairPlan, _ tree: String) {
         for summary in plan.conflicts {
             report.addCorrupt(
-                file: tree + "/" + TableName.make(summary.fileID), offset: 0,
+                file: tree + "/" + TableName.make(summary.fileID),
                 expected: "a place among the levels where its rows come before older ones only",
                 found: "none while the others of this list are there too: they are of different "
                     + "times; --leave-out one that was to be removed (mostly the lowest number)")

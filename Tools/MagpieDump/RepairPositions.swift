@@ -94,8 +94,7 @@ struct RepairPositions {
     func add(to report: Report, file: String) {
         if let stateProblem {
             report.addCorrupt(
-                file: file, offset: 0, expected: "a cut's state in the manifest",
-                found: stateProblem)
+                file: file, expected: "a cut's state in the manifest", found: stateProblem)
         }
         for line in lines { add(line, to: report, file: file) }
         let standings = Set(lines.map(\.standing))
@@ -166,7 +165,7 @@ struct RepairPositions {
         if let missing {
             let isInTables = (line.coverage?.base.index ?? 0) >= missing.upperBound
             report.addCorrupt(
-                file: file, offset: 0,
+                file: file,
                 expected: "entries \(missing.lowerBound)…\(missing.upperBound) of shard "
                     + "\(line.shard) in the log",
                 found: isInTables
@@ -174,7 +173,7 @@ struct RepairPositions {
                         + "on behind them" : "none")
         } else if line.standing == .lost {
             report.addCorrupt(
-                file: file, offset: 0, expected: "a position of shard \(line.shard)",
+                file: file, expected: "a position of shard \(line.shard)",
                 found: "no readable record")
         }
     }

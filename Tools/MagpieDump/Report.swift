@@ -30,7 +30,7 @@ final class Report {
     }
 
     /// Corruption: names file and offset.
-    func addCorrupt(file: String, offset: UInt64, expected: String, found: String) {
+    func addCorrupt(file: String, offset: UInt64 = 0, expected: String, found: String) {
         problems += 1
         add(
             "corrupt",
@@ -54,7 +54,7 @@ final class Report {
                 found: why)
         } catch SearchError.otherFormat(let file, let version) {
             addCorrupt(
-                file: file, offset: 0, expected: "a version of the format that this tool reads",
+                file: file, expected: "a version of the format that this tool reads",
                 found: "version \(version)")
         } catch TableError.disk(let error), TreeError.disk(let error), LogError.disk(let error),
             SearchError.disk(let error)
@@ -71,9 +71,9 @@ extension Report {
     /// are none of the file's.
     private func add(_ error: DiskError) throws {
         switch error.reason {
-        case .notFound: addCorrupt(file: error.path, offset: 0, expected: "a file", found: "none")
+        case .notFound: addCorrupt(file: error.path, expected: "a file", found: "none")
         case .inputOutput:
-            addCorrupt(file: error.path, offset: 0, expected: "bytes", found: "a read error")
+            addCorrupt(file: error.path, expected: "bytes", found: "a read error")
         default: throw error
         }
     }

@@ -6,12 +6,11 @@ import SortedTable
 /// slider. It stands alone: data, style and script are in it, and it loads nothing.
 struct ShapePage {
     private let keys: KeyText
-    private var tables: [UInt64: JSONObject] = [:]
+    private var tables: [UInt64: TableSummary] = [:]
     private var edits: [JSONObject] = []
     /// All bounds of tables, by keyspace: a box reaches from the rank of its first key to that of
     /// its last, since keys themselves are no distances.
     private var bounds: [UInt8: Set<[UInt8]>] = [:]
-    private var spans: [UInt64: (keyspace: UInt8, first: [UInt8], last: [UInt8])] = [:]
 
     init(keys: KeyText) { self.keys = keys }
 
@@ -29,18 +28,23 @@ struct ShapePage {
     }
 
     private mutating func take(_ summary: TableSummary) {
-        guard spans[summary.fileID] == nil else { return }
+        guard tables[summary.fileID] == nil else { return }
+        tables[summary.fileID] = summary
+        let ends = [[UInt8](summary.smallestUserKey), [UInt8](summary.largestUserKey)]
+        bounds[summary.keyspace, default: []].formUnion(ends)
+    }
+
+    private func box(_ summary: TableSummary, _ ranks: [[UInt8]: Int]) -> JSONObject {
         let first = [UInt8](summary.smallestUserKey)
         let last = [UInt8](summary.largestUserKey)
-        bounds[summary.keyspace, default: []].formUnion([first, last])
-        spans[summary.fileID] = (summary.keyspace, first, last)
-        tables[summary.fileID] = [
+        return [
             "keyspace": KeyText.keyspaceName(summary.keyspace), "bytes": summary.bytes,
             "rows": summary.properties.rows, "deletes": summary.properties.deletes,
             "rangeDeletes": summary.properties.rangeDeletes,
             "maxSequence": summary.properties.maxSequence,
             "first": keys.describe(first, keyspace: summary.keyspace),
             "last": keys.describe(last, keyspace: summary.keyspace),
+            "from": ranks[first] ?? 0, "to": ranks[last] ?? 0, "width": ranks.count,
         ]
     }
 
@@ -55,26 +59,18 @@ struct ShapePage {
 
     /// The page.
     func html(title: String) -> String {
-        var ranks: [UInt8: [[UInt8]: Int]] = [:]
-        for (keyspace, keys) in bounds {
+        let ranks = bounds.mapValues { keys in
             let sorted = keys.sorted { $0.lexicographicallyPrecedes($1) }
-            ranks[keyspace] = Dictionary(
-                sorted.enumerated().map { ($1, $0) }, uniquingKeysWith: { $1 })
+            return Dictionary(uniqueKeysWithValues: zip(sorted, 0...))
         }
-        let boxes = tables.keys.sorted().compactMap { id -> (String, JSONObject)? in
-            guard let span = spans[id], let table = tables[id], let known = ranks[span.keyspace]
-            else { return nil }
-            let place: JSONObject = [
-                "from": known[span.first] ?? 0, "to": known[span.last] ?? 0, "width": known.count,
-            ]
-            return (TableName.make(id), table + place)
+        let boxes = tables.sorted { $0.key < $1.key }.map { id, summary in
+            (TableName.make(id), box(summary, ranks[summary.keyspace] ?? [:]))
         }
         let data: JSONObject = [
             "title": title, "tables": JSONObject(members: boxes), "edits": JSONList(edits),
         ]
         // What stands in a script must not end it.
-        let safe = data.json.split(separator: "<", omittingEmptySubsequences: false)
-            .joined(separator: "\\u003c")
+        let safe = data.json.replacing("<", with: "\\u003c")
         return Self.head + safe + Self.tail
     }
 

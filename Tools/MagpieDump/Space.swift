@@ -48,13 +48,10 @@ struct SpaceTally {
 
     /// Takes all rows of a table. `level` is nil when nobody says where it stands.
     mutating func add(_ reader: TableReader, level: Int?, keys: KeyText) throws {
-        let properties = reader.properties
-        let keyspace = properties.keyspace
+        let name = KeyText.keyspaceName(reader.properties.keyspace)
         switch grouping {
-        case .keyspace: add(whole: reader, to: KeyText.keyspaceName(keyspace))
-        case .level:
-            let name = KeyText.keyspaceName(keyspace)
-            add(whole: reader, to: level.map { "\(name) level \($0)" } ?? name)
+        case .keyspace: add(whole: reader, to: name)
+        case .level: add(whole: reader, to: level.map { "\(name) level \($0)" } ?? name)
         case .conversation, .user, .prefix: try add(rowsOf: reader, keys)
         }
     }
@@ -143,26 +140,22 @@ struct SpaceTally {
         }
     }
 
-    /// The lines, largest first, and what is left when only `top` are wanted.
-    func lines(top: Int) -> (shown: [(name: String, share: Share)], rest: Share, restCount: Int) {
-        let sorted = shares.sorted { left, right in
+    /// The lines, largest first.
+    var lines: [(key: String, value: Share)] {
+        shares.sorted { left, right in
             let (a, b) = (left.value.tableBytes, right.value.tableBytes)
             return a == b ? left.key < right.key : a > b
         }
-        var rest = Share()
-        for (_, share) in sorted.dropFirst(top) { rest += share }
-        return (
-            sorted.prefix(top).map { ($0.key, $0.value) }, rest, max(0, sorted.count - top)
-        )
     }
 }
 
 extension Report {
     /// A space report.
     func add(_ tally: SpaceTally, top: Int) {
-        let (shown, rest, restCount) = tally.lines(top: top)
-        for (name, share) in shown { add("space", name, share) }
-        if restCount > 0 { add("rest", "\(restCount) others", rest) }
+        let lines = tally.lines
+        for (name, share) in lines.prefix(top) { add("space", name, share) }
+        let rest = lines.dropFirst(top).reduce(into: SpaceTally.Share()) { $0 += $1.value }
+        if lines.count > top { add("rest", "\(lines.count - top) others", rest) }
         add("total", "total", tally.total)
     }
 

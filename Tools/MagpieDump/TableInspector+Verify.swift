@@ -12,7 +12,7 @@ extension TableInspector {
             let listed = listings.summary(of: path)
             if let listed, listed.bytes != reader.bytes || listed.digest != digest {
                 report.addCorrupt(
-                    file: path, offset: 0,
+                    file: path,
                     expected: "\(listed.bytes) bytes with digest \(listed.digest.hex), as "
                         + "the manifest says",
                     found: "\(reader.bytes) bytes with digest \(digest.hex)")

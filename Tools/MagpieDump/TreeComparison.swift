@@ -65,7 +65,7 @@ struct TreeComparison {
                 let count = try compare(left, right, options, shown: shown)
                 if count > 0, isComparable {
                     report.addCorrupt(
-                        file: right.directory, offset: 0,
+                        file: right.directory,
                         expected: "the rows of \(options.name) that \(left.directory) has",
                         found: "\(count) differences")
                 }

@@ -89,14 +89,9 @@ final class Looker: @unchecked Sendable {
     private let reporter: Reporter
     private let lane = ThreadScheduler().lane("looker")
     private let isLooking = Atomic<Bool>(false)
-    private var snapshot: SnapshotRows?
+    /// With the digest of its rows when it was taken.
+    private var snapshot: (snapshot: Snapshot, digest: UInt64)?
     private var looks = 0
-
-    /// All rows of a snapshot as they were when it was taken.
-    private struct SnapshotRows {
-        let snapshot: Snapshot
-        let digest: UInt64
-    }
 
     init(_ tree: Tree, seed: UInt64, _ reporter: Reporter) {
         self.tree = tree
@@ -124,7 +119,7 @@ final class Looker: @unchecked Sendable {
         looks += 1
         if snapshot != nil, looks % 4 != 0 { return }
         let fresh = tree.snapshot()
-        snapshot = SnapshotRows(snapshot: fresh, digest: try Self.digest(fresh))
+        snapshot = (snapshot: fresh, digest: try Self.digest(fresh))
     }
 
     private static func digest(_ snapshot: Snapshot) throws -> UInt64 {
