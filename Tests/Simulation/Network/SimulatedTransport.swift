@@ -90,5 +90,4 @@ final class SimulatedTransport: PeerTransport {
             network.connect(from: place, to: to, after: 1_000_000)
         }
     }
-
 }

@@ -161,5 +161,4 @@ package final class SimulationTrace: Sendable {
         }
         return "\(padding)\(time)  \(kind.label): \(shown.joined(separator: ", "))"
     }
-
 }

@@ -142,5 +142,4 @@ final class SimulatedClient: @unchecked Sendable {
             heartbeat()
         }
     }
-
 }
