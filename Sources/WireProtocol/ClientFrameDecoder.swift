@@ -135,16 +135,13 @@ package enum ClientFrameDecoder {
         guard wire.marks.count <= limits.haveMax else {
             throw FieldReader.refusal("mark.marks", "more than \(limits.haveMax)")
         }
-        var marks: [MarkRequest] = []
-        for (index, mark) in wire.marks.enumerated() {
-            marks.append(
-                MarkRequest(
-                    conversation: try FieldReader.identifier(
-                        mark.conversation, "mark.marks[\(index)].conversation"),
-                    delivered: mark.hasDelivered ? mark.delivered : nil,
-                    read: mark.hasRead ? mark.read : nil))
+        return try wire.marks.enumerated().map { index, mark throws(ServiceError) in
+            MarkRequest(
+                conversation: try FieldReader.identifier(
+                    mark.conversation, "mark.marks[\(index)].conversation"),
+                delivered: mark.hasDelivered ? mark.delivered : nil,
+                read: mark.hasRead ? mark.read : nil)
         }
-        return marks
     }
 
     private static func pullBody(
@@ -202,8 +199,6 @@ package enum ClientFrameDecoder {
 private struct BinaryFields {
     let bytes: [UInt8]
     var index = 0
-
-    init(bytes: [UInt8]) { self.bytes = bytes }
 
     /// The next field's number; nil at the end or where the bytes make no sense.
     mutating func next() -> UInt64? {

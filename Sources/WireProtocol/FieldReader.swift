@@ -22,12 +22,9 @@ enum FieldReader {
         _ texts: [String], _ field: String, max: Int
     ) throws(ServiceError) -> [Identifier<Kind>] {
         guard texts.count <= max else { throw refusal(field, "more than \(max)") }
-        var ids: [Identifier<Kind>] = []
-        ids.reserveCapacity(texts.count)
-        for (index, text) in texts.enumerated() {
-            ids.append(try identifier(text, "\(field)[\(index)]"))
+        return try texts.enumerated().map { index, text throws(ServiceError) in
+            try identifier(text, "\(field)[\(index)]")
         }
-        return ids
     }
 
     /// The seq of an entry: at least 1.

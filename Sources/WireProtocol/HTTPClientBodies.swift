@@ -23,19 +23,6 @@ package enum HTTPBodyEncoder {
         return WireCodec.encode(wire, encoding)
     }
 
-    /// `PATCH /v1/me`.
-    package static func profile(_ body: ProfileRequest, _ encoding: WireEncoding) -> [UInt8] {
-        var wire = WireProfilePatch()
-        if let displayName = body.displayName { wire.displayName = displayName }
-        if let avatar = body.avatar { wire.avatar = avatar }
-        if let password = body.password { wire.password = password }
-        if let currentPassword = body.currentPassword { wire.currentPassword = currentPassword }
-        if let isVisible = body.isLastSeenVisible {
-            wire.lastSeenVisibility = isVisible ? .contacts : .nobody
-        }
-        return WireCodec.encode(wire, encoding)
-    }
-
     /// `POST /v1/conversations`, for a change that creates one.
     package static func conversation(_ change: ChangeRequest, _ encoding: WireEncoding) -> [UInt8] {
         var wire = WireNewConversation()
@@ -53,28 +40,11 @@ package enum HTTPBodyEncoder {
         return WireCodec.encode(wire, encoding)
     }
 
-    /// `PATCH /v1/conversations/{id}`; nil keeps, empty clears.
-    package static func conversationPatch(
-        title: String?, isHistoryOpen: Bool? = nil, _ encoding: WireEncoding
-    ) -> [UInt8] {
-        var wire = WireConversationPatch()
-        if let title { wire.title = title }
-        if let isHistoryOpen { wire.openHistory = isHistoryOpen }
-        return WireCodec.encode(wire, encoding)
-    }
-
     /// `PUT /v1/conversations/{id}/members/{userId}`.
     package static func role(_ role: Role, _ encoding: WireEncoding) -> [UInt8] {
         var wire = WireMemberPut()
         wire.role = role.wire
         return WireCodec.encode(wire, encoding)
-    }
-
-    /// `POST /v1/conversations/{id}/entries`.
-    package static func send(
-        _ content: MessageContent, cid: ClientMessageID, _ encoding: WireEncoding
-    ) -> [UInt8] {
-        WireCodec.encode(ClientFrameEncoder.send(content, cid: cid), encoding)
     }
 
     /// Path and query of `GET /v1/search`.
@@ -146,16 +116,6 @@ package enum HTTPAnswerDecoder {
             try FieldReader.parse(WireConversation.self, bytes, encoding, what: "answer"))
     }
 
-    /// Part of the list of conversations.
-    package static func conversations(
-        _ bytes: [UInt8], _ encoding: WireEncoding
-    ) throws(ServiceError) -> ListView<ConversationView> {
-        let wire = try FieldReader.parse(WireConversations.self, bytes, encoding, what: "answer")
-        return ListView(
-            items: try wire.conversations.map(WireViews.conversation),
-            cursor: wire.hasCursor ? wire.cursor : nil)
-    }
-
     /// A page of entries.
     package static func page(
         _ bytes: [UInt8], _ encoding: WireEncoding
@@ -170,40 +130,6 @@ package enum HTTPAnswerDecoder {
     ) throws(ServiceError) -> SearchView {
         try WireViews.results(
             try FieldReader.parse(WireResults.self, bytes, encoding, what: "answer"))
-    }
-
-    /// Users.
-    package static func users(
-        _ bytes: [UInt8], _ encoding: WireEncoding
-    ) throws(ServiceError) -> [UserView] {
-        let wire = try FieldReader.parse(WireUsers.self, bytes, encoding, what: "answer")
-        return try wire.users.map(WireViews.user)
-    }
-
-    /// The answer to a send.
-    package static func sent(
-        _ bytes: [UInt8], _ encoding: WireEncoding
-    ) throws(ServiceError) -> Sent {
-        try WireViews.sent(
-            try FieldReader.parse(WireSent.self, bytes, encoding, what: "answer"))
-    }
-
-    /// Presence.
-    package static func presence(
-        _ bytes: [UInt8], _ encoding: WireEncoding
-    ) throws(ServiceError) -> [PresenceView] {
-        let wire = try FieldReader.parse(WirePresenceList.self, bytes, encoding, what: "answer")
-        return try wire.presence.map(WireViews.presence)
-    }
-
-    /// An upload.
-    package static func upload(
-        _ bytes: [UInt8], _ encoding: WireEncoding
-    ) throws(ServiceError) -> BlobView {
-        let wire = try FieldReader.parse(WireUpload.self, bytes, encoding, what: "answer")
-        return BlobView(
-            blob: try FieldReader.identifier(wire.blob, "blob"), url: wire.url, size: wire.size,
-            type: wire.type, contentHash: Hex.decode(wire.sha256) ?? [])
     }
 
     /// What an answer that isn't a success says; the status decides when the body says nothing.

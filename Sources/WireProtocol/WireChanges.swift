@@ -72,7 +72,6 @@ extension ClientFrameDecoder {
             target, cid: try FieldReader.identifier(send.cid, "send.cid"),
             content: try FieldReader.content(send, "send.", limits))
     }
-
 }
 
 /// The same changes: the client's side.
@@ -80,7 +79,9 @@ extension ClientFrameEncoder {
     static func message(_ request: MessageRequest) -> WireClientFrame.OneOf_Body {
         switch request.change {
         case .send(let content):
-            var wire = send(content, cid: request.cid)
+            var wire = WireSend()
+            wire.cid = request.cid.description
+            wire.set(content)
             switch request.target {
             case .conversation(let id): wire.conversation = id.description
             case .user(let id): wire.user = id.description
@@ -104,14 +105,6 @@ extension ClientFrameEncoder {
             wire.remove = isRemoved
             return .pin(wire)
         }
-    }
-
-    /// A send without its target, as it also goes over HTTP.
-    static func send(_ content: MessageContent, cid: ClientMessageID) -> WireSend {
-        var wire = WireSend()
-        wire.cid = cid.description
-        wire.set(content)
-        return wire
     }
 }
 

@@ -26,11 +26,7 @@ package enum WireEncoding: Sendable, CaseIterable {
     /// The encoding of a request body; nil for a type that is not spoken (415). A body without a
     /// type is JSON.
     package init?(contentType: String?) {
-        guard let contentType else {
-            self = .json
-            return
-        }
-        switch Self.mediaType(contentType) {
+        switch Self.mediaType(contentType ?? "") {
         case "", "application/json", "text/json": self = .json
         case "application/x-protobuf", "application/protobuf": self = .binary
         default: return nil

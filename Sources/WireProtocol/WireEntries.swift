@@ -116,14 +116,11 @@ extension WireViews {
     }
 
     private static func content(_ wire: some WireContent) throws(ServiceError) -> MessageContent {
-        var references: [MediaReference] = []
-        for item in wire.media {
-            let blob: BlobID = try FieldReader.identifier(item.blob, "media.blob")
-            references.append(
-                MediaReference(
-                    blob: blob, name: item.name, type: item.type, size: item.size,
-                    width: item.hasWidth ? item.width : nil,
-                    height: item.hasHeight ? item.height : nil))
+        let references = try wire.media.map { item throws(ServiceError) in
+            MediaReference(
+                blob: try FieldReader.identifier(item.blob, "media.blob"), name: item.name,
+                type: item.type, size: item.size, width: item.hasWidth ? item.width : nil,
+                height: item.hasHeight ? item.height : nil)
         }
         return MessageContent(
             text: wire.text, replyTo: wire.hasReplyTo ? wire.replyTo : nil,

@@ -38,15 +38,12 @@ enum WireViews {
 
     /// What a search found.
     static func results(_ wire: WireResults) throws(ServiceError) -> SearchView {
-        var hits: [SearchHitView] = []
-        hits.reserveCapacity(wire.hits.count)
-        for hit in wire.hits {
-            hits.append(
-                SearchHitView(
-                    entry: try entry(hit.entry), snippet: hit.snippet,
-                    highlights: hit.highlights.map {
-                        TextSpan(start: Int($0.start), length: Int($0.length))
-                    }))
+        let hits = try wire.hits.map { hit throws(ServiceError) in
+            SearchHitView(
+                entry: try entry(hit.entry), snippet: hit.snippet,
+                highlights: hit.highlights.map {
+                    TextSpan(start: Int($0.start), length: Int($0.length))
+                })
         }
         return SearchView(
             hits: hits, cursor: wire.hasCursor ? wire.cursor : nil, atLeast: Int(wire.atLeast),

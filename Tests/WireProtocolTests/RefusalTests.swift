@@ -8,6 +8,16 @@ struct RefusalTests {
     static let p = GoldenLineTests.p
     static let cid = GoldenLineTests.cid
 
+    /// A good send with one more member.
+    private static func send(_ member: String) -> String {
+        #"{"id":"7","send":{"conversation":"\#(c)","cid":"\#(cid)","text":"x",\#(member)}}"#
+    }
+
+    /// An edit that is good but for its target.
+    private static func edit(_ target: String) -> String {
+        #"{"id":"7","edit":{"conversation":"\#(c)","target":\#(target),"cid":"\#(cid)"}}"#
+    }
+
     static let rows: [(line: String, field: String)] = [
         (
             #"""
@@ -19,50 +29,15 @@ struct RefusalTests {
         (#"{"id":"7","send":{"conversation":"\#(c)","cid":5,"text":"x"}}"#, "send.cid"),
         (#"{"id":"7","send":{"conversation":"\#(c)","cid":"\#(cid)","text":["x"]}}"#, "send.text"),
         (#"{"id":"7","send":{"conversation":"\#(c)","cid":"\#(cid)"}}"#, "send.text"),
-        (
-            #"""
-            {"id":"7","send":{"conversation":"\#(c)","user":"\#(p)","cid":"\#(cid)",\#
-            "text":"x"}}
-            """#, "send"
-        ),
-        (
-            #"""
-            {"id":"7","send":{"conversation":"\#(c)","cid":"\#(cid)","text":"x",\#
-            "replyTo":-1}}
-            """#, "send.replyTo"
-        ),
-        (
-            #"""
-            {"id":"7","send":{"conversation":"\#(c)","cid":"\#(cid)","text":"x",\#
-            "replyTo":0}}
-            """#, "send.replyTo"
-        ),
-        (
-            #"""
-            {"id":"7","send":{"conversation":"\#(c)","cid":"\#(cid)","text":"x",\#
-            "mentions":["?"]}}
-            """#, "send.mentions[0]"
-        ),
-        (
-            #"""
-            {"id":"7","send":{"conversation":"\#(c)","cid":"\#(cid)","text":"x","media":[{\#
-            "name":"n"}]}}
-            """#, "send.media[0].blob"
-        ),
+        (send(#""user":"\#(p)""#), "send"),
+        (send(#""replyTo":-1"#), "send.replyTo"),
+        (send(#""replyTo":0"#), "send.replyTo"),
+        (send(#""mentions":["?"]"#), "send.mentions[0]"),
+        (send(#""media":[{"name":"n"}]"#), "send.media[0].blob"),
         (#"{"id":"7","send":"text"}"#, "send"),
         (#"{"id":"7","edit":{"conversation":"\#(c)","cid":"\#(cid)","text":"x"}}"#, "edit.target"),
-        (
-            #"""
-            {"id":"7","edit":{"conversation":"\#(c)","target":"18446744073709551616",\#
-            "cid":"\#(cid)"}}
-            """#, "edit.target"
-        ),
-        (
-            #"""
-            {"id":"7","edit":{"conversation":"\#(c)","target":1.5,"cid":"\#(cid)",\#
-            "text":"x"}}
-            """#, "edit.target"
-        ),
+        (edit(#""18446744073709551616""#), "edit.target"),
+        (edit("1.5"), "edit.target"),
         (
             #"""
             {"id":"7","erase":{"conversation":"\#(c)","target":"1","cid":"\#(cid)"}}
@@ -146,13 +121,8 @@ struct RefusalTests {
                 id: "1",
                 body: .message(
                     .send(.user(WireSamples.peer), cid: WireSamples.cid, content: content)))
-            do throws(RejectedFrame) {
-                _ = try ClientFrameDecoder.decode(
-                    ClientFrameEncoder.encode(frame, .binary), .binary, limits)
-                return nil
-            } catch {
-                return error.error.code
-            }
+            return refusal(of: ClientFrameEncoder.encode(frame, .binary), .binary, limits)?.error
+                .code
         }
         let media = MediaReference(blob: WireSamples.blob, name: "n")
         #expect(send(MessageContent(text: "12345678")) == nil)
@@ -179,13 +149,9 @@ struct RefusalTests {
         let ping = ClientFrameEncoder.encode(ClientFrame(id: "1", body: .ping(feed: 1)), .binary)
         let activity = ClientFrameEncoder.encode(
             ClientFrame(id: nil, body: .activity(isActive: true)), .binary)
-        do throws(RejectedFrame) {
-            _ = try ClientFrameDecoder.decode(ping + activity, .binary, Limits())
-            Issue.record("accepted")
-        } catch {
-            #expect(error.id == "1")
-            #expect(error.error.code == .invalidArgument)
-        }
+        let refusal = refusal(of: ping + activity, .binary)
+        #expect(refusal?.id == "1")
+        #expect(refusal?.error.code == .invalidArgument)
     }
 
     @Test("nesting without end is refused, not followed")
@@ -199,30 +165,30 @@ struct RefusalTests {
     @Test("HTTP bodies name their fields too")
     func bodies() {
         let limits = Limits()
-        expect("kind") { () throws(ServiceError) in
+        expect("kind") {
             try HTTPBodyDecoder.conversation(bytes(#"{"kind":"CLUB","members":[]}"#), .json, limits)
         }
-        expect("members") { () throws(ServiceError) in
+        expect("members") {
             try HTTPBodyDecoder.conversation(bytes(#"{"kind":"DIRECT"}"#), .json, limits)
         }
-        expect("role") { () throws(ServiceError) in
+        expect("role") {
             try HTTPBodyDecoder.role(bytes(#"{"role":"KING"}"#), .json)
         }
-        expect("lastSeenVisibility") { () throws(ServiceError) in
+        expect("lastSeenVisibility") {
             try HTTPBodyDecoder.profile(bytes(#"{"lastSeenVisibility":"X"}"#), .json, limits)
         }
-        expect("username") { () throws(ServiceError) in
+        expect("username") {
             try HTTPBodyDecoder.account(bytes(#"{"password":"x"}"#), .json, limits)
         }
-        expect("invite") { () throws(ServiceError) in
+        expect("invite") {
             let invite = String(repeating: "x", count: limits.nameBytes + 1)
             return try HTTPBodyDecoder.account(
                 bytes(#"{"username":"x","password":"x","invite":"\#(invite)"}"#), .json, limits)
         }
-        expect("password") { () throws(ServiceError) in
+        expect("password") {
             try HTTPBodyDecoder.session(bytes(#"{"username":"x","password":7}"#), .json, limits)
         }
-        expect("cid") { () throws(ServiceError) in
+        expect("cid") {
             try HTTPBodyDecoder.send(
                 bytes(#"{"text":"x"}"#), .json, to: WireSamples.conversation, idempotencyKey: nil,
                 limits)
@@ -253,19 +219,19 @@ struct RefusalTests {
 
     private func bytes(_ line: String) -> [UInt8] { Array(line.utf8) }
 
-    private func expect<Value>(_ field: String, _ body: () throws(ServiceError) -> Value) {
-        do throws(ServiceError) {
-            _ = try body()
-            Issue.record("\(field): accepted")
-        } catch {
-            #expect(error.code == .invalidArgument)
-            #expect(error.detail.hasPrefix("\(field):"), "\(error.detail)")
-        }
+    private func expect<Value>(_ field: String, _ body: () throws -> Value) {
+        let error = #expect(throws: ServiceError.self, "\(field)") { try body() }
+        #expect(error?.code == .invalidArgument)
+        #expect(error?.detail.hasPrefix("\(field):") == true, "\(error?.detail ?? "")")
     }
 
-    private func refusal(of line: String) -> RejectedFrame? {
+    private func refusal(of line: String) -> RejectedFrame? { refusal(of: bytes(line), .json) }
+
+    private func refusal(of bytes: [UInt8], _ encoding: WireEncoding, _ limits: Limits = Limits())
+        -> RejectedFrame?
+    {
         do throws(RejectedFrame) {
-            _ = try ClientFrameDecoder.decode(Array(line.utf8), .json, Limits())
+            _ = try ClientFrameDecoder.decode(bytes, encoding, limits)
             return nil
         } catch {
             return error

@@ -1,6 +1,7 @@
 import ChatModel
 import Testing
-import WireProtocol
+
+@testable import WireProtocol
 
 @Suite("Frames and bodies survive both encodings")
 struct RoundTripTests {
@@ -52,7 +53,15 @@ struct RoundTripTests {
                 avatar: WireSamples.blob.description, password: "new one 2",
                 currentPassword: "secret one", isLastSeenVisible: true),
         ] {
-            let bytes = HTTPBodyEncoder.profile(profile, encoding)
+            var wire = WireProfilePatch()
+            if let name = profile.displayName { wire.displayName = name }
+            if let avatar = profile.avatar { wire.avatar = avatar }
+            if let password = profile.password { wire.password = password }
+            if let password = profile.currentPassword { wire.currentPassword = password }
+            if let isVisible = profile.isLastSeenVisible {
+                wire.lastSeenVisibility = isVisible ? .contacts : .nobody
+            }
+            let bytes = WireCodec.encode(wire, encoding)
             #expect(try HTTPBodyDecoder.profile(bytes, encoding, limits) == profile)
         }
         for body in [
@@ -64,8 +73,10 @@ struct RoundTripTests {
             #expect(try HTTPBodyDecoder.conversation(bytes, encoding, limits) == body)
         }
         for (title, isOpen) in [(nil, true), ("", nil), ("new", false)] as [(String?, Bool?)] {
-            let bytes = HTTPBodyEncoder.conversationPatch(
-                title: title, isHistoryOpen: isOpen, encoding)
+            var wire = WireConversationPatch()
+            if let title { wire.title = title }
+            if let isOpen { wire.openHistory = isOpen }
+            let bytes = WireCodec.encode(wire, encoding)
             let patch = try HTTPBodyDecoder.conversationPatch(bytes, encoding, limits)
             #expect(patch == (title, isOpen))
         }
@@ -74,7 +85,10 @@ struct RoundTripTests {
                 try HTTPBodyDecoder.role(HTTPBodyEncoder.role(role, encoding), encoding) == role)
         }
         let (conversation, cid) = (WireSamples.conversation, WireSamples.cid)
-        let sent = HTTPBodyEncoder.send(WireSamples.content, cid: cid, encoding)
+        var wire = WireSend()
+        wire.cid = cid.description
+        wire.set(WireSamples.content)
+        let sent = WireCodec.encode(wire, encoding)
         #expect(
             try HTTPBodyDecoder.send(sent, encoding, to: conversation, idempotencyKey: nil, limits)
                 == .send(.conversation(conversation), cid: cid, content: WireSamples.content))
@@ -97,25 +111,30 @@ struct RoundTripTests {
         let view = WireSamples.conversationView
         #expect(
             try HTTPAnswerDecoder.conversation(encoder.conversation(view), encoding) == view)
-        let list = ListView(items: [view], cursor: "next")
-        #expect(try HTTPAnswerDecoder.conversations(encoder.conversations(list), encoding) == list)
+        let listed = encoder.conversations(ListView(items: [view], cursor: "next"))
+        let list = try WireCodec.parse(WireConversations.self, listed, encoding)
+        #expect(try list.conversations.map(WireViews.conversation) == [view])
+        #expect(list.cursor == "next")
         let page = WireSamples.page
         #expect(try HTTPAnswerDecoder.page(encoder.page(page), encoding) == page)
         for results in [WireSamples.results, WireSamples.noResults] {
             let bytes = encoder.results(results)
             #expect(try HTTPAnswerDecoder.results(bytes, encoding) == results)
         }
-        #expect(try HTTPAnswerDecoder.users(encoder.users([user]), encoding) == [user])
-        #expect(
-            try HTTPAnswerDecoder.sent(encoder.sent(WireSamples.sent), encoding)
-                == WireSamples.sent)
+        let users = try WireCodec.parse(WireUsers.self, encoder.users([user]), encoding)
+        #expect(try users.users.map(WireViews.user) == [user])
+        let sent = try WireCodec.parse(WireSent.self, encoder.sent(WireSamples.sent), encoding)
+        #expect(try WireViews.sent(sent) == WireSamples.sent)
         let presence = PresenceView(user: WireSamples.peer, state: .away, lastSeenMs: 3)
-        #expect(
-            try HTTPAnswerDecoder.presence(encoder.presence([presence]), encoding) == [presence])
+        let all = try WireCodec.parse(WirePresenceList.self, encoder.presence([presence]), encoding)
+        #expect(try all.presence.map(WireViews.presence) == [presence])
         let blob = BlobView(
             blob: WireSamples.blob, url: "/media/x", size: 0, type: "image/png",
             contentHash: [UInt8](repeating: 0xAB, count: 32))
-        #expect(try HTTPAnswerDecoder.upload(encoder.upload(blob), encoding) == blob)
+        let upload = try WireCodec.parse(WireUpload.self, encoder.upload(blob), encoding)
+        #expect(BlobID(upload.blob) == blob.blob && upload.url == blob.url)
+        #expect(upload.size == blob.size && upload.type == blob.type)
+        #expect(upload.sha256 == String(repeating: "ab", count: 32))
     }
 
     @Test("a problem reads back, and a bare status still means something")

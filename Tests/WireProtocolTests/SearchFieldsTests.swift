@@ -41,7 +41,7 @@ struct SearchFieldsTests {
     }
 
     @Test("a refusal says which field and what would be right")
-    func refusals() {
+    func refusals() throws {
         let rows: [(field: String, change: (inout SearchFields) -> Void, right: String)] = [
             ("conversation", { $0.conversation = "room" }, "UUID"),
             ("from", { $0.from = "ada" }, "UUID"),
@@ -56,14 +56,12 @@ struct SearchFieldsTests {
         for row in rows {
             var fields = SearchFields()
             row.change(&fields)
-            do throws(ServiceError) {
-                _ = try fields.query(prefix: "search.")
-                Issue.record("\(row.field): accepted")
-            } catch {
-                #expect(error.code == .invalidArgument)
-                #expect(error.detail.hasPrefix("search.\(row.field):"), "\(error.detail)")
-                #expect(error.detail.contains(row.right), "\(error.detail)")
+            let error = try #require(throws: ServiceError.self) {
+                try fields.query(prefix: "search.")
             }
+            #expect(error.code == .invalidArgument)
+            #expect(error.detail.hasPrefix("search.\(row.field):"), "\(error.detail)")
+            #expect(error.detail.contains(row.right), "\(error.detail)")
         }
     }
 
