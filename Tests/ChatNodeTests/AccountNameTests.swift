@@ -8,8 +8,7 @@ import Testing
 struct AccountNameTests {
     @Test("Registration, sign-in, look-up and search mean the same account")
     func everywhere() throws {
-        let world = SimulatedNode(seed: 31)
-        #expect(world.boot())
+        let world = try SimulatedNode.started(seed: 31)
         let anna = try #require(world.register(" Anna"))
         #expect(world.register("ANNA") == nil, "it is taken")
         let request = SignInRequest(
@@ -21,8 +20,7 @@ struct AccountNameTests {
         let bob = try #require(world.register("bob"))
         #expect(world.send("a word", to: .user(bob.user), by: anna, cid: 1) != nil)
         for name in ["Anna", "@ANNA"] {
-            let query = SearchQuery(text: "word from:\(name)")
-            let view = try #require(world.call { $0.search(query, for: bob, answer: $1) }).get()
+            let view = try world.search(SearchQuery(text: "word from:\(name)"), for: bob)
             #expect(view.hits.count == 1, "from:\(name)")
         }
         world.stop()

@@ -9,28 +9,20 @@ import Testing
 @Suite struct AccountRulesTests {
     private static let dayMs: Int64 = 86_400_000
 
-    private func refusal<Value>(_ result: Result<Value, ServiceError>?) -> ErrorCode? {
-        guard case .failure(let error)? = result else { return nil }
-        return error.code
-    }
-
     @Test("Names, titles and file names that break lines or reverse the text are refused")
     func harmfulNames() throws {
-        let world = SimulatedNode(seed: 81)
-        try #require(world.boot())
+        let world = try SimulatedNode.started(seed: 81)
         let ann = try #require(world.register("ann"))
         for name in ["Ann\nBea", "\u{1B}[2J", "a\u{202E}fdp.exe"] {
             let profile = ProfileRequest(displayName: name)
             let renamed = world.call { $0.updateProfile(ann, profile, answer: $1) }
-            #expect(refusal(renamed) == .invalidArgument)
+            #expect(renamed?.error?.code == .invalidArgument)
             let founded = world.change(.createGroup(members: [], title: name, cid: nil), by: ann)
-            #expect(refusal(founded) == .invalidArgument)
+            #expect(founded?.error?.code == .invalidArgument)
             let file = MediaReference(blob: BlobID(high: 1, low: 2), name: name, type: "", size: 1)
             let content = MessageContent(text: "look", media: [file])
-            let cid = ClientMessageID(high: 0x8000, low: 1)
-            let sent = world.change(
-                .message(.send(.user(ann.user), cid: cid, content: content)), by: ann)
-            #expect(refusal(sent) == .invalidArgument)
+            let sent = world.change(.send(content, to: .user(ann.user), cid: 1), by: ann)
+            #expect(sent?.error?.code == .invalidArgument)
         }
         world.stop()
     }
@@ -39,8 +31,7 @@ import Testing
     func identifiers() throws {
         var users: Set<UserID> = []
         for seed in [82, 84] as [UInt64] {
-            let world = SimulatedNode(seed: seed)
-            try #require(world.boot())
+            let world = try SimulatedNode.started(seed: seed)
             let ann = try #require(world.register("ann"))
             users.insert(ann.user)
             world.stop()
@@ -50,8 +41,7 @@ import Testing
 
     @Test("An unused device is signed out after 180 days, and not before", arguments: [179, 181])
     func unusedDevice(days: Int) throws {
-        let world = SimulatedNode(seed: 85)
-        try #require(world.boot())
+        let world = try SimulatedNode.started(seed: 85)
         let ann = try #require(world.register("ann"))
         let token = try #require(world.node?.tokens.token(for: ann))
         world.machineClock.jump(milliseconds: Int64(days) * Self.dayMs)
@@ -59,7 +49,7 @@ import Testing
         if days < 180 {
             #expect((try? identity?.get())?.user == ann.user)
         } else {
-            #expect(refusal(identity) == .unauthenticated)
+            #expect(identity?.error?.code == .unauthenticated)
         }
         world.stop()
     }

@@ -46,7 +46,6 @@ import Testing
     @Test("A second snapshot of a shard waits for the first, whose held entries are applied")
     func overlapping() throws {
         let bench = try FetchBench(seed: 51)
-        bench.write(20)
         let first = try bench.state()
         let stamp = try bench.node.store.tree.snapshot().row(
             .meta, KeySchema.stamp(shard: UInt16(Self.shard)), StampRow.self)
@@ -79,7 +78,6 @@ import Testing
     @Test("What is pinned are rows and the position that they stand for, or nothing")
     func pins() throws {
         let bench = try FetchBench(seed: 52)
-        bench.write(20)
         #expect(pin(bench)?.1.index == 0)
         let state = try bench.state()
         #expect(try install(state, bench) == true)
@@ -95,7 +93,6 @@ import Testing
     @Test("A snapshot counts as an erasure: hours later its tables are merged to the bottom")
     func erasure() throws {
         let bench = try FetchBench(seed: 53)
-        bench.write(20)
         // What an earlier run may have erased is compacted first; then nothing is due.
         bench.sender.clock.advance(nanoseconds: StoreLimits.erasedMsMax * 1_000_000)
         bench.loop.take([.tick])

@@ -15,7 +15,7 @@ import Testing
 struct ContactTests {
     @Test("A node without the others is not ready, and is again when one is back")
     func cutOff() {
-        let cluster = started(seed: 21)
+        let cluster = SimulatedCluster.started(seed: 21)
         #expect(cluster.run { cluster.node(3)?.meters.isReady == true })
         cluster.kill(1)
         cluster.kill(2)
@@ -26,7 +26,7 @@ struct ContactTests {
 
     @Test("A wiped node finds one who joined after its configuration was written, and leads")
     func joiner() {
-        let cluster = started(seed: 22)
+        let cluster = SimulatedCluster.started(seed: 22)
         add(4, to: cluster)
         #expect(cluster.run { cluster.isReady(4) })
         let leads = cluster.run {
@@ -35,14 +35,13 @@ struct ContactTests {
         }
         #expect(leads, "the placement has node 4 lead the meta shard")
         cluster.wipe(1)
-        cluster.start(1)
-        #expect(cluster.run { cluster.isReady(1) })
+        cluster.boot(1)
         #expect(cluster.node(1)?.cluster.map.nodes.map(\.number) == [1, 2, 3, 4])
     }
 
     @Test("A node that is removed leaves its groups first, and hears of both")
     func removed() throws {
-        let cluster = started(seed: 23)
+        let cluster = SimulatedCluster.started(seed: 23)
         try remove(3, from: cluster)
         #expect(cluster.run { cluster.node(3)?.meters.isReady == false })
         #expect(cluster.run { cluster.node(3)?.cluster.map.nodes.map(\.number) == [1, 2] })
@@ -53,9 +52,9 @@ struct ContactTests {
 
     @Test("A node that leaves is not ready first, and keeps its replicas for those it serves")
     func removedWhileServing() throws {
-        let cluster = started(seed: 27)
+        let cluster = SimulatedCluster.started(seed: 27)
         let node = try #require(cluster.node(3))
-        let socket = SessionEndpoint(loop: Deaf(), slot: 1)
+        let socket = SessionEndpoint(loop: Inbox(), slot: 1)
         node.tell(.attach(Self.somebody), from: socket)
         cluster.pass(seconds: 2)
         try remove(3, from: cluster)
@@ -75,8 +74,8 @@ struct ContactTests {
 
     @Test("A client that does not go keeps a node from leaving for 20 seconds at most")
     func removedWithClinger() throws {
-        let cluster = started(seed: 28)
-        cluster.node(3)?.tell(.attach(Self.somebody), from: SessionEndpoint(loop: Deaf(), slot: 1))
+        let cluster = SimulatedCluster.started(seed: 28)
+        cluster.node(3)?.tell(.attach(Self.somebody), from: SessionEndpoint(loop: Inbox(), slot: 1))
         try remove(3, from: cluster)
         cluster.pass(seconds: 30)
         #expect(cluster.node(1)?.cluster.map.nodes.map(\.number) == [1, 2])
@@ -84,7 +83,7 @@ struct ContactTests {
 
     @Test("Of two nodes one can be removed: its votes count until the groups have changed")
     func twoToOne() throws {
-        let cluster = started(seed: 24)
+        let cluster = SimulatedCluster.started(seed: 24)
         try remove(3, from: cluster)
         #expect(cluster.run { cluster.node(1)?.cluster.map.nodes.count == 2 })
         cluster.kill(3)
@@ -97,7 +96,7 @@ struct ContactTests {
 
     @Test("A removal that leaves no majority is refused, and so are two at a time")
     func refusals() throws {
-        let cluster = started(seed: 25)
+        let cluster = SimulatedCluster.started(seed: 25)
         cluster.kill(3)
         #expect(cluster.run { cluster.node(1)?.cluster.isConnected(3) == false })
         #expect(throws: ServiceError.self) { try remove(2, from: cluster) }
@@ -108,49 +107,30 @@ struct ContactTests {
 
     @Test("Nobody takes the place of a node that is alive, or a number twice")
     func replacements() throws {
-        let cluster = started(seed: 26)
+        let cluster = SimulatedCluster.started(seed: 26)
         let elsewhere = ClusterMap.Node(number: 2, peerAddress: "other:1", url: "")
-        #expect(refusal(cluster.call(1) { $0.replaceNode(elsewhere, answer: $1) }) == .conflict)
-        #expect(refusal(cluster.call(1) { $0.addNode(elsewhere, answer: $1) }) == .conflict)
+        #expect(cluster.call(1) { $0.replaceNode(elsewhere, answer: $1) }?.error?.code == .conflict)
+        #expect(cluster.call(1) { $0.addNode(elsewhere, answer: $1) }?.error?.code == .conflict)
         let nobody = ClusterMap.Node(number: 9, peerAddress: "n9:1", url: "")
-        #expect(refusal(cluster.call(1) { $0.replaceNode(nobody, answer: $1) }) == .notFound)
+        #expect(cluster.call(1) { $0.replaceNode(nobody, answer: $1) }?.error?.code == .notFound)
         cluster.kill(2)
         #expect(cluster.run { cluster.node(1)?.cluster.isConnected(2) == false })
-        #expect(refusal(cluster.call(1) { $0.replaceNode(elsewhere, answer: $1) }) == nil)
+        #expect(cluster.call(1) { $0.replaceNode(elsewhere, answer: $1) }?.error?.code == nil)
         #expect(cluster.run { cluster.node(3)?.cluster.map.epoch == 2 })
-    }
-
-    /// The event loop of sockets to which nothing is said.
-    private final class Deaf: DeliveryLoop {
-        func deliver(_ batch: [Delivery]) {}
     }
 
     private static let somebody = Identity(
         user: UserID(high: 1, low: 9), device: DeviceID(high: 1, low: 1), expiresAtMs: .max)
 
-    private func started(seed: UInt64) -> SimulatedCluster {
-        let cluster = SimulatedCluster(seed: seed)
-        for number in cluster.numbers { cluster.start(number) }
-        #expect(cluster.run { cluster.numbers.allSatisfy { cluster.isReady($0) } })
-        return cluster
-    }
-
     private func remove(_ number: NodeNumber, from cluster: SimulatedCluster) throws {
-        let answer: Result<Void, ServiceError>? = cluster.call(1) {
-            $0.removeNode(number, answer: $1)
-        }
-        try #require(answer).get()
-    }
-
-    private func refusal(_ answer: Result<Void, ServiceError>?) -> ErrorCode? {
-        if case .failure(let error)? = answer { error.code } else { nil }
+        try #require(cluster.call(1) { $0.removeNode(number, answer: $1) }).get()
     }
 
     /// The nodes that vote in each shard, as decided.
     private static func voters(
         _ cluster: SimulatedCluster, seenBy number: NodeNumber
     ) -> [[NodeNumber]] {
-        (0...2 as ClosedRange<UInt32>).map { shard in
+        cluster.shards.map { shard in
             guard let replica = cluster.node(number)?.store.replicator.replica(of: shard) else {
                 return []
             }

@@ -17,40 +17,19 @@ import Testing
 struct DamageTests {
     private static let isLong = ProcessInfo.processInfo.environment["MAGPIE_LONG"] == "1"
 
-    private func register(_ name: String, _ cluster: SimulatedCluster) throws -> Identity {
-        let request = Registration(
-            username: name, password: "a good password", displayName: nil, deviceName: "test")
-        let answer = cluster.call(1) { $0.register(request, answer: $1) }
-        guard case .success(let signedIn)? = answer else {
-            throw StartFailure("nobody registers: \(String(describing: answer))")
-        }
-        return Identity(
-            user: signedIn.user.id, device: signedIn.device, expiresAtMs: signedIn.expiresAtMs)
-    }
-
     /// A cluster of three with some content; node 2 is off, its tables and log on the disk.
     private func cluster(seed: UInt64) throws -> SimulatedCluster {
-        let cluster = SimulatedCluster(seed: seed)
-        for number in cluster.numbers { cluster.start(number) }
-        #expect(cluster.run { cluster.numbers.allSatisfy { cluster.isReady($0) } })
-        let ann = try register("ann", cluster)
-        let bob = try register("bob", cluster)
+        let cluster = SimulatedCluster.started(seed: seed)
+        let ann = try cluster.register("ann").identity
+        let bob = try cluster.register("bob").identity
         for number in 0..<30 {
-            let cid = ClientMessageID(high: 0x8000, low: UInt64(number))
             if number == 15 {
                 cluster.node(2)?.stop()
                 cluster.kill(2)
-                cluster.start(2)
-                #expect(cluster.run { cluster.isReady(2) })
+                cluster.boot(2)
             }
             let text = String(repeating: "\(number) ", count: 40)
-            let sent: Result<CommandResult, ServiceError>? = cluster.call(1) {
-                $0.submit(
-                    .message(.send(.user(bob.user), cid: cid, content: .init(text: text))), by: ann,
-                    answer: $1)
-            }
-            if case .success(.sent) = sent { continue }
-            Issue.record("message \(number): \(String(describing: sent))")
+            cluster.send(text, to: bob, by: ann, cid: UInt64(number), at: 1)
         }
         cluster.pass(seconds: 2)
         // Afterwards everything on the disk is there for good.
@@ -99,16 +78,12 @@ struct DamageTests {
         let tables = paths(disk, "magpie/tree/").filter { $0.hasSuffix(".sst") }
         #expect(!tables.isEmpty, "the node stopped once, so there are tables")
         cluster.incidents.change { $0 = [] }
-        cluster.start(2)
-        #expect(cluster.run { cluster.isReady(2) }, "\(cluster.failure(2) ?? "")")
-        let after = try #require(cluster.superblock(2))
-        #expect(after.incarnation != before.incarnation && after.formation == before.formation)
+        try rejoin(cluster, formerly: before)
         let aside = "magpie/damaged-\(String(before.incarnation, radix: 16))/log/"
         #expect(
             paths(cluster.disk(2), aside).map { $0.split(separator: "/").last }
                 == damaged.map { $0.split(separator: "/").last })
         #expect(cluster.incidents.value.contains { $0.contains("damaged-") && $0.contains(".log") })
-        for shard in 0...2 as ClosedRange<UInt32> { try expectMember(cluster, shard, after) }
     }
 
     @Test("A log that is gone took votes with it: the node is somebody else, and is let in again")
@@ -119,32 +94,31 @@ struct DamageTests {
         for path in paths(disk, "magpie/log/") { try disk.unlink(path) }
         cluster.replaceDisk(2, disk)
         cluster.incidents.change { $0 = [] }
-        cluster.start(2)
-        #expect(cluster.run { cluster.isReady(2) }, "\(cluster.failure(2) ?? "")")
-        let after = try #require(cluster.superblock(2))
-        #expect(after.incarnation != before.incarnation && after.formation == before.formation)
+        try rejoin(cluster, formerly: before)
         #expect(cluster.incidents.value.contains { $0.contains("found none") })
-        for shard in 0...2 as ClosedRange<UInt32> { try expectMember(cluster, shard, after) }
     }
 
-    /// The node is a voter of the shard under its new name only, with the rows of the others.
-    private func expectMember(
-        _ cluster: SimulatedCluster, _ shard: UInt32, _ block: Superblock
-    ) throws {
-        let name = ReplicaName.replica(of: shard, node: 2, incarnation: block.incarnation)
-        let isLetIn = cluster.run {
-            let voters = cluster.node(1)?.store.replicator.status(of: shard)?.configuration.voters
-            return voters?.count == 3 && voters?.contains(name) == true
+    /// Starts node 2, which must become a voter of every shard under a new name only, with the rows
+    /// of the others.
+    private func rejoin(_ cluster: SimulatedCluster, formerly before: Superblock) throws {
+        cluster.boot(2)
+        let after = try #require(cluster.superblock(2))
+        #expect(after.incarnation != before.incarnation && after.formation == before.formation)
+        for shard in cluster.shards {
+            #expect(cluster.run { cluster.isVoter(after, of: shard, seenBy: 1) }, "shard \(shard)")
+            #expect(cluster.run { cluster.agree(2, 1, on: shard) }, "shard \(shard)")
         }
-        #expect(isLetIn, "shard \(shard)")
-        let isEqual = cluster.run {
-            let (own, other) = (
-                cluster.node(2)?.store.position(of: shard),
-                cluster.node(1)?.store.position(of: shard)
-            )
-            return own?.index == other?.index && own?.hash == other?.hash && own != nil
-        }
-        #expect(isEqual, "shard \(shard)")
+    }
+
+    /// Opens node 2 on `disk`, which must succeed, and kills it; true when it took a new identity.
+    private func isRenewed(
+        _ cluster: SimulatedCluster, on disk: SimulatedFileSystem, _ comment: Comment
+    ) -> Bool {
+        cluster.replaceDisk(2, disk)
+        let before = cluster.superblock(2)?.incarnation
+        #expect(cluster.open(2) == nil, comment)
+        defer { cluster.kill(2) }
+        return cluster.superblock(2)?.incarnation != before
     }
 
     @Test("A power cut at any operation of setting aside never brings the old self back")
@@ -174,11 +148,7 @@ struct DamageTests {
             let disk = sound.copy()
             // The footer is read when the table is opened.
             disk.flipBit(path, offset: bytes.count - 20, bit: 1)
-            cluster.replaceDisk(2, disk.copy())
-            let before = cluster.superblock(2)?.incarnation
-            #expect(cluster.open(2) == nil, "\(path)")
-            let isFound = cluster.superblock(2)?.incarnation != before
-            cluster.kill(2)
+            let isFound = isRenewed(cluster, on: disk.copy(), "\(path)")
             if isFound { return try cutEverywhere(cluster, disk) }
         }
         Issue.record("no damage is found")
@@ -245,12 +215,7 @@ struct DamageTests {
             for offset in stride(from: 0, to: bytes.count, by: max(1, bytes.count / 12)) {
                 let damaged = disk.copy()
                 damaged.flipBit(path, offset: offset, bit: offset % 8)
-                cluster.replaceDisk(2, damaged)
-                let before = cluster.superblock(2)?.incarnation
-                let failure = cluster.open(2)
-                #expect(failure == nil, "\(path) at \(offset)")
-                if cluster.superblock(2)?.incarnation != before { renewed += 1 }
-                cluster.kill(2)
+                if isRenewed(cluster, on: damaged, "\(path) at \(offset)") { renewed += 1 }
             }
         }
         #expect(renewed > 0)
@@ -261,21 +226,14 @@ struct DamageTests {
         // Simulated days begin at 22:13 UTC, in node 2's part of the day.
         let cluster = try cluster(seed: 28)
         let disk = cluster.disk(2)
-        let tables = disk.paths.filter { $0.hasSuffix(".sst") }
-        let largest = try #require(
-            tables.max { disk.contents($0)?.count ?? 0 < disk.contents($1)?.count ?? 0 })
-        disk.flipBit(largest, offset: 5, bit: 1)
+        let largest = try disk.damageLargestTable()
         let before = try #require(cluster.superblock(2))
         cluster.start(2)
         #expect(cluster.run { cluster.failure(2) != nil })
         #expect(cluster.failure(2)?.contains(largest) == true, "\(cluster.failure(2) ?? "")")
         #expect(disk.contents("/magpie/REBUILD") != nil)
         cluster.kill(2)
-        cluster.start(2)
-        #expect(cluster.run { cluster.isReady(2) }, "\(cluster.failure(2) ?? "")")
-        let after = try #require(cluster.superblock(2))
-        #expect(after.incarnation != before.incarnation)
-        for shard in 0...2 as ClosedRange<UInt32> { try expectMember(cluster, shard, after) }
+        try rejoin(cluster, formerly: before)
     }
 
     @Test("A node of a cluster that is configured to be alone is refused, and nothing is touched")
@@ -300,9 +258,7 @@ struct DamageTests {
 
     @Test("A node that is alone refuses, names file and place, and touches nothing")
     func alone() throws {
-        let world = SimulatedNode(seed: 27)
-        #expect(world.boot())
-        guard let ann = world.register("ann"), let bob = world.register("bob") else { return }
+        let (world, ann, bob) = try SimulatedNode.withAnnAndBob(seed: 27)
         for number in 0..<20 as Range<UInt64> {
             #expect(world.send("\(number)", to: .user(bob.user), by: ann, cid: number) != nil)
         }

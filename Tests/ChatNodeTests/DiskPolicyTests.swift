@@ -16,9 +16,6 @@ struct DiskPolicyTests {
         var capacity: UInt64
         var ballast: UInt64 = 0
         var isWaiting = false
-        private(set) var steps: [DiskPolicy.BallastStep] = []
-
-        init(capacity: UInt64) { self.capacity = capacity }
 
         func free(_ taken: UInt64) -> UInt64 {
             capacity > taken + ballast ? capacity - taken - ballast : 0
@@ -32,7 +29,6 @@ struct DiskPolicyTests {
             case .giveUp: ballast = 0
             case .write: ballast = min(policy.ballastBytes, ballast + 3_000)
             }
-            steps.append(step)
             return step
         }
     }

@@ -21,49 +21,40 @@ struct DiskTests {
         /// Texts by seq; nil: erased.
         var model: [EntrySequence: String?] = [:]
         private var cid: UInt64 = 0
+        var generator: SplitMix64
 
-        init(seed: UInt64, _ configure: @escaping (inout NodeConfiguration) -> Void = { _ in })
-            throws
-        {
-            world = SimulatedNode(seed: seed)
-            world.configure = configure
-            try #require(world.boot(), "\(world.startFailure ?? "")")
-            ann = try #require(world.register("ann"))
-            bob = try #require(world.register("bob"))
+        init(seed: UInt64, _ configure: @escaping SimulatedNode.Configure = { _ in }) throws {
+            (world, ann, bob) = try SimulatedNode.withAnnAndBob(seed: seed, configure)
+            generator = SplitMix64(seed: seed)
         }
 
         var disk: DiskReport { world.node?.storageReport().disk ?? DiskReport() }
 
-        func send(_ generator: inout SplitMix64) -> ServiceError? {
+        func send() -> ServiceError? {
             cid += 1
             let text = (0..<120).map { _ in String(generator.next(), radix: 36) }.joined()
-            let request = ChangeRequest.message(
-                .send(
-                    .user(bob.user), cid: ClientMessageID(high: 0x8000, low: cid),
-                    content: .init(text: text)))
-            switch world.change(request, by: ann) {
-            case .success(.sent(let sent)):
+            return submit(.send(.init(text: text), to: .user(bob.user), cid: cid)) { sent in
                 conversation = sent.conversation
                 model[sent.seq] = .some(text)
-                return nil
-            case .success(.refused(let error)), .failure(let error): return error
-            default: return ServiceError(.internal, "no answer")
             }
         }
 
         func erase(_ seq: EntrySequence) -> ServiceError? {
             guard let conversation else { return ServiceError(.internal, "nothing was sent") }
             cid += 1
-            let request = ChangeRequest.message(
-                .erase(conversation, target: seq, cid: ClientMessageID(high: 0x8000, low: cid)))
-            switch world.change(request, by: ann) {
-            case .success(.sent(let sent)):
+            return submit(.erase(seq, in: conversation, cid: cid)) { sent in
                 model[seq] = .some(nil)
                 model[sent.seq] = .some(nil)
-                return nil
-            case .success(.refused(let error)), .failure(let error): return error
-            default: return ServiceError(.internal, "no answer")
             }
+        }
+
+        private func submit(_ request: ChangeRequest, kept: (Sent) -> Void) -> ServiceError? {
+            let answer = world.change(request, by: ann)
+            guard let sent = answer?.sent else {
+                return answer?.refusal ?? ServiceError(.internal, "no answer")
+            }
+            kept(sent)
+            return nil
         }
 
         /// Every acknowledged message is there, and nothing else.
@@ -82,9 +73,9 @@ struct DiskTests {
         }
 
         /// Sends ten messages a second until one is refused.
-        func fill(_ generator: inout SplitMix64, max: Int = 1_000) -> ServiceError? {
+        func fill(max: Int = 1_000) -> ServiceError? {
             for _ in 0..<max {
-                if let error = send(&generator) { return error }
+                if let error = send() { return error }
                 world.pass(.milliseconds(100))
             }
             return nil
@@ -104,13 +95,12 @@ struct DiskTests {
 
     @Test("A disk that fills up: messages are refused, erasures are not; with room it goes on")
     func fills() throws {
-        var generator = SplitMix64(seed: 2)
         let stage = try Stage(seed: 2)
         stage.world.pass(.seconds(5))
         let files = stage.world.files
         files.setCapacity(files.usedBytes + (600 << 10))
-        #expect(stage.send(&generator) == nil)
-        let refusal = try #require(stage.fill(&generator))
+        #expect(stage.send() == nil)
+        let refusal = try #require(stage.fill())
         #expect(refusal.code == .readOnly && refusal.detail.contains("disk is full"))
         #expect(stage.model.count > 50, "the room was used")
         #expect(stage.disk.room == .short)
@@ -118,7 +108,7 @@ struct DiskTests {
         #expect(stage.world.incidents.value.contains { $0.contains("new messages are refused") })
         files.setCapacity(1 << 40)
         stage.world.pass(.seconds(10))
-        #expect(stage.send(&generator) == nil)
+        #expect(stage.send() == nil)
         #expect(stage.disk.room == .ample)
         #expect(stage.disk.ballastBytes == 256 << 10)
         try stage.check("before the restart")
@@ -130,16 +120,15 @@ struct DiskTests {
 
     @Test("A disk without a byte left: the ballast goes, nothing is lost, and all comes back")
     func exhausted() throws {
-        var generator = SplitMix64(seed: 3)
         let stage = try Stage(seed: 3)
         stage.world.pass(.seconds(5))
-        #expect(stage.fill(&generator, max: 100) == nil)
+        #expect(stage.fill(max: 100) == nil)
         let files = stage.world.files
         files.setCapacity(files.usedBytes)
         stage.world.pass(.seconds(3))
         #expect(files.contents("/magpie/ballast") == nil)
         #expect(stage.disk.ballastGivenUp == 1 && stage.disk.room == .short)
-        #expect(stage.send(&generator)?.code == .readOnly)
+        #expect(stage.send()?.code == .readOnly)
         // Somebody else takes what the ballast gave.
         files.setCapacity(files.usedBytes)
         stage.world.pass(.seconds(3))
@@ -148,7 +137,7 @@ struct DiskTests {
         files.setCapacity(1 << 40)
         stage.world.pass(.seconds(10))
         #expect(stage.disk.room == .ample && stage.disk.ballastBytes == 256 << 10)
-        #expect(stage.send(&generator) == nil)
+        #expect(stage.send() == nil)
         try stage.check("with room")
         stage.world.cutPower(seed: 3)
         #expect(stage.world.boot())
@@ -158,26 +147,26 @@ struct DiskTests {
 
     @Test("Room that comes and goes at random: no restart, and nothing is lost", arguments: 0..<6)
     func random(seed: UInt64) throws {
-        var generator = SplitMix64(seed: seed &+ 40)
         let stage = try Stage(seed: seed &+ 40)
         let files = stage.world.files
         var (refused, taken) = (0, 0)
         for step in 0..<160 {
-            switch generator.next() % 8 {
-            case 0: files.setCapacity(files.usedBytes + generator.next() % (900 << 10))
-            case 1: files.setCapacity(files.usedBytes + generator.next() % 4_000)
+            switch stage.generator.next() % 8 {
+            case 0: files.setCapacity(files.usedBytes + stage.generator.next() % (900 << 10))
+            case 1: files.setCapacity(files.usedBytes + stage.generator.next() % 4_000)
             case 2: files.setCapacity(1 << 40)
-            case 3: stage.world.pass(.seconds(Int(generator.next() % 5)))
+            case 3: stage.world.pass(.seconds(Int(stage.generator.next() % 5)))
             case 4:
                 let known = stage.model.keys.sorted()
-                if let seq = known.randomElement(using: &generator), stage.model[seq] != .some(nil)
+                if let seq = known.randomElement(using: &stage.generator),
+                    stage.model[seq] != .some(nil)
                 {
                     _ = stage.erase(seq)
                 }
             case 5 where step % 3 == 0: stage.world.pass(.seconds(700))
             default:
                 for _ in 0..<12 {
-                    if stage.send(&generator) == nil { taken += 1 } else { refused += 1 }
+                    if stage.send() == nil { taken += 1 } else { refused += 1 }
                 }
             }
             #expect(stage.world.failure == nil, "seed \(seed), step \(step)")
@@ -185,7 +174,7 @@ struct DiskTests {
         #expect(taken > 20 && refused > 5, "seed \(seed): \(taken) taken, \(refused) refused")
         files.setCapacity(1 << 40)
         stage.world.pass(.seconds(20))
-        #expect(stage.send(&generator) == nil, "seed \(seed)")
+        #expect(stage.send() == nil, "seed \(seed)")
         #expect(stage.disk.room == .ample && stage.disk.ballastBytes == 256 << 10, "seed \(seed)")
         try stage.check("seed \(seed)")
         stage.world.cutPower(seed: seed)
@@ -196,14 +185,13 @@ struct DiskTests {
 
     @Test("Too many open files: the node waits, says so, and goes on by itself")
     func tooManyFiles() throws {
-        var generator = SplitMix64(seed: 8)
         let stage = try Stage(seed: 8)
         stage.world.pass(.seconds(5))
         let node = try #require(stage.world.node)
         #expect(node.takesWrites)
         stage.world.files.inject(
             DiskFault([.create, .open, .list], .tooManyFiles, on: "/magpie", .always))
-        let refusal = try #require(stage.fill(&generator))
+        let refusal = try #require(stage.fill())
         #expect(refusal.code == .unavailable && refusal.detail.contains("too many files open"))
         #expect(!node.takesWrites && stage.disk.room == .ample)
         #expect(stage.disk.ballastBytes == 256 << 10, "room is not what is missing")
@@ -212,7 +200,7 @@ struct DiskTests {
         stage.world.pass(.seconds(60))
         stage.world.files.clearFaults()
         stage.world.pass(.seconds(10))
-        #expect(node.takesWrites && stage.send(&generator) == nil)
+        #expect(node.takesWrites && stage.send() == nil)
         try stage.check("afterwards")
         stage.world.cutPower(seed: 8)
         #expect(stage.world.boot())
@@ -256,9 +244,8 @@ struct DiskTests {
 
     @Test("A budget is kept to, whatever the volume has")
     func budget() throws {
-        var generator = SplitMix64(seed: 5)
         let stage = try Stage(seed: 5) { $0.diskBudget = 1_400 << 10 }
-        let refusal = try #require(stage.fill(&generator))
+        let refusal = try #require(stage.fill())
         #expect(refusal.code == .readOnly)
         stage.world.pass(.seconds(5))
         #expect(stage.world.files.usedBytes < 1_400 << 10)
@@ -269,7 +256,7 @@ struct DiskTests {
         stage.world.configure = { $0.diskBudget = 20 << 20 }
         #expect(stage.world.boot())
         stage.world.pass(.seconds(5))
-        #expect(stage.send(&generator) == nil)
+        #expect(stage.send() == nil)
         stage.world.stop()
     }
 
@@ -283,10 +270,9 @@ struct DiskTests {
 
     @Test("A full disk at the start: the ballast makes room for it")
     func start() throws {
-        var generator = SplitMix64(seed: 6)
         let stage = try Stage(seed: 6)
         stage.world.pass(.seconds(5))
-        #expect(stage.fill(&generator, max: 50) == nil)
+        #expect(stage.fill(max: 50) == nil)
         stage.world.stop()
         let files = stage.world.files
         files.setCapacity(files.usedBytes)
@@ -297,26 +283,17 @@ struct DiskTests {
 
     // MARK: Rot
 
-    /// Flips a bit in the first block of the largest table, which has the messages.
-    private func damage(_ stage: Stage) throws {
-        let files = stage.world.files
-        let tables = files.paths.filter { $0.hasSuffix(".sst") }
-        let largest = tables.max { files.contents($0)?.count ?? 0 < files.contents($1)?.count ?? 0 }
-        files.flipBit(try #require(largest), offset: 5, bit: 1)
-    }
-
     @Test("Alone, a node whose scrub finds rot says so, refuses what needs it, and goes on")
     func scrubAlone() throws {
-        var generator = SplitMix64(seed: 7)
         let stage = try Stage(seed: 7)
-        #expect(stage.fill(&generator, max: 60) == nil)
+        #expect(stage.fill(max: 60) == nil)
         stage.world.stop()
         #expect(stage.world.boot())
         stage.world.pass(.seconds(5))
         let sound = try #require(stage.world.node?.storageReport())
         #expect(sound.scrub.lastRound?.tables ?? 0 > 0 && sound.quarantined.isEmpty)
         stage.world.stop()
-        try damage(stage)
+        try stage.world.files.damageLargestTable()
         // A start reads the ends of tables alone, and begins a new round.
         #expect(stage.world.boot(), "\(stage.world.startFailure ?? "")")
         stage.world.pass(.seconds(5))
@@ -329,12 +306,8 @@ struct DiskTests {
             guard let conversation = stage.conversation else { return }
             node.page(conversation, .after(0), limit: 10, for: stage.ann, answer: answer)
         }
-        guard case .failure(let error)? = page else {
-            Issue.record("a page of damaged rows is answered: \(String(describing: page))")
-            return
-        }
-        #expect(error.code == .internal)
-        #expect(stage.send(&generator)?.code == .readOnly)
+        #expect(page?.error?.code == .internal)
+        #expect(stage.send()?.code == .readOnly)
         #expect(stage.world.register("carol") != nil, "what is elsewhere goes on")
         #expect(stage.world.failure == nil)
         stage.world.stop()

@@ -14,22 +14,10 @@ import Testing
     private func world(
         seed: UInt64, _ configure: @escaping (inout Limits) -> Void = { _ in }
     ) throws -> SimulatedNode {
-        let world = SimulatedNode(seed: seed)
-        world.configure = {
+        try SimulatedNode.started(seed: seed) {
             $0.limits.isRateLimited = true
             configure(&$0.limits)
         }
-        try #require(world.boot())
-        return world
-    }
-
-    private func group(
-        _ world: SimulatedNode, _ members: [UserID], by founder: Identity
-    ) throws -> ConversationID {
-        let founded = world.change(
-            .createGroup(members: members, title: "all", cid: nil), by: founder)
-        guard case .success(.conversation(let group, _)) = founded else { throw Missing() }
-        return group
     }
 
     @Test("Who founds a group makes two frames a member, not the square")
@@ -43,7 +31,7 @@ import Testing
             world.node?.tell(
                 .attach(person), from: SessionEndpoint(loop: inbox, slot: UInt64(number)))
         }
-        let group = try group(world, people.dropFirst().map(\.user), by: people[0])
+        let group = try world.group("all", of: people.dropFirst().map(\.user), by: people[0])
         world.pass(.milliseconds(50))
         for number in 0..<40 {
             let heard = inbox.bodies(UInt64(number)).filter {
@@ -61,12 +49,9 @@ import Testing
     func titles() throws {
         let world = try world(seed: 52)
         let ann = try #require(world.register("ann"))
-        let group = try group(world, [], by: ann)
-        let codes = (0..<200).map { number -> ErrorCode? in
-            switch world.change(.setTitle(group, "title \(number)"), by: ann) {
-            case .failure(let error): error.code
-            default: nil
-            }
+        let group = try world.group("all", of: [], by: ann)
+        let codes = (0..<200).map {
+            world.change(.setTitle(group, "title \($0)"), by: ann)?.error?.code
         }
         #expect(codes.filter { $0 == nil }.count < 70)
         #expect(codes.allSatisfy { $0 == nil || $0 == .rateLimited })
@@ -82,8 +67,7 @@ import Testing
             let list = world.call {
                 $0.conversations(for: identity, haveLeft: false, cursor: nil, limit: 10, answer: $1)
             }
-            if case .failure(let error)? = list { return error }
-            return nil
+            return list?.error
         }
         var refusal: ServiceError?
         var count = 0
@@ -121,7 +105,7 @@ import Testing
         let ann = try #require(world.register("ann"))
         let bob = try #require(world.register("bob"))
         world.node?.tell(.attach(bob), from: SessionEndpoint(loop: inbox, slot: 1))
-        let group = try group(world, [bob.user], by: ann)
+        let group = try world.group("all", of: [bob.user], by: ann)
         let startMs = world.clock.wallMilliseconds()
         for _ in 0..<600 {
             world.node?.typing(group, by: ann)

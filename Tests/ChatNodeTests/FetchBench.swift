@@ -46,7 +46,6 @@ final class FetchBench {
         var asked: [SnapshotCursor] = []
         var said: [PeerFrame] = []
         var notices: [String] = []
-        var failures: [String] = []
     }
 
     static let shard: GroupID = 1
@@ -67,15 +66,12 @@ final class FetchBench {
     private let record = Box(Record())
     private var sent: UInt64 = 0
 
-    init(seed: UInt64) throws {
-        let sender = SimulatedNode(seed: seed)
-        sender.configure = { $0.dataShards = 1 }
-        #expect(sender.boot(), "seed \(seed): \(sender.startFailure ?? "")")
-        self.sender = sender
-        let node = try #require(sender.node)
+    /// The sender begins with `messages` of `bytes` each.
+    init(seed: UInt64, messages: Int = 20, bytes: Int = 40) throws {
+        (sender, ann, bob) = try SimulatedNode.withAnnAndBob(seed: seed) { $0.dataShards = 1 }
+        let running = sender.node
+        let node = try #require(running)
         self.node = node
-        ann = try #require(sender.register("ann"))
-        bob = try #require(sender.register("bob"))
         files = SimulatedFileSystem(seed: seed &+ 1)
         let (record, pins, answers, installs) = (record, pins, answers, installs)
         store = try Self.open(files, sender.scheduler)
@@ -93,7 +89,7 @@ final class FetchBench {
                 record.change { $0.said.append(frame) }
                 answers.pass { receiver.value?.take(frame, from: 1) }
             },
-            failed: { failure in record.change { $0.failures.append(failure.description) } })
+            failed: { _ in })
         fetcher = SnapshotFetcher(
             tree: store.tree, shards: node.store.shards, keyspaces: KeySchema.all,
             clock: sender.clock, lane: sender.scheduler.lane("fetcher"),
@@ -107,9 +103,10 @@ final class FetchBench {
                 }
             },
             notice: { text in record.change { $0.notices.append(text) } },
-            failed: { failure in record.change { $0.failures.append(failure.description) } })
+            failed: { _ in })
         self.source = source
         receiver.change { [fetcher] in $0 = fetcher }
+        write(messages, bytes: bytes)
     }
 
     private static func open(
@@ -154,7 +151,6 @@ final class FetchBench {
     var asked: [SnapshotCursor] { record.value.asked }
     var said: [PeerFrame] { record.value.said }
     var notices: [String] { record.value.notices }
-    var failures: [String] { record.value.failures }
 
     var isHere: Bool { notices.contains { $0.contains("is here") } }
     var hasGivenUp: Bool { notices.contains { $0.contains("offered again") } }

@@ -21,17 +21,13 @@ struct FormationTests {
     func alone() throws {
         let files = SimulatedFileSystem(seed: 1)
         let scheduler = SimulatedScheduler(seed: 1)
-        let done = Box<Bool?>(nil)
+        let done = Box<Result<Void, StartFailure>?>(nil)
         ClusterFormation.run(
-            NodeConfiguration(directory: "/magpie"),
-            seams: NodeSeams(
-                fileSystem: files, clock: scheduler.clock, random: SimulatedRandom(seed: 1),
-                scheduler: scheduler), notice: { _ in }
-        ) { result in
-            done.change { if case .success = result { $0 = true } else { $0 = false } }
-        }
+            NodeConfiguration(directory: "/magpie"), seams: .simulated(files, scheduler),
+            notice: { _ in }
+        ) { result in done.change { $0 = result } }
         scheduler.runUntilIdle()
-        #expect(done.value == true)
+        try #require(done.value).get()
         let bytes = try #require(files.contents("/magpie/SUPERBLOCK"))
         let block = try #require(Superblock.decode(bytes))
         let founders = block.formation?.founders
@@ -41,9 +37,7 @@ struct FormationTests {
     @Test(
         "Three fresh nodes form one cluster, of the three", arguments: 1...4 as ClosedRange<UInt64>)
     func three(seed: UInt64) throws {
-        let cluster = SimulatedCluster(seed: seed)
-        for number in cluster.numbers { cluster.start(number) }
-        #expect(cluster.run { cluster.numbers.allSatisfy { cluster.isReady($0) } }, "seed \(seed)")
+        let cluster = SimulatedCluster.started(seed: seed)
         let blocks = try cluster.numbers.map { try #require(cluster.superblock($0)) }
         #expect(Set(blocks.map { $0.formation?.cluster }).count == 1)
         #expect(blocks.allSatisfy { $0.formation == blocks[0].formation })
@@ -64,7 +58,7 @@ struct FormationTests {
         cluster.kill(2)
         cluster.start(2)
         cluster.start(3)
-        #expect(cluster.run { cluster.numbers.allSatisfy { cluster.isReady($0) } })
+        #expect(cluster.runUntilReady())
         #expect(cluster.superblock(2)?.incarnation == before)
         #expect(cluster.superblock(1)?.formation?.founders.count == 3)
     }
@@ -75,54 +69,39 @@ struct FormationTests {
         cluster.isExposed = true
         for number in cluster.numbers { cluster.start(number) }
         #expect(cluster.run { cluster.formed(1) != nil })
-        guard case .failure(let failure) = cluster.formed(1) else {
-            Issue.record("the cluster was founded")
-            return
-        }
+        let failure = try #require(cluster.formed(1)?.error)
         #expect(failure.description.contains("\"tls\": false"))
         cluster.isExposed = false
         cluster.kill(1)
         cluster.start(1)
-        #expect(cluster.run { cluster.numbers.allSatisfy { cluster.isReady($0) } })
+        #expect(cluster.runUntilReady())
         cluster.isExposed = true
         for number in cluster.numbers {
             cluster.kill(number)
             cluster.start(number)
         }
-        #expect(cluster.run { cluster.numbers.allSatisfy { cluster.isReady($0) } })
+        #expect(cluster.runUntilReady())
     }
 
     @Test("A wiped node founds nothing, and comes back as somebody else", arguments: 1...3)
     func wiped(number: Int) throws {
         let wiped = NodeNumber(number)
-        let cluster = SimulatedCluster(seed: 6)
-        for number in cluster.numbers { cluster.start(number) }
-        #expect(cluster.run { cluster.numbers.allSatisfy { cluster.isReady($0) } })
+        let cluster = SimulatedCluster.started(seed: 6)
         let before = try #require(cluster.superblock(wiped))
         cluster.wipe(wiped)
-        cluster.start(wiped)
-        #expect(cluster.run { cluster.isReady(wiped) }, "\(cluster.failure(wiped) ?? "")")
+        cluster.boot(wiped)
         let after = try #require(cluster.superblock(wiped))
         #expect(after.formation == before.formation && after.incarnation != before.incarnation)
         // It is let in: a voter of every group again, as a new replica; its old one is out.
         let isVoter = cluster.run {
-            (0...2 as ClosedRange<UInt32>).allSatisfy { shard in
-                let status = cluster.node(wiped)?.store.replicator.status(of: shard)
-                let voters = status?.configuration.voters ?? []
-                return voters.count == 3
-                    && voters.contains(
-                        ReplicaName.replica(
-                            of: shard, node: wiped, incarnation: after.incarnation))
-            }
+            cluster.shards.allSatisfy { cluster.isVoter(after, of: $0, seenBy: wiped) }
         }
         #expect(isVoter)
     }
 
     @Test("A wiped first node founds nothing while only one of the others is there")
     func wipedFirst() throws {
-        let cluster = SimulatedCluster(seed: 7)
-        for number in cluster.numbers { cluster.start(number) }
-        #expect(cluster.run { cluster.numbers.allSatisfy { cluster.isReady($0) } })
+        let cluster = SimulatedCluster.started(seed: 7)
         let formation = cluster.superblock(2)?.formation
         for number in cluster.numbers { cluster.kill(number) }
         cluster.wipe(1)
@@ -164,9 +143,7 @@ struct FormationTests {
             .compactMap { cluster.superblock($0)?.formation }
         cluster.cutPower(number, seed: plan.seed &+ 3)
         cluster.start(number)
-        #expect(
-            cluster.run { cluster.numbers.allSatisfy { cluster.isReady($0) } },
-            "\(cluster.failure(number) ?? "") \(comment)")
+        #expect(cluster.runUntilReady(), "\(cluster.failure(number) ?? "") \(comment)")
         let formations = cluster.numbers.map { cluster.superblock($0)?.formation }
         let first = try #require(formations[0], comment)
         #expect(formations.allSatisfy { $0 == first }, comment)

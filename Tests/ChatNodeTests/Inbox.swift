@@ -18,13 +18,11 @@ final class Inbox: DeliveryLoop {
         heard.withLock { $0.filter { $0.slot == slot }.map(\.body) }
     }
 
-    func texts(_ slot: UInt64) -> [String] {
-        bodies(slot).compactMap { body in
-            guard case .frame(.entry(let entry)) = body, case .message(let message) = entry.body
-            else { return nil }
-            return message.content.text
-        }
+    func entries(_ slot: UInt64) -> [Entry] {
+        bodies(slot).compactMap { if case .frame(.entry(let entry)) = $0 { entry } else { nil } }
     }
+
+    func texts(_ slot: UInt64) -> [String] { entries(slot).compactMap(\.text) }
 
     func presence(_ slot: UInt64) -> [PresenceView] {
         bodies(slot).compactMap { if case .frame(.presence(let view)) = $0 { view } else { nil } }

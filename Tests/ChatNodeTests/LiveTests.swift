@@ -17,14 +17,8 @@ import Testing
         let eve: Identity
         let inbox = Inbox()
 
-        init(seed: UInt64, _ configure: @escaping (inout NodeConfiguration) -> Void = { _ in })
-            throws
-        {
-            world = SimulatedNode(seed: seed)
-            world.configure = configure
-            try #require(world.boot())
-            ann = try #require(world.register("ann"))
-            bob = try #require(world.register("bob"))
+        init(seed: UInt64, _ configure: @escaping SimulatedNode.Configure = { _ in }) throws {
+            (world, ann, bob) = try SimulatedNode.withAnnAndBob(seed: seed, configure)
             eve = try #require(world.register("eve"))
         }
 
@@ -61,32 +55,22 @@ import Testing
         let people = try People(seed: 11)
         _ = people.socket(2, people.bob)
         _ = people.socket(3, people.eve)
-        let founded = people.world.change(
-            .createGroup(members: [people.bob.user], title: "plan", cid: nil), by: people.ann)
-        guard case .success(.conversation(let group, _)) = founded else { throw Missing() }
+        let group = try people.world.group("plan", of: [people.bob.user], by: people.ann)
         let old = try #require(
             people.world.send("canary", to: .conversation(group), by: people.ann, cid: 1))
         _ = people.world.change(
             .changeMember(group, user: people.eve.user, role: .member), by: people.ann)
-        _ = people.world.change(
-            .message(
-                .edit(
-                    group, target: old.seq, cid: ClientMessageID(high: 0x8000, low: 2),
-                    content: .init(text: "canary!"))), by: people.ann)
+        _ = people.world.change(.edit(old.seq, in: group, to: "canary!", cid: 2), by: people.ann)
         people.world.pass(.seconds(1))
         func edits(_ slot: UInt64) -> [String] {
-            people.inbox.bodies(slot).compactMap { body in
-                guard case .frame(.entry(let entry)) = body, case .edit(_, let content) = entry.body
-                else { return nil }
-                return content.text
+            people.inbox.entries(slot).compactMap {
+                if case .edit(_, let content) = $0.body { content.text } else { nil }
             }
         }
         #expect(edits(2) == ["canary!"])
         #expect(edits(3) == [""])
         people.world.stop()
     }
-
-    private struct Missing: Error {}
 
     @Test("A feed tells of a message within moments, and its position never goes back")
     func feed() throws {
@@ -161,10 +145,7 @@ import Testing
     func hiding() throws {
         let people = try People(seed: 12)
         let world = people.world
-        let founded = world.change(
-            .createGroup(members: [people.bob.user, people.eve.user], title: "", cid: nil),
-            by: people.ann)
-        guard case .success(.conversation(let group, _)) = founded else { throw Missing() }
+        let group = try world.group(of: [people.bob.user, people.eve.user], by: people.ann)
         for (number, person) in [people.bob, people.eve].enumerated() {
             let cid = UInt64(number)
             #expect(world.send("hi", to: .conversation(group), by: person, cid: cid) != nil)
@@ -180,9 +161,7 @@ import Testing
             }
             #expect((try? seen?.get())?.first?.state == .online)
         }
-        let hide = ProfileRequest(
-            displayName: nil, avatar: nil, password: nil, currentPassword: nil,
-            isLastSeenVisible: false)
+        let hide = ProfileRequest(isLastSeenVisible: false)
         #expect((try? world.call { $0.updateProfile(people.bob, hide, answer: $1) }?.get()) != nil)
         world.pass(.seconds(1))
         #expect(people.inbox.presence(3).map(\.state) == [.offline])
@@ -212,17 +191,9 @@ import Testing
         let watch = world.call {
             $0.watch(stranger, conversations: [pair], users: [], for: people.eve, answer: $1)
         }
-        guard case .failure(let error)? = watch else {
-            Issue.record("a stranger watches")
-            return
-        }
-        #expect(error.code == .notFound)
+        #expect(watch?.error?.code == .notFound)
         let page = world.call { $0.page(pair, .newest, limit: 10, for: people.eve, answer: $1) }
-        guard case .failure(let refusal)? = page else {
-            Issue.record("a stranger reads")
-            return
-        }
-        #expect(refusal.code == .notFound)
+        #expect(page?.error?.code == .notFound)
         world.stop()
     }
 
@@ -240,12 +211,8 @@ import Testing
         #expect((try? done?.get()) != nil)
         world.pass(.milliseconds(100))
         #expect(people.inbox.bodies(1).contains(.deviceRevoked(people.ann.device)))
-        guard case .failure(let error)? = world.call({ $0.authenticate(.token(token), answer: $1) })
-        else {
-            Issue.record("a revoked token is good")
-            return
-        }
-        #expect(error.code == .unauthenticated)
+        let after = world.call { $0.authenticate(.token(token), answer: $1) }
+        #expect(after?.error?.code == .unauthenticated)
         world.stop()
     }
 

@@ -10,24 +10,12 @@ import Testing
 
 /// Uploads on a whole node.
 @Suite struct MediaTests {
-    private func upload(
-        _ bytes: [UInt8], type: String, by identity: Identity, _ world: SimulatedNode
-    ) throws -> BlobView {
-        let request = UploadRequest(type: type, size: UInt64(bytes.count), contentHash: nil)
-        let port = try #require(
-            try world.call { $0.beginUpload(request, by: identity, answer: $1) }?.get())
-        let taken: Result<Void, ServiceError>? = world.call { port.append(bytes, answer: $1) }
-        try taken?.get()
-        return try #require(try world.call { port.finish(answer: $1) }?.get())
-    }
-
     @Test("Equal files of two people are two files, so nobody learns that one is there")
     func equal() throws {
-        let world = SimulatedNode(seed: 71)
-        try #require(world.boot())
+        let world = try SimulatedNode.started(seed: 71)
         let people = try ["ann", "bob"].map { try #require(world.register($0)) }
         let bytes = [UInt8](repeating: 7, count: 5_000)
-        let views = try people.map { try upload(bytes, type: "text/plain", by: $0, world) }
+        let views = try people.map { try world.upload(bytes, type: "text/plain", by: $0) }
         #expect(views.allSatisfy { $0.contentHash == SHA256.hash(bytes) })
         #expect(world.node?.blobs.bytes == 10_000)
         for (view, person) in zip(views, people) {
@@ -41,8 +29,7 @@ import Testing
 
     @Test("A picture's size is known to those who are shown it; one without a size has none")
     func pictures() throws {
-        let world = SimulatedNode(seed: 72)
-        try #require(world.boot())
+        let world = try SimulatedNode.started(seed: 72)
         let ann = try #require(world.register("ann"))
         let png: [UInt8] =
             [0x89, 0x50, 0x4E, 0x47, 0x0D, 0x0A, 0x1A, 0x0A, 0, 0, 0, 13] + Array("IHDR".utf8)
@@ -50,7 +37,7 @@ import Testing
         for (bytes, type, width) in [
             (png, "image/png", 30_000), ([1, 2, 3], "image/png", 0), (png, "text/plain", nil),
         ] as [([UInt8], String, UInt32?)] {
-            let view = try upload(bytes, type: type, by: ann, world)
+            let view = try world.upload(bytes, type: type, by: ann)
             let record = world.node?.attempt { try $0.blob(view.blob) }
             #expect(try record?.get()?.width == width)
         }

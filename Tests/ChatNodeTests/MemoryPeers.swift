@@ -18,8 +18,6 @@ final class MemoryPeers: Sendable {
     private struct State {
         var endpoints: [NodeNumber: Endpoint] = [:]
         var channels: [Channel] = []
-        /// Pairs that hear nothing of each other.
-        var cuts: Set<[NodeNumber]> = []
     }
 
     /// One process's end.
@@ -88,17 +86,6 @@ final class MemoryPeers: Sendable {
         return endpoint
     }
 
-    /// Two nodes hear nothing of each other from now on, or again.
-    func cut(_ one: NodeNumber, _ other: NodeNumber, _ isCut: Bool) {
-        state.withLock { state in
-            if isCut {
-                state.cuts.insert([min(one, other), max(one, other)])
-            } else {
-                state.cuts.remove([min(one, other), max(one, other)])
-            }
-        }
-    }
-
     fileprivate func connect(_ endpoint: Endpoint) {
         let others = state.withLock { $0.endpoints.values.filter { $0 !== endpoint } }
         for other in others.sorted(by: { $0.number < $1.number }) {
@@ -119,9 +106,8 @@ final class MemoryPeers: Sendable {
     }
 
     fileprivate func send(_ frame: [UInt8], from: Endpoint, to node: NodeNumber) -> Bool {
-        let channel = state.withLock { state -> Channel? in
-            if state.cuts.contains([min(from.number, node), max(from.number, node)]) { return nil }
-            return state.channels.first { $0.from === from && $0.to.number == node }
+        let channel = state.withLock { state in
+            state.channels.first { $0.from === from && $0.to.number == node }
         }
         guard let channel else { return false }
         channel.to.tell(.frame(from: channel.hello, frame))

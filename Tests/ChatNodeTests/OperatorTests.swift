@@ -12,21 +12,19 @@ import Testing
 @Suite("A node and its operator") struct OperatorTests {
     @Test("Whether there are accounts is known on every node")
     func accounts() throws {
-        let cluster = started(seed: 41)
+        let cluster = SimulatedCluster.started(seed: 41)
         for number in cluster.numbers { #expect(try hasAccounts(cluster, number) == false) }
-        let request = Registration(
-            username: "first", password: "a good password", displayName: nil, deviceName: "")
-        _ = try #require(cluster.call(2) { $0.register(request, answer: $1) }).get()
+        try cluster.register("first", at: 2)
         for number in cluster.numbers { #expect(try hasAccounts(cluster, number)) }
     }
 
     @Test("A secret is the same on all nodes, and another for each purpose and cluster")
     func secrets() throws {
-        let cluster = started(seed: 42)
+        let cluster = SimulatedCluster.started(seed: 42)
         let all = cluster.numbers.map { cluster.node($0)?.secret(for: "operator") }
         #expect(Set(all).count == 1 && all[0]?.count == 32)
         #expect(cluster.node(1)?.secret(for: "operators") != all[0])
-        #expect(started(seed: 43).node(1)?.secret(for: "operator") != all[0])
+        #expect(SimulatedCluster.started(seed: 43).node(1)?.secret(for: "operator") != all[0])
     }
 
     @Test("A node that waits for others to begin says for whom, and where they should be")
@@ -40,7 +38,7 @@ import Testing
         #expect(cluster.progress(1) == "waits for node 3 at n3:1")
         #expect(cluster.progress(2) == "waits for node 3 at n3:1")
         cluster.start(3)
-        #expect(cluster.run { cluster.numbers.allSatisfy { cluster.isReady($0) } })
+        #expect(cluster.runUntilReady())
         #expect(cluster.progress(1) == "reads its tables and its log")
         #expect(cluster.node(1)?.whatIsAwaited == nil)
         cluster.kill(2)
@@ -54,11 +52,7 @@ import Testing
     func rights() throws {
         let root = "/tmp/magpie-node-tests/\(UserID(hash: SystemRandom().bytes(16)))"
         let files = LinuxFileSystem()
-        let scheduler = SimulatedScheduler(seed: 1)
-        let seams = NodeSeams(
-            fileSystem: files, clock: scheduler.clock, random: SimulatedRandom(seed: 1),
-            scheduler: scheduler)
-        let directory = try DataDirectory(root, number: 1, seams: seams)
+        let directory = try DataDirectory(root, number: 1, seams: .simulated(files))
         defer { directory.release() }
         try files.makeDirectory(root + "/damaged-7/log")
         for name in ["damaged-7/log/1.log", "ballast"] {
@@ -88,12 +82,5 @@ import Testing
 
     private func hasAccounts(_ cluster: SimulatedCluster, _ number: NodeNumber) throws -> Bool {
         try #require(cluster.call(number) { $0.hasAccounts(answer: $1) }).get()
-    }
-
-    private func started(seed: UInt64) -> SimulatedCluster {
-        let cluster = SimulatedCluster(seed: seed)
-        for number in cluster.numbers { cluster.start(number) }
-        #expect(cluster.run { cluster.numbers.allSatisfy { cluster.isReady($0) } })
-        return cluster
     }
 }

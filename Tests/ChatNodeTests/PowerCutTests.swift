@@ -15,11 +15,9 @@ import Testing
     /// What a run of the script was told.
     private struct Story {
         var ann: Identity?
-        var bob: Identity?
         /// Acknowledged texts by conversation, in order of their acknowledgement.
         var kept: [ConversationID: [(seq: EntrySequence, text: String)]] = [:]
         var tried: Set<String> = []
-        var group: ConversationID?
         var isOver = false
     }
 
@@ -28,18 +26,15 @@ import Testing
         var story = Story()
         guard world.boot() else { return story }
         story.ann = world.register("ann")
-        story.bob = world.register("bob")
-        guard let ann = story.ann, let bob = story.bob else { return story }
-        if case .success(.conversation(let group, _)) = world.change(
+        let bob = world.register("bob")
+        guard let ann = story.ann, let bob else { return story }
+        let founded = world.change(
             .createGroup(members: [bob.user], title: "two", cid: nil), by: ann)
-        {
-            story.group = group
-        }
         for number in 0..<24 {
             let by = number % 3 == 0 ? bob : ann
             let text = "\(number) " + String(repeating: "word ", count: number * 11 % 40)
             var target = SendTarget.user(by == ann ? bob.user : ann.user)
-            if number % 4 == 1, let group = story.group { target = .conversation(group) }
+            if number % 4 == 1, let group = founded?.conversation { target = .conversation(group) }
             story.tried.insert(text)
             guard let sent = world.send(text, to: target, by: by, cid: UInt64(number)) else {
                 if world.files.isDown { return story }
@@ -58,20 +53,12 @@ import Testing
             guard let asker = story.ann else { return }
             let entries = world.entries(conversation, for: asker)
             #expect(entries.map(\.seq) == Array(1...UInt64(max(1, entries.count))), comment)
-            var texts: [String] = []
-            for entry in entries {
-                guard case .message(let message) = entry.body else { continue }
-                texts.append(message.content.text)
-                #expect(story.tried.contains(message.content.text), comment)
-            }
+            let texts = entries.compactMap(\.text)
+            #expect(story.tried.isSuperset(of: texts), comment)
             #expect(Set(texts).count == texts.count, "nothing twice: \(comment)")
             for (seq, text) in kept {
                 let found = entries.first { $0.seq == seq }
-                guard case .message(let message)? = found?.body else {
-                    Issue.record("acknowledged \(seq) is gone: \(comment)")
-                    continue
-                }
-                #expect(message.content.text == text, comment)
+                #expect(found?.text == text, "acknowledged \(seq): \(comment)")
             }
         }
     }
@@ -106,13 +93,8 @@ import Testing
     }
 
     @Test("A sync that fails stops the node; what it had acknowledged is there after a restart")
-    func failedSync() {
-        let world = SimulatedNode(seed: 5)
-        #expect(world.boot())
-        guard let ann = world.register("ann"), let bob = world.register("bob") else {
-            Issue.record("no users")
-            return
-        }
+    func failedSync() throws {
+        let (world, ann, bob) = try SimulatedNode.withAnnAndBob(seed: 5)
         let first = world.send("kept", to: .user(bob.user), by: ann, cid: 1)
         world.files.inject(
             DiskFault([.sync], .inputOutput, on: "/log/"))
@@ -123,18 +105,13 @@ import Testing
         world.cutPower(seed: 9)
         world.files.clearFaults()
         #expect(world.boot())
-        let texts = world.entries(first?.conversation ?? .init(high: 0, low: 0), for: ann)
-            .compactMap {
-                if case .message(let message) = $0.body { message.content.text } else { nil }
-            }
+        let texts = world.entries(try #require(first).conversation, for: ann).compactMap(\.text)
         #expect(texts == ["kept"] || texts == ["kept", "unknown"])
     }
 
     @Test("A flipped bit of the log is a refusal that names the place, or changes nothing")
-    func rot() {
-        let world = SimulatedNode(seed: 6)
-        #expect(world.boot())
-        guard let ann = world.register("ann"), let bob = world.register("bob") else { return }
+    func rot() throws {
+        let (world, ann, bob) = try SimulatedNode.withAnnAndBob(seed: 6)
         let sent = (0..<10).map { "message \($0)" }
         for (number, text) in sent.enumerated() {
             #expect(world.send(text, to: .user(bob.user), by: ann, cid: UInt64(number)) != nil)
@@ -152,7 +129,8 @@ import Testing
                 let other = SimulatedNode(seed: 6, files: world.files.copy())
                 other.files.flipBit(segment, offset: offset, bit: offset % 8)
                 if other.boot() {
-                    #expect(texts(other, pair, ann) == sent, "\(segment) at \(offset)")
+                    let texts = other.entries(pair, for: ann).compactMap(\.text)
+                    #expect(texts == sent, "\(segment) at \(offset)")
                     other.stop()
                 } else {
                     refusals += 1
@@ -164,21 +142,10 @@ import Testing
         #expect(refusals > 0)
     }
 
-    private func texts(
-        _ world: SimulatedNode, _ conversation: ConversationID, _ asker: Identity
-    ) -> [String] {
-        world.entries(conversation, for: asker).compactMap {
-            if case .message(let message) = $0.body { message.content.text } else { nil }
-        }
-    }
-
     @Test("A second node on one directory is refused and told who holds it")
-    func secondNode() {
-        let world = SimulatedNode(seed: 7)
-        #expect(world.boot())
-        let other = NodeSeams(
-            fileSystem: world.files, clock: world.clock, random: SimulatedRandom(seed: 1),
-            scheduler: world.scheduler)
+    func secondNode() throws {
+        let world = try SimulatedNode.started(seed: 7)
+        let other = NodeSeams.simulated(world.files, world.scheduler)
         #expect(throws: StartFailure.self) {
             _ = try ChatNode(
                 NodeConfiguration(directory: "/magpie"), seams: other,

@@ -28,64 +28,44 @@ import Testing
         #expect(limiter.take(1, nowMs: 5) != nil)
     }
 
-    @Test("Wrong passwords tried at the same time count one by one")
-    func concurrentSignIns() {
-        let world = SimulatedNode(seed: 11)
-        world.configure = { $0.limits.isRateLimited = true }
-        guard world.boot(), world.register("ann") != nil, let node = world.node else {
-            Issue.record("the node does not start")
-            return
-        }
-        let codes = Box<[ErrorCode]>([])
-        for number in 0..<20 {
+    /// Tries a wrong password on all names at the same time; nil for one that is let in.
+    private func guess(_ names: [String], from network: String, _ world: SimulatedNode)
+        -> [ErrorCode?]
+    {
+        let codes = Box<[ErrorCode?]>([])
+        for name in names {
             let request = SignInRequest(
-                username: "ann", password: "guess \(number)", deviceName: "test",
-                network: "10.0.0.1")
-            node.signIn(request) { result in
-                if case .failure(let error) = result { codes.change { $0.append(error.code) } }
-            }
+                username: name, password: "12345678", deviceName: "test", network: network)
+            world.node?.signIn(request) { result in codes.change { $0.append(result.error?.code) } }
         }
-        world.run { codes.value.count == 20 }
-        #expect(codes.value.filter { $0 == .unauthenticated }.count == 5)
-        #expect(codes.value.filter { $0 == .rateLimited }.count == 15)
+        world.run { codes.value.count == names.count }
+        return codes.value
+    }
+
+    @Test("Wrong passwords tried at the same time count one by one")
+    func concurrentSignIns() throws {
+        let world = try SimulatedNode.started(seed: 11) { $0.limits.isRateLimited = true }
+        try #require(world.register("ann") != nil)
+        let codes = guess(Array(repeating: "ann", count: 20), from: "10.0.0.1", world)
+        #expect(codes.filter { $0 == .unauthenticated }.count == 5)
+        #expect(codes.filter { $0 == .rateLimited }.count == 15)
         world.stop()
     }
 
     @Test("One password tried on many names is stopped, for its network alone")
-    func manyNames() {
-        let world = SimulatedNode(seed: 13)
-        world.configure = {
+    func manyNames() throws {
+        let world = try SimulatedNode.started(seed: 13) {
             $0.limits.isRateLimited = true
             $0.limits.failedSignInsPerNetwork = 20
         }
-        guard world.boot(), world.register("ann") != nil, let node = world.node else {
-            Issue.record("the node does not start")
-            return
-        }
-        func codes(_ count: Int, _ name: String, _ password: String, _ network: String)
-            -> [ErrorCode?]
-        {
-            let codes = Box<[ErrorCode?]>([])
-            for number in 0..<count {
-                let request = SignInRequest(
-                    username: name + "\(number)", password: password, deviceName: "test",
-                    network: network)
-                node.signIn(request) { result in
-                    switch result {
-                    case .success: codes.change { $0.append(nil) }
-                    case .failure(let error): codes.change { $0.append(error.code) }
-                    }
-                }
-            }
-            world.run { codes.value.count == count }
-            return codes.value
-        }
-        let guesses = codes(30, "somebody", "12345678", "192.0.2.1")
+        try #require(world.register("ann") != nil)
+        let guesses = guess((0..<30).map { "somebody\($0)" }, from: "192.0.2.1", world)
         #expect(guesses.filter { $0 == .unauthenticated }.count == 20)
         #expect(guesses.filter { $0 == .rateLimited }.count == 10)
-        #expect(codes(1, "other", "12345678", "192.0.2.2") == [.unauthenticated])
+        #expect(guess(["other"], from: "192.0.2.2", world) == [.unauthenticated])
         // Behind a proxy that does not say for whom it asks nobody is shut out with others.
-        #expect(codes(30, "more", "12345678", "").allSatisfy { $0 == .unauthenticated })
+        let proxied = guess((0..<30).map { "more\($0)" }, from: "", world)
+        #expect(proxied.allSatisfy { $0 == .unauthenticated })
         world.stop()
     }
 
@@ -107,30 +87,16 @@ import Testing
     }
 
     @Test("A node that stops answers what it has taken, each once")
-    func stopAnswers() {
-        let world = SimulatedNode(seed: 12)
-        guard world.boot(), let ann = world.register("ann"), let node = world.node,
-            let group = Self.group(world, ann)
-        else {
-            Issue.record("the node does not start")
-            return
-        }
+    func stopAnswers() throws {
+        let world = try SimulatedNode.started(seed: 12)
+        let ann = try #require(world.register("ann"))
+        let group = try world.group("alone", of: [], by: ann)
         let answers = Box(0)
-        for number in 0..<10 {
-            let request = ChangeRequest.message(
-                .send(
-                    .conversation(group), cid: ClientMessageID(high: 0x8000, low: UInt64(number)),
-                    content: .init(text: "hello")))
-            node.submit(request, by: ann) { _ in answers.change { $0 += 1 } }
+        for cid in 0..<10 as Range<UInt64> {
+            let send = ChangeRequest.send(.init(text: "hello"), to: .conversation(group), cid: cid)
+            world.node?.submit(send, by: ann) { _ in answers.change { $0 += 1 } }
         }
         world.stop()
         #expect(answers.value == 10)
-    }
-
-    private static func group(_ world: SimulatedNode, _ identity: Identity) -> ConversationID? {
-        let result = world.change(
-            .createGroup(members: [], title: "alone", cid: nil), by: identity)
-        guard case .success(.conversation(let group, _)) = result else { return nil }
-        return group
     }
 }

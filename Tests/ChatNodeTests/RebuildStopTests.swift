@@ -12,15 +12,8 @@ import Testing
 @Suite struct RebuildStopTests {
     @Test("A node may be stopped at any moment of its rebuild, and the next start is sound")
     func stops() throws {
-        let cluster = SimulatedCluster(seed: 61)
-        for number in cluster.numbers { cluster.start(number) }
-        #expect(cluster.run { cluster.numbers.allSatisfy { cluster.isReady($0) } })
-        let request = Registration(
-            username: "ann", password: "a good password", displayName: nil, deviceName: "test")
-        guard case .success? = cluster.call(1, { $0.register(request, answer: $1) }) else {
-            Issue.record("nobody registers")
-            return
-        }
+        let cluster = SimulatedCluster.started(seed: 61)
+        try cluster.register("ann")
         // A cut behind which the log is let go: who comes anew needs a snapshot.
         cluster.pass(seconds: 700)
         // The apply lane has much to do, so that installs wait for it.
@@ -49,15 +42,8 @@ import Testing
             #expect(isReady, "round \(round): \(cluster.failure(3) ?? "")")
             #expect(!cluster.incidents.value.contains { $0.contains("damaged") })
         }
-        for shard in 0...2 as ClosedRange<UInt32> {
-            let isEqual = cluster.run {
-                let (own, other) = (
-                    cluster.node(3)?.store.position(of: shard),
-                    cluster.node(1)?.store.position(of: shard)
-                )
-                return own != nil && own?.index == other?.index && own?.hash == other?.hash
-            }
-            #expect(isEqual, "shard \(shard)")
+        for shard in cluster.shards {
+            #expect(cluster.run { cluster.agree(3, 1, on: shard) }, "shard \(shard)")
         }
     }
 }

@@ -9,34 +9,24 @@ import Testing
 /// Searches through a whole node, with words of many kinds.
 @Suite("A node's search")
 struct SearchNodeTests {
-    private static func texts(_ view: SearchView) -> [String] {
-        view.hits.map { hit in
-            if case .message(let message) = hit.entry.body { message.content.text } else { "" }
-        }
-    }
-
     private static func find(
         _ text: String, _ world: SimulatedNode, _ user: Identity,
         _ change: (inout SearchQuery) -> Void = { _ in }
     ) -> [String] {
         var query = SearchQuery(text: text)
         change(&query)
-        guard case .success(let view)? = world.call({ $0.search(query, for: user, answer: $1) })
-        else {
+        guard let view = try? world.search(query, for: user) else {
             Issue.record("no answer to \(text)")
             return []
         }
         #expect(!view.isPartial && !view.isIndexing && !view.isSealedNotSearched, "\(text)")
         #expect(view.cursor == nil && view.atLeast == view.hits.count, "\(text)")
-        return texts(view)
+        return view.texts
     }
 
     @Test("Words of all kinds are found as soon as the sender has the answer, by those who may")
     func words() throws {
-        let world = SimulatedNode(seed: 1)
-        #expect(world.boot())
-        let ann = try #require(world.register("ann"))
-        let bob = try #require(world.register("bob"))
+        let (world, ann, bob) = try SimulatedNode.withAnnAndBob(seed: 1)
         let eve = try #require(world.register("eve"))
         let rows: [(text: String, queries: [String])] = [
             ("see sess.opts in foo_bar-baz", ["sess.opts", "opts", "\"foo_bar-baz\"", "foo bar"]),
@@ -66,21 +56,12 @@ struct SearchNodeTests {
 
     @Test("Members find what was said while they were members, also after coming back")
     func leaving() throws {
-        let world = SimulatedNode(seed: 2)
-        #expect(world.boot())
-        let ann = try #require(world.register("ann"))
-        let bob = try #require(world.register("bob"))
-        let created = world.change(
-            .createGroup(members: [bob.user], title: "Team", cid: nil), by: ann)
-        guard case .success(.conversation(let group, _)) = created else { return }
+        let (world, ann, bob) = try SimulatedNode.withAnnAndBob(seed: 2)
+        let group = try world.group("Team", of: [bob.user], by: ann)
         #expect(world.send("plan one", to: .conversation(group), by: ann, cid: 1) != nil)
         #expect(Self.find("plan", world, bob) == ["plan one"])
-        let left = world.change(
-            .changeMember(group, user: bob.user, role: nil), by: bob)
-        guard case .success(.done) = left else {
-            Issue.record("\(String(describing: left))")
-            return
-        }
+        let left = world.change(.changeMember(group, user: bob.user, role: nil), by: bob)
+        try #require(left == .success(.done))
         #expect(world.send("plan two", to: .conversation(group), by: ann, cid: 2) != nil)
         for text in ["plan", "two", "in:team", "from:ann"] {
             #expect(Self.find(text, world, bob) == (text == "two" ? [] : ["plan one"]), "\(text)")
@@ -97,10 +78,7 @@ struct SearchNodeTests {
         "The newest are first and found by their day when a clock was put right",
         arguments: [2, 24, 8_766 * 3])
     func clock(hours: Int64) throws {
-        let world = SimulatedNode(seed: 5)
-        #expect(world.boot())
-        let ann = try #require(world.register("ann"))
-        let bob = try #require(world.register("bob"))
+        let (world, ann, bob) = try SimulatedNode.withAnnAndBob(seed: 5)
         #expect(world.send("plan one", to: .user(bob.user), by: ann, cid: 1) != nil)
         world.machineClock.jump(milliseconds: hours * 3_600_000)
         #expect(world.send("plan two", to: .user(bob.user), by: ann, cid: 2) != nil)
@@ -110,8 +88,7 @@ struct SearchNodeTests {
         // The index is made anew, and answers say so meanwhile.
         var isWhole = false
         for _ in 0..<100 where !isWhole {
-            let answer = world.call { $0.search(SearchQuery(text: "plan"), for: bob, answer: $1) }
-            isWhole = try #require(answer).get().isIndexing == false
+            isWhole = try !world.search(SearchQuery(text: "plan"), for: bob).isIndexing
             world.pass(.milliseconds(100))
         }
         #expect(Self.find("plan", world, bob) == ["plan three", "plan two", "plan one"])
@@ -122,15 +99,9 @@ struct SearchNodeTests {
 
     @Test("In a conversation in which nothing was said yet nothing is found")
     func nothingSaid() throws {
-        let world = SimulatedNode(seed: 9)
-        #expect(world.boot())
-        let ann = try #require(world.register("ann"))
-        let bob = try #require(world.register("bob"))
-        let created = try #require(world.change(.createDirect(peer: bob.user), by: ann)).get()
-        guard case .conversation(let direct, _) = created else {
-            Issue.record("\(created)")
-            return
-        }
+        let (world, ann, bob) = try SimulatedNode.withAnnAndBob(seed: 9)
+        let created = world.change(.createDirect(peer: bob.user), by: ann)
+        let direct = try #require(created?.conversation)
         for user in [ann, bob] {
             #expect(Self.find("word", world, user) { $0.conversation = direct } == [])
         }
@@ -139,21 +110,15 @@ struct SearchNodeTests {
 
     @Test("What is no cursor of ours, and a conversation of others, is refused; limits are kept to")
     func refusals() throws {
-        let world = SimulatedNode(seed: 3)
-        #expect(world.boot())
-        let ann = try #require(world.register("ann"))
-        let bob = try #require(world.register("bob"))
+        let (world, ann, bob) = try SimulatedNode.withAnnAndBob(seed: 3)
         let eve = try #require(world.register("eve"))
         for number in 0..<130 as Range<UInt64> {
             #expect(world.send("word \(number)", to: .user(bob.user), by: ann, cid: number) != nil)
         }
-        func ask(_ query: SearchQuery, _ user: Identity) -> Result<SearchView, ServiceError>? {
-            world.call { $0.search(query, for: user, answer: $1) }
-        }
         func code(_ query: SearchQuery, _ user: Identity) -> ErrorCode? {
-            if case .failure(let error)? = ask(query, user) { error.code } else { nil }
+            world.call { $0.search(query, for: user, answer: $1) }?.error?.code
         }
-        let first = try #require(ask(SearchQuery(text: "word", limit: 0), ann)).get()
+        let first = try world.search(SearchQuery(text: "word", limit: 0), for: ann)
         #expect(first.hits.count == 1 && first.atLeast >= 1)
         let cursor = try #require(first.cursor)
         for text in ["", "x", "n", "r0", "r-1", cursor + "0", "N" + cursor.dropFirst()] {
@@ -162,32 +127,28 @@ struct SearchNodeTests {
         }
         let other = SearchQuery(text: "word", sort: .relevance, cursor: cursor)
         #expect(code(other, ann) == .invalidArgument)
-        let second = try #require(ask(SearchQuery(text: "word", limit: 1_000, cursor: cursor), ann))
-            .get()
+        let second = try world.search(
+            SearchQuery(text: "word", limit: 1_000, cursor: cursor), for: ann)
         #expect(second.hits.count == SearchQuery.limitMax && second.cursor != nil)
         let conversation = first.hits[0].entry.conversation
         #expect(code(SearchQuery(text: "word", conversation: conversation), eve) == .notFound)
         let never = SearchQuery(text: "word", beforeMs: 0)
-        #expect(try #require(ask(never, ann)).get().hits.isEmpty)
+        #expect(try world.search(never, for: ann).hits.isEmpty)
         let empty = SearchQuery(text: "word", beforeMs: 1_000, afterMs: .max - 1)
-        #expect(try #require(ask(empty, ann)).get().hits.isEmpty)
+        #expect(try world.search(empty, for: ann).hits.isEmpty)
         world.stop()
     }
 
     @Test("Pages by relevance end, after a thousand hits with a word that it is not all")
     func lastPage() throws {
-        let world = SimulatedNode(seed: 5)
-        #expect(world.boot())
-        let ann = try #require(world.register("ann"))
-        let bob = try #require(world.register("bob"))
+        let (world, ann, bob) = try SimulatedNode.withAnnAndBob(seed: 5)
         for number in 0..<1_030 as Range<UInt64> {
             #expect(world.send("word \(number)", to: .user(bob.user), by: ann, cid: number) != nil)
         }
         var seqs: Set<EntrySequence> = []
         var query = SearchQuery(text: "word", sort: .relevance, limit: 64)
         for page in 1...16 {
-            let answer = world.call { $0.search(query, for: ann, answer: $1) }
-            let view = try #require(answer).get()
+            let view = try world.search(query, for: ann)
             #expect(view.hits.count == (page < 16 ? 64 : 1_000 - 15 * 64))
             #expect((view.cursor == nil) == (page == 16) && view.isPartial == (page == 16))
             seqs.formUnion(view.hits.map(\.entry.seq))
@@ -195,17 +156,14 @@ struct SearchNodeTests {
         }
         #expect(seqs.count == 1_000)
         query.cursor = "r5000"
-        let behind = try #require(world.call { $0.search(query, for: ann, answer: $1) }).get()
+        let behind = try world.search(query, for: ann)
         #expect(behind.hits.isEmpty && behind.cursor == nil && behind.isPartial)
         world.stop()
     }
 
     @Test("What others write to each other does not move the order that one sees")
     func order() throws {
-        let world = SimulatedNode(seed: 6)
-        #expect(world.boot())
-        let ann = try #require(world.register("ann"))
-        let bob = try #require(world.register("bob"))
+        let (world, ann, bob) = try SimulatedNode.withAnnAndBob(seed: 6)
         let eve = try #require(world.register("eve"))
         for (number, text) in ["rare bird", "common bird", "common fish"].enumerated() {
             #expect(
@@ -227,10 +185,7 @@ struct SearchNodeTests {
 
     @Test("What was erased or edited away leaves the index's files when it is to leave the tables")
     func erasure() throws {
-        let world = SimulatedNode(seed: 4)
-        #expect(world.boot())
-        let ann = try #require(world.register("ann"))
-        let bob = try #require(world.register("bob"))
+        let (world, ann, bob) = try SimulatedNode.withAnnAndBob(seed: 4)
         var sent: [Sent] = []
         for number in 0..<40 as Range<UInt64> {
             let text = [7, 20, 21].contains(number) ? "quagga" : "zebra \(number)"
@@ -239,27 +194,17 @@ struct SearchNodeTests {
         }
         world.pass(.seconds(700))
         func isThere(_ word: String) -> Bool {
-            let bytes = Array(word.utf8)
-            return world.files.paths.contains { path in
-                guard path.contains("search/"), let all = world.files.contents("/" + path) else {
-                    return false
-                }
-                return all.indices.contains { all[$0...].starts(with: bytes) }
+            world.files.paths.contains {
+                $0.contains("search/")
+                    && world.files.contents("/" + $0)?.contains(word.utf8) == true
             }
         }
         #expect(isThere("quagga"))
         // So few that no merge is due for their sake.
-        for (place, message) in [(0, sent[7]), (1, sent[20]), (2, sent[21])] {
-            let cid = ClientMessageID(high: 0x8000, low: 1_000 + UInt64(place))
-            let request: ChangeRequest =
-                place > 0
-                ? .message(.erase(message.conversation, target: message.seq, cid: cid))
-                : .message(
-                    .edit(
-                        message.conversation, target: message.seq, cid: cid,
-                        content: .init(text: "okapi")))
-            _ = world.change(request, by: ann)
-        }
+        let pair = sent[7].conversation
+        _ = world.change(.edit(sent[7].seq, in: pair, to: "okapi", cid: 1_000), by: ann)
+        _ = world.change(.erase(sent[20].seq, in: pair, cid: 1_001), by: ann)
+        _ = world.change(.erase(sent[21].seq, in: pair, cid: 1_002), by: ann)
         #expect(Self.find("quagga", world, bob) == [])
         #expect(Self.find("okapi", world, bob).count == 1)
         world.pass(.seconds(700))
@@ -272,12 +217,7 @@ struct SearchNodeTests {
         #expect(Self.find("okapi", world, bob).count == 1)
         #expect(Self.find("zebra", world, bob) { $0.limit = 100 }.count == 37)
         // What is in the tail alone when it is to leave goes with the tail's commit.
-        let okapi = sent[7]
-        _ = world.change(
-            .message(
-                .erase(
-                    okapi.conversation, target: okapi.seq,
-                    cid: ClientMessageID(high: 0x8000, low: 2_000))), by: ann)
+        _ = world.change(.erase(sent[7].seq, in: pair, cid: 2_000), by: ann)
         world.node?.touches.noteErasing()
         world.pass(.seconds(5))
         #expect(!isThere("okapi"))

@@ -166,8 +166,7 @@ struct SearchRebuildTests {
         var answers: [Bool] = []
         while answers.last != false, answers.count < 10_000 {
             let query = SearchQuery(text: "")
-            let answer = model.world.call { $0.search(query, for: model.users[0], answer: $1) }
-            answers.append(try #require(answer).get().isIndexing)
+            answers.append(try model.world.search(query, for: model.users[0]).isIndexing)
             model.world.pass(.milliseconds(2))
         }
         #expect(answers.first == true && answers.last == false)

@@ -16,10 +16,7 @@ struct SearchTypedTests {
         private var cid: UInt64 = 0
 
         init(seed: UInt64) throws {
-            node = SimulatedNode(seed: seed)
-            try #require(node.boot())
-            ann = try #require(node.register("ann"))
-            bob = try #require(node.register("bob"))
+            (node, ann, bob) = try SimulatedNode.withAnnAndBob(seed: seed)
         }
 
         /// What Ann says, and files of a type with it.
@@ -30,22 +27,11 @@ struct SearchTypedTests {
             cid += 1
             var content = MessageContent(text: text)
             for name in files {
-                let upload = UploadRequest(type: type, size: 1, contentHash: nil)
-                let port = try #require(
-                    try node.call { $0.beginUpload(upload, by: ann, answer: $1) }?.get())
-                let taken: Result<Void, ServiceError>? = node.call { port.append([1], answer: $1) }
-                try taken?.get()
-                let blob = try #require(try node.call { port.finish(answer: $1) }?.get())
+                let blob = try node.upload([1], type: type, by: ann)
                 content.media.append(MediaReference(blob: blob.blob, name: name))
             }
-            let request = ChangeRequest.message(
-                .send(
-                    .user(bob.user), cid: ClientMessageID(high: 0x8000, low: cid), content: content)
-            )
-            guard case .success(.sent(let sent))? = node.change(request, by: ann) else {
-                throw ServiceError(.internal, "not sent: \(text.prefix(40))")
-            }
-            return sent
+            let answer = node.change(.send(content, to: .user(bob.user), cid: cid), by: ann)
+            return try #require(answer?.sent, "\(text.prefix(40))")
         }
 
         func search(
@@ -53,12 +39,12 @@ struct SearchTypedTests {
         ) throws -> SearchView {
             var query = SearchQuery(text: text)
             change(&query)
-            let view = try #require(node.call { $0.search(query, for: bob, answer: $1) }).get()
+            let view = try node.search(query, for: bob)
             #expect(!view.isPartial && !view.isIndexing, "\(text.prefix(40))")
             return view
         }
 
-        func found(_ text: String) throws -> [String] { try search(text).hits.map(\.said) }
+        func found(_ text: String) throws -> [String] { try search(text).texts }
     }
 
     @Test("A letter is found by what people type who lack it, and the other way round")
@@ -96,7 +82,7 @@ struct SearchTypedTests {
             for typed in [text, text.uppercased(), " \(text)  ", String(text.dropLast())] {
                 #expect(try world.found(typed).contains(text), "\(typed)")
                 let best = try world.search(typed) { $0.sort = .relevance }
-                #expect(best.hits.map(\.said).contains(text), "\(typed)")
+                #expect(best.texts.contains(text), "\(typed)")
             }
         }
         world.node.stop()
@@ -138,7 +124,7 @@ struct SearchTypedTests {
                     ($0.limit, $0.cursor) = (limit, cursor)
                 }
                 #expect(view.hits.count <= limit && view.atLeast <= expected.count - found.count)
-                found += view.hits.map(\.said)
+                found += view.texts
                 cursor = view.cursor
             } while cursor != nil && found.count < 1_000
             #expect(found == expected.reversed(), "\(limit) a page")
@@ -220,12 +206,5 @@ struct SearchTypedTests {
             #expect(try world.search(text).hits.count == count, "\(text)")
         }
         world.node.stop()
-    }
-}
-
-extension SearchHitView {
-    /// The text of the message.
-    fileprivate var said: String {
-        if case .message(let message) = entry.body { message.content.text } else { "" }
     }
 }

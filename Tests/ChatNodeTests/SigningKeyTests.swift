@@ -11,8 +11,7 @@ import Testing
 @Suite struct SigningKeyTests {
     @Test("After a new key no token, link or socket of before is good, also over a restart")
     func newKey() throws {
-        let world = SimulatedNode(seed: 61)
-        try #require(world.boot())
+        let world = try SimulatedNode.started(seed: 61)
         let ann = try #require(world.register("ann"))
         let inbox = Inbox()
         world.node?.tell(.attach(ann), from: SessionEndpoint(loop: inbox, slot: 1))
@@ -53,9 +52,7 @@ import Testing
 
     @Test("All nodes of a cluster sign with the new key, one that was away too")
     func cluster() throws {
-        let cluster = SimulatedCluster(seed: 62)
-        for number in 1...3 as ClosedRange<NodeNumber> { cluster.start(number) }
-        #expect(cluster.run { (1...3).allSatisfy { cluster.isReady($0) } })
+        let cluster = SimulatedCluster.started(seed: 62)
         cluster.pass(seconds: 2)
         let old = try #require(cluster.node(1)?.signingKey.bytes)
         #expect((try? cluster.call(1) { $0.changeKey(answer: $1) }?.get()) != nil)
@@ -65,8 +62,7 @@ import Testing
         }
         #expect(cluster.run(until: agree))
         cluster.wipe(3)
-        cluster.start(3)
-        #expect(cluster.run { cluster.isReady(3) })
+        cluster.boot(3)
         #expect(agree())
     }
 }

@@ -2,8 +2,8 @@ import Bytes
 import ChatEngine
 import ChatModel
 import Platform
+import RaftCore
 import Replication
-import Secrets
 import Session
 import ShardStore
 import Simulation
@@ -28,7 +28,8 @@ final class SimulatedCluster {
     let seed: UInt64
     let scheduler: SimulatedScheduler
     let peers = MemoryPeers()
-    let count: Int
+    let numbers: [NodeNumber] = [1, 2, 3]
+    let shards: [UInt32] = [0, 1, 2]
     private(set) var disks: [NodeNumber: SimulatedFileSystem] = [:]
     private(set) var incidents = Box<[String]>([])
     private var processes: [NodeNumber: Process] = [:]
@@ -38,26 +39,26 @@ final class SimulatedCluster {
     /// Prepares the machine of a node that starts.
     var onMachine: (NodeNumber, SimulatedMachine) -> Void = { _, _ in }
 
-    init(seed: UInt64, count: Int = 3) {
+    init(seed: UInt64) {
         self.seed = seed
-        self.count = count
         scheduler = SimulatedScheduler(seed: seed)
         for number in numbers { disks[number] = SimulatedFileSystem(seed: seed &+ UInt64(number)) }
     }
 
-    var numbers: [NodeNumber] { (1...count).map { NodeNumber($0) } }
+    /// A cluster whose nodes are all ready.
+    static func started(seed: UInt64) -> SimulatedCluster {
+        let new = SimulatedCluster(seed: seed)
+        for number in new.numbers { new.start(number) }
+        #expect(new.runUntilReady(), "seed \(seed)")
+        return new
+    }
 
     func disk(_ number: NodeNumber) -> SimulatedFileSystem {
         disks[number] ?? SimulatedFileSystem(seed: seed)
     }
 
     private func configuration(_ number: NodeNumber) -> NodeConfiguration {
-        var configuration = NodeConfiguration(directory: "/magpie")
-        configuration.passwordCost = .init(logN: 2, r: 8, p: 1)
-        configuration.segmentBytes = 64 << 10
-        configuration.pinnedSegmentsMax = 8
-        configuration.memoryBudget = 256 << 10
-        configuration.limits.isRateLimited = false
+        var configuration = NodeConfiguration.small
         configuration.dataShards = 2
         configuration.cluster = ClusterConfiguration(
             name: "test", node: number,
@@ -96,6 +97,12 @@ final class SimulatedCluster {
         if andOpens { opening[number] = (configuration, seams) }
     }
 
+    /// Starts a node, which must become ready.
+    func boot(_ number: NodeNumber) {
+        start(number)
+        #expect(run { isReady(number) }, "node \(number): \(failure(number) ?? "")")
+    }
+
     /// Nodes that open as soon as they are formed.
     private var opening: [NodeNumber: (NodeConfiguration, NodeSeams)] = [:]
 
@@ -110,16 +117,22 @@ final class SimulatedCluster {
                 process.failure.change { $0 = "\(error)" }
                 continue
             }
-            let hooks = ChatNode.Hooks(
-                ready: { process.isReady.change { $0 = true } },
-                failed: { failure in process.failure.change { $0 = failure.description } },
-                incident: { [incidents] text in incidents.change { $0.append(text) } },
-                progress: { text in process.progress.change { $0 = text } })
-            do {
-                processes[number]?.node = try ChatNode(configuration, seams: seams, hooks: hooks)
-            } catch {
-                process.failure.change { $0 = "\(error)" }
-            }
+            open(number, configuration, seams)
+        }
+    }
+
+    private func open(_ number: NodeNumber, _ configuration: NodeConfiguration, _ seams: NodeSeams)
+    {
+        guard let process = processes[number] else { return }
+        let hooks = ChatNode.Hooks(
+            ready: { process.isReady.change { $0 = true } },
+            failed: { failure in process.failure.change { $0 = failure.description } },
+            incident: { [incidents] text in incidents.change { $0.append(text) } },
+            progress: { text in process.progress.change { $0 = text } })
+        do {
+            processes[number]?.node = try ChatNode(configuration, seams: seams, hooks: hooks)
+        } catch {
+            process.failure.change { $0 = "\(error)" }
         }
     }
 
@@ -132,16 +145,8 @@ final class SimulatedCluster {
         var configuration = configuration(number)
         if alone { configuration.cluster = nil }
         configuration.cluster?.nodes.removeAll { $0.number == missing }
-        let seams = seams(number)
-        let hooks = ChatNode.Hooks(
-            ready: {}, failed: { _ in },
-            incident: { [incidents] text in incidents.change { $0.append(text) } })
-        do {
-            processes[number]?.node = try ChatNode(configuration, seams: seams, hooks: hooks)
-            return nil
-        } catch {
-            return "\(error)"
-        }
+        open(number, configuration, seams(number))
+        return node(number) == nil ? failure(number) : nil
     }
 
     func node(_ number: NodeNumber) -> ChatNode? { processes[number]?.node }
@@ -192,8 +197,8 @@ final class SimulatedCluster {
     /// Runs jobs, and lets time pass when there are none, until `condition`; false when it does not
     /// come true.
     @discardableResult
-    func run(steps: Int = 400_000, until condition: () -> Bool) -> Bool {
-        for _ in 0..<steps {
+    func run(until condition: () -> Bool) -> Bool {
+        for _ in 0..<400_000 {
             if condition() { return true }
             openFormed()
             if scheduler.step() { continue }
@@ -202,6 +207,22 @@ final class SimulatedCluster {
             scheduler.clock.advance(nanoseconds: next > now ? next - now : 1)
         }
         return condition()
+    }
+
+    func runUntilReady() -> Bool { run { numbers.allSatisfy(isReady) } }
+
+    /// Whether the owner of `block` is one of the shard's three voters.
+    func isVoter(_ block: Superblock, of shard: UInt32, seenBy number: NodeNumber) -> Bool {
+        let own = ReplicaName.replica(of: shard, node: block.number, incarnation: block.incarnation)
+        let voters = node(number)?.store.replicator.status(of: shard)?.configuration.voters
+        return voters?.count == 3 && voters?.contains(own) == true
+    }
+
+    /// Whether two nodes have applied the same entries of a shard, with the same result.
+    func agree(_ one: NodeNumber, _ other: NodeNumber, on shard: UInt32) -> Bool {
+        let ours = node(one)?.store.position(of: shard)
+        let theirs = node(other)?.store.position(of: shard)
+        return ours != nil && ours?.index == theirs?.index && ours?.hash == theirs?.hash
     }
 
     /// Lets simulated time pass.
@@ -219,5 +240,17 @@ final class SimulatedCluster {
         body(node) { result in answer.change { $0 = result } }
         run { answer.value != nil }
         return answer.value
+    }
+
+    @discardableResult
+    func register(_ name: String, at number: NodeNumber = 1) throws -> SignedIn {
+        try #require(call(number) { $0.register(Registration(name), answer: $1) }).get()
+    }
+
+    /// Sends a message, which must be acknowledged.
+    func send(_ text: String, to peer: Identity, by user: Identity, cid: UInt64, at: NodeNumber) {
+        let request = ChangeRequest.send(.init(text: text), to: .user(peer.user), cid: cid)
+        let answer = call(at) { $0.submit(request, by: user, answer: $1) }
+        #expect(answer?.sent != nil, "message \(cid): \(String(describing: answer))")
     }
 }

@@ -2,7 +2,6 @@ import Bytes
 import ChatModel
 import FanOut
 import Platform
-import Secrets
 import Session
 import Simulation
 import Synchronization
@@ -13,6 +12,8 @@ import Testing
 /// A whole node on a simulated disk, clock and scheduler: everything that happens is replayed by
 /// the seed.
 final class SimulatedNode {
+    typealias Configure = (inout NodeConfiguration) -> Void
+
     let files: SimulatedFileSystem
     let scheduler: SimulatedScheduler
     let seed: UInt64
@@ -21,7 +22,7 @@ final class SimulatedNode {
     private(set) var startFailure: String?
     private var machine: SimulatedMachine?
     private var boots: UInt64 = 0
-    var configure: (inout NodeConfiguration) -> Void = { _ in }
+    var configure: Configure = { _ in }
     /// What the operator was told.
     let incidents = Box<[String]>([])
 
@@ -29,6 +30,23 @@ final class SimulatedNode {
         self.seed = seed
         self.files = files ?? SimulatedFileSystem(seed: seed)
         scheduler = SimulatedScheduler(seed: seed)
+    }
+
+    /// A node that is ready.
+    static func started(seed: UInt64, _ configure: @escaping Configure = { _ in }) throws
+        -> SimulatedNode
+    {
+        let world = SimulatedNode(seed: seed)
+        world.configure = configure
+        try #require(world.boot(), "seed \(seed): \(world.startFailure ?? "")")
+        return world
+    }
+
+    static func withAnnAndBob(seed: UInt64, _ configure: @escaping Configure = { _ in }) throws -> (
+        SimulatedNode, Identity, Identity
+    ) {
+        let world = try started(seed: seed, configure)
+        return (world, try #require(world.register("ann")), try #require(world.register("bob")))
     }
 
     var clock: SimulatedClock { scheduler.clock }
@@ -43,12 +61,7 @@ final class SimulatedNode {
         startFailure = nil
         let machine = scheduler.group()
         self.machine = machine
-        var configuration = NodeConfiguration(directory: "/magpie")
-        configuration.passwordCost = .init(logN: 2, r: 8, p: 1)
-        configuration.segmentBytes = 64 << 10
-        configuration.pinnedSegmentsMax = 8
-        configuration.memoryBudget = 256 << 10
-        configuration.limits.isRateLimited = false
+        var configuration = NodeConfiguration.small
         configure(&configuration)
         let seams = NodeSeams(
             fileSystem: files, clock: machineClock, random: SimulatedRandom(seed: seed ^ boots),
@@ -91,10 +104,7 @@ final class SimulatedNode {
 
     /// Lets simulated time pass.
     func pass(_ duration: Duration) {
-        let parts = duration.components
-        let end =
-            clock.monotonicNanoseconds()
-            + UInt64(parts.seconds) * 1_000_000_000 + UInt64(parts.attoseconds / 1_000_000_000)
+        let end = clock.monotonicNanoseconds() + UInt64(duration.attoseconds / 1_000_000_000)
         run { clock.monotonicNanoseconds() >= end }
     }
 
@@ -126,13 +136,7 @@ final class SimulatedNode {
     // MARK: What users do
 
     func register(_ name: String) -> Identity? {
-        let request = Registration(
-            username: name, password: "a good password", displayName: nil, deviceName: "test")
-        guard case .success(let signedIn) = call({ $0.register(request, answer: $1) }) else {
-            return nil
-        }
-        return Identity(
-            user: signedIn.user.id, device: signedIn.device, expiresAtMs: signedIn.expiresAtMs)
+        try? call { $0.register(Registration(name), answer: $1) }?.get().identity
     }
 
     func change(_ request: ChangeRequest, by identity: Identity) -> Result<
@@ -142,10 +146,26 @@ final class SimulatedNode {
     }
 
     func send(_ text: String, to target: SendTarget, by identity: Identity, cid: UInt64) -> Sent? {
-        let request = ChangeRequest.message(
-            .send(target, cid: ClientMessageID(high: 0x8000, low: cid), content: .init(text: text)))
-        guard case .success(.sent(let sent)) = change(request, by: identity) else { return nil }
-        return sent
+        change(.send(.init(text: text), to: target, cid: cid), by: identity)?.sent
+    }
+
+    func group(_ title: String = "", of members: [UserID], by: Identity) throws -> ConversationID {
+        let answer = change(.createGroup(members: members, title: title, cid: nil), by: by)
+        return try #require(answer?.conversation)
+    }
+
+    func upload(_ bytes: [UInt8], type: String, by identity: Identity, tellsSize: Bool = true)
+        throws -> BlobView
+    {
+        let size = tellsSize ? UInt64(bytes.count) : nil
+        let request = UploadRequest(type: type, size: size, contentHash: nil)
+        let port = try #require(call { $0.beginUpload(request, by: identity, answer: $1) }).get()
+        try #require(call { port.append(bytes, answer: $1) }).get()
+        return try #require(call { port.finish(answer: $1) }).get()
+    }
+
+    func search(_ query: SearchQuery, for identity: Identity) throws -> SearchView {
+        try #require(call { $0.search(query, for: identity, answer: $1) }).get()
     }
 
     /// All entries of a conversation, page by page.

@@ -11,7 +11,6 @@ import Testing
     @Test("A fetched shard is the sender's, and a minute later nobody holds what it was read from")
     func fetch() throws {
         let bench = try FetchBench(seed: 31)
-        bench.write(20)
         bench.cut()
         bench.offer()
         bench.run { bench.isHere }
@@ -32,7 +31,6 @@ import Testing
     @Test("A state whose receiver falls silent half-way is let go of after a minute")
     func silence() throws {
         let bench = try FetchBench(seed: 32)
-        bench.write(20)
         bench.cut()
         bench.offer()
         bench.run { bench.said.count == 3 }
@@ -53,7 +51,6 @@ import Testing
     @Test("A pin that takes longer than the receiver's patience is waited for")
     func slowPin() throws {
         let bench = try FetchBench(seed: 33)
-        bench.write(20)
         bench.pins.close()
         bench.offer()
         bench.sender.pass(.seconds(7))
@@ -68,9 +65,8 @@ import Testing
 
     @Test("A first answer that is slow is not refused by its own retry, nor taken twice")
     func slowAnswer() throws {
-        let bench = try FetchBench(seed: 34)
         // More than a chunk: the second answer to the first question could be taken for the next.
-        bench.write(70, bytes: 12_000)
+        let bench = try FetchBench(seed: 34, messages: 70, bytes: 12_000)
         bench.answers.close()
         bench.offer()
         bench.sender.pass(.seconds(5))
@@ -85,8 +81,7 @@ import Testing
 
     @Test("A late answer out of the middle of a former state is not the beginning of the next")
     func lateAnswer() throws {
-        let bench = try FetchBench(seed: 35)
-        bench.write(70, bytes: 12_000)
+        let bench = try FetchBench(seed: 35, messages: 70, bytes: 12_000)
         bench.offer()
         bench.run { bench.said.count == 1 }
         bench.answers.close()
@@ -110,7 +105,6 @@ import Testing
     @Test("A refusal that comes while the shard is being installed ends nothing")
     func lateRefusal() throws {
         let bench = try FetchBench(seed: 36)
-        bench.write(20)
         bench.installs.close()
         bench.offer()
         bench.run { bench.installs.waiting == 1 }
@@ -129,7 +123,6 @@ import Testing
     @Test("A refusal of another state than the one that was asked for is not heeded")
     func strayRefusal() throws {
         let bench = try FetchBench(seed: 37)
-        bench.write(20)
         bench.answers.close()
         bench.offer()
         bench.run { bench.answers.waiting == 1 }
@@ -149,7 +142,6 @@ import Testing
     @Test("A stop while an install waits for the apply lane leaves the new shard")
     func stopBeforeInstall() throws {
         let bench = try FetchBench(seed: 38)
-        bench.write(20)
         bench.installs.close()
         bench.offer()
         bench.run { bench.installs.waiting == 1 }
@@ -167,7 +159,6 @@ import Testing
     @Test("A stop while the tree takes no install leaves the shard as it was, and no files")
     func stopWhileRefused() throws {
         let bench = try FetchBench(seed: 39)
-        bench.write(20)
         bench.installs.close()
         bench.offer()
         bench.run { bench.installs.waiting == 1 }

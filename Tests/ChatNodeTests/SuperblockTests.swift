@@ -19,11 +19,8 @@ struct SuperblockTests {
             ]))
     private static let alone = Superblock(number: 1, node: formed.node, incarnation: 9)
 
-    private func seams(_ files: SimulatedFileSystem) -> NodeSeams {
-        let scheduler = SimulatedScheduler(seed: 1)
-        return NodeSeams(
-            fileSystem: files, clock: scheduler.clock, random: SimulatedRandom(seed: 1),
-            scheduler: scheduler)
+    private func open(_ files: SimulatedFileSystem, as number: UInt16 = 2) throws -> Superblock {
+        try Superblock.openOrCreate(in: "/data", number: number, seams: .simulated(files))
     }
 
     private func disk(_ block: Superblock) throws -> SimulatedFileSystem {
@@ -62,9 +59,7 @@ struct SuperblockTests {
         #expect(named.formation?.names?.count == 32)
         for block in [Self.formed, Self.alone, named] {
             #expect(Superblock.decode(block.encode()) == block)
-            let opened = try Superblock.openOrCreate(
-                in: "/data", number: block.number, seams: seams(try disk(block)))
-            #expect(opened == block)
+            #expect(try open(disk(block), as: block.number) == block)
         }
         for length in 0..<254 {
             #expect(Superblock.decode(Array(Self.formed.encode()[..<length])) == nil)
@@ -75,9 +70,9 @@ struct SuperblockTests {
     func fresh() throws {
         let files = SimulatedFileSystem(seed: 1)
         try files.makeDirectory("/data")
-        let made = try Superblock.openOrCreate(in: "/data", number: 3, seams: seams(files))
+        let made = try open(files, as: 3)
         #expect(made.number == 3 && made.formation == nil && made.incarnation != 0)
-        #expect(try Superblock.openOrCreate(in: "/data", number: 3, seams: seams(files)) == made)
+        #expect(try open(files, as: 3) == made)
     }
 
     @Test("Any flipped bit of one copy is survived")
@@ -87,9 +82,7 @@ struct SuperblockTests {
             for offset in 0..<254 {
                 let files = whole.copy()
                 files.flipBit(Self.path, offset: copy * 4096 + offset, bit: offset % 8)
-                let opened = try Superblock.openOrCreate(
-                    in: "/data", number: 2, seams: seams(files))
-                #expect(opened == Self.formed, "copy \(copy), offset \(offset)")
+                #expect(try open(files) == Self.formed, "copy \(copy), offset \(offset)")
             }
         }
     }
@@ -111,9 +104,7 @@ struct SuperblockTests {
         let files = try disk(Self.formed)
         for copy in 0..<2 { files.flipBit(Self.path, offset: copy * 4096 + 33, bit: 3) }
         let before = files.contents(Self.path)
-        let failure = #expect(throws: StartFailure.self) {
-            try Superblock.openOrCreate(in: "/data", number: 2, seams: seams(files))
-        }
+        let failure = #expect(throws: StartFailure.self) { try open(files) }
         #expect(failure?.description.contains("both copies (offsets 0 and 4096)") == true)
         #expect(
             files.contents(Self.path) == before && !files.paths.contains { $0.hasSuffix(".new") })
@@ -125,9 +116,7 @@ struct SuperblockTests {
         var bytes = try #require(files.contents(Self.path))
         for copy in 0..<2 { bytes[copy * 4096 + 8] = 1 }
         files.setContents(Self.path, bytes)
-        let failure = #expect(throws: StartFailure.self) {
-            try Superblock.openOrCreate(in: "/data", number: 2, seams: seams(files))
-        }
+        let failure = #expect(throws: StartFailure.self) { try open(files) }
         #expect(failure?.description.contains("version 1") == true)
     }
 
@@ -135,13 +124,11 @@ struct SuperblockTests {
     func foreign() throws {
         let files = try disk(Self.formed)
         let failure = #expect(throws: StartFailure.self) {
-            _ = try DataDirectory("/data", number: 3, seams: seams(files))
+            _ = try DataDirectory("/data", number: 3, seams: .simulated(files))
         }
         #expect(failure?.description.contains("belongs to node 2") == true)
         let lost = SimulatedFileSystem(seed: 1)
         try lost.makeDirectory("/data/log")
-        #expect(throws: StartFailure.self) {
-            try Superblock.openOrCreate(in: "/data", number: 2, seams: seams(lost))
-        }
+        #expect(throws: StartFailure.self) { try open(lost) }
     }
 }

@@ -26,19 +26,13 @@ import Testing
             let user = users[number(users.count)]
             let conversation = conversations[number(conversations.count)]
             cid += 1
-            let id = ClientMessageID(high: 0x8000, low: cid)
             let target = UInt64(1 + number(60))
             let request: ChangeRequest
             switch number(12) {
             case 0...5:
-                request = .message(
-                    .send(.conversation(conversation), cid: id, content: .init(text: "\(cid)")))
-            case 6:
-                request = .message(
-                    .edit(
-                        conversation, target: target, cid: id, content: .init(text: "edited \(cid)")
-                    ))
-            case 7: request = .message(.erase(conversation, target: target, cid: id))
+                request = .send(.init(text: "\(cid)"), to: .conversation(conversation), cid: cid)
+            case 6: request = .edit(target, in: conversation, to: "edited \(cid)", cid: cid)
+            case 7: request = .erase(target, in: conversation, cid: cid)
             case 8: request = .setTitle(conversation, "title \(cid)")
             case 9:
                 request = .changeMember(
@@ -54,18 +48,13 @@ import Testing
 
     @Test("Pages are equal to those looked up in the rows", arguments: 1...3 as ClosedRange<UInt64>)
     func random(seed: UInt64) throws {
-        let world = SimulatedNode(seed: seed)
-        #expect(world.boot())
+        let world = try SimulatedNode.started(seed: seed)
         let users = ["ann", "bob", "cleo"].compactMap { world.register($0) }
         try #require(users.count == 3)
         var script = Script(random: SplitMix64(seed: seed), world: world, users: users)
         for title in ["one", "two"] {
-            let answer = world.change(
-                .createGroup(members: users.map(\.user), title: title, cid: nil), by: users[0])
-            guard case .success(.conversation(let id, _)) = answer else { continue }
-            script.conversations.append(id)
+            script.conversations.append(try world.group(title, of: users.map(\.user), by: users[0]))
         }
-        try #require(script.conversations.count == 2)
         for _ in 0..<300 {
             script.step()
             for _ in 0..<2 { try compare(&script) }

@@ -23,8 +23,7 @@ struct UnlistedConversationsTests {
 
     @Test("New ones are known until their mark is gone and a while has passed, others never are")
     func grace() throws {
-        let world = SimulatedNode(seed: 1)
-        #expect(world.boot())
+        let world = try SimulatedNode.started(seed: 1)
         let store = try #require(world.node?.store)
         let queries = ChatQueries(store.tree.snapshot())
         let unlisted = UnlistedConversations()
@@ -43,10 +42,7 @@ struct UnlistedConversationsTests {
 
     @Test("With too many the marks say which are left, as at first and after a snapshot")
     func scans() throws {
-        let world = SimulatedNode(seed: 2)
-        #expect(world.boot())
-        let ann = try #require(world.register("ann"))
-        let bob = try #require(world.register("bob"))
+        let (world, ann, bob) = try SimulatedNode.withAnnAndBob(seed: 2)
         #expect(world.send("hello", to: .user(bob.user), by: ann, cid: 1) != nil)
         let node = try #require(world.node)
         let own = node.names.newPair(ann.user, bob.user)
