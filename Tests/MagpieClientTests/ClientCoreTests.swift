@@ -5,7 +5,9 @@ import Testing
 @testable import MagpieClient
 
 /// A core, driven by hand.
-struct ClientCoreTests {
+final class ClientCoreTests {
+    private var core = ClientCore(token: "t", addressCount: 2, options: ClientOptions(), seed: 7)
+
     static let room = ConversationID(high: 1, low: 1)
     static let other = ConversationID(high: 2, low: 2)
     static let user = UserID(high: 3, low: 3)
@@ -54,18 +56,12 @@ struct ClientCoreTests {
                 changes: FeedChanges(changed: changed, position: feed, isComplete: isComplete)))
     }
 
-    static func core() -> ClientCore {
-        ClientCore(token: "t", addressCount: 2, options: ClientOptions(), seed: 7)
-    }
-
-    /// Takes a core through hello and ready; returns what came out after ready.
+    /// Takes the core through hello and ready; returns what came out after ready.
     @discardableResult
-    static func connect(
-        _ core: inout ClientCore, _ ready: ServerFrame = ready()
-    ) -> [ClientCore.Action] {
+    private func connect(_ ready: ServerFrame = ready()) -> [ClientCore.Action] {
         if core.phase == .idle { _ = core.start() }
         if core.phase == .waiting { _ = core.timerFired(.reconnect(epoch: core.socketEpoch)) }
-        let auth = frames(core.received(hello, id: nil))
+        let auth = Self.frames(core.received(Self.hello, id: nil))
         return core.received(ready, id: auth.first?.id)
     }
 
@@ -81,7 +77,6 @@ struct ClientCoreTests {
 
     @Test("hello is answered with the token, and a first visit has nothing to resume")
     func firstVisit() {
-        var core = Self.core()
         #expect(core.start().contains(.open(addressIndex: 1)))
         let frames = Self.frames(core.received(Self.hello, id: nil))
         #expect(frames.map(\.body) == [.auth(.token("t"), resume: nil)])
@@ -92,8 +87,7 @@ struct ClientCoreTests {
 
     @Test("a lost socket is opened again after a wait, and the resume says what is known")
     func resume() {
-        var core = Self.core()
-        Self.connect(&core)
+        connect()
         core.follow(Self.room, from: 3)
         _ = core.received(.entry(Self.entry(4)), id: nil)
         let lost = core.socketLost(reason: "gone", closeCode: nil)
@@ -112,7 +106,6 @@ struct ClientCoreTests {
 
     @Test("a socket that never came to life moves on to the next server")
     func nextServer() {
-        var core = Self.core()
         _ = core.start()
         _ = core.socketLost(reason: "refused", closeCode: nil)
         let again = core.timerFired(.reconnect(epoch: core.socketEpoch))
@@ -123,8 +116,7 @@ struct ClientCoreTests {
         "close codes decide whether the client comes back",
         arguments: [(4000, true), (4003, true), (4500, false), (4503, false), (1006, true)])
     func closeCodes(row: (code: UInt16, comesBack: Bool)) {
-        var core = Self.core()
-        Self.connect(&core)
+        connect()
         let (number, _) = core.submit(Self.send(1))
         let actions = core.socketLost(reason: "x", closeCode: row.code)
         #expect((core.phase == .waiting) == row.comesBack)
@@ -136,8 +128,7 @@ struct ClientCoreTests {
 
     @Test("an expired token waits for a new one")
     func expiredToken() {
-        var core = Self.core()
-        Self.connect(&core)
+        connect()
         #expect(core.socketLost(reason: "x", closeCode: 4005).contains(.emit(.tokenExpired)))
         #expect(core.setToken("u").contains(.open(addressIndex: 1)))
         #expect(
@@ -147,8 +138,7 @@ struct ClientCoreTests {
 
     @Test("a server that says nothing for two heartbeats is given up")
     func silence() {
-        var core = Self.core()
-        Self.connect(&core)
+        connect()
         let first = core.timerFired(.heartbeat(epoch: core.socketEpoch))
         #expect(Self.frames(first).map(\.body) == [.ping(feed: 5)])
         _ = core.received(.pong(serverTimeMs: 1, feed: 9), id: Self.frames(first)[0].id)
@@ -162,12 +152,11 @@ struct ClientCoreTests {
 
     @Test("a restored server voids what was known, and the outbox stays")
     func epochChange() {
-        var core = Self.core()
-        Self.connect(&core)
+        connect()
         core.follow(Self.room, from: 3)
         let (number, _) = core.submit(Self.send(1))
         _ = core.socketLost(reason: "x", closeCode: nil)
-        let actions = Self.connect(&core, Self.ready(epoch: 2, feed: 1))
+        let actions = connect(Self.ready(epoch: 2, feed: 1))
         #expect(actions.contains(.emit(.epochChanged(2))))
         #expect(core.followed.isEmpty)
         #expect(core.feed == 1)
@@ -176,8 +165,7 @@ struct ClientCoreTests {
 
     @Test("the feed counts only once everything up to it has come")
     func feed() {
-        var core = Self.core()
-        Self.connect(&core, Self.ready(feed: 8, [Self.view(1)], isComplete: false))
+        connect(Self.ready(feed: 8, [Self.view(1)], isComplete: false))
         #expect(core.feed == 0)
         _ = core.received(.changed([Self.view(2, in: Self.other)], isComplete: true), id: nil)
         #expect(core.feed == 8)
@@ -187,8 +175,7 @@ struct ClientCoreTests {
 
     @Test("changes to one conversation go out one at a time, to several at once")
     func lanes() {
-        var core = Self.core()
-        Self.connect(&core)
+        connect()
         let (first, actions1) = core.submit(Self.send(1))
         let (second, actions2) = core.submit(Self.send(2))
         let (_, actions3) = core.submit(Self.send(3, to: Self.other))
@@ -202,15 +189,14 @@ struct ClientCoreTests {
 
     @Test("what was not answered is sent again under the same cid")
     func repeats() {
-        var core = Self.core()
         let (number, early) = core.submit(Self.send(1))
         #expect(early.isEmpty)
         for _ in 0..<3 {
-            let actions = Self.connect(&core)
+            let actions = connect()
             #expect(Self.frames(actions).map(\.body) == [.message(Self.send(1))])
             _ = core.socketLost(reason: "x", closeCode: nil)
         }
-        Self.connect(&core)
+        connect()
         let answer = core.received(.sent(Self.sent(1, 1, isDuplicate: true)), id: String(number))
         #expect(
             answer.first == .resolve(number, .success(Self.sent(1, 1, isDuplicate: true))))
@@ -219,8 +205,7 @@ struct ClientCoreTests {
 
     @Test("a passing refusal is repeated after a wait, a lasting one is the answer")
     func refusals() {
-        var core = Self.core()
-        Self.connect(&core)
+        connect()
         let (number, _) = core.submit(Self.send(1))
         let busy = ServiceError(.rateLimited, "slow", retryAfterMs: 700)
         let actions = core.received(.error(busy), id: String(number))
@@ -240,8 +225,7 @@ struct ClientCoreTests {
 
     @Test("closing fails everything that waits")
     func close() {
-        var core = Self.core()
-        Self.connect(&core)
+        connect()
         let (number, _) = core.submit(Self.send(1))
         let (asked, _) = core.question(.pull(Self.room, .newest, limit: nil))
         let actions = core.close()
@@ -260,8 +244,7 @@ struct ClientCoreTests {
 
     @Test("entries come once and in order; a jump is pulled page by page")
     func holes() {
-        var core = Self.core()
-        Self.connect(&core)
+        connect()
         core.follow(Self.room, from: 2)
         #expect(Self.seqs(core.received(.entry(Self.entry(3)), id: nil)) == [3])
         #expect(core.received(.entry(Self.entry(3)), id: nil).isEmpty)
@@ -283,8 +266,7 @@ struct ClientCoreTests {
 
     @Test("own sends count for contiguity, duplicates don't")
     func ownSends() {
-        var core = Self.core()
-        Self.connect(&core)
+        connect()
         core.follow(Self.room, from: 2)
         let (first, _) = core.submit(Self.send(1))
         _ = core.received(.sent(Self.sent(3, 1)), id: String(first))
@@ -300,8 +282,7 @@ struct ClientCoreTests {
 
     @Test("a gap is pulled, and so is what a resume didn't name")
     func gaps() {
-        var core = Self.core()
-        Self.connect(&core)
+        connect()
         core.follow(Self.room, from: 2)
         #expect(
             Self.frames(core.received(.gap(Self.room, head: 4), id: nil)).map(\.body)
@@ -310,7 +291,7 @@ struct ClientCoreTests {
         _ = core.socketLost(reason: "x", closeCode: nil)
         core.follow(Self.other, from: 0)
         // Named in the resume: the server streams it.
-        let named = Self.connect(&core, Self.ready([Self.view(6)]))
+        let named = connect(Self.ready([Self.view(6)]))
         #expect(Self.frames(named).isEmpty)
         core.followed[Self.room]?.isResumed = false
         let unnamed = core.received(.changed([Self.view(6)], isComplete: true), id: nil)
@@ -321,8 +302,7 @@ struct ClientCoreTests {
     @Test("whatever is dropped, doubled or cut off, the owner sees 1, 2, 3, …", arguments: 1...20)
     func anyOrder(seed: UInt64) {
         var random = SplitMix64(seed: seed)
-        var core = Self.core()
-        Self.connect(&core)
+        connect()
         core.follow(Self.room, from: 0)
         var head: EntrySequence = 0
         var seen: [EntrySequence] = []
@@ -347,22 +327,21 @@ struct ClientCoreTests {
                 _ = core.socketLost(reason: "x", closeCode: nil)
                 pulls = []
                 let have = core.followed[Self.room]?.seq ?? 0
-                take(Self.connect(&core, Self.ready([Self.view(head)])))
+                take(connect(Self.ready([Self.view(head)])))
                 if head > have { take(core.received(.gap(Self.room, head: head), id: nil)) }
             default:
                 guard !pulls.isEmpty else { continue }
-                take(answer(pulls.removeFirst(), head, &core, &random))
+                take(answer(pulls.removeFirst(), head, &random))
             }
         }
         head += 1
         take(core.received(.entry(Self.entry(head)), id: nil))
-        while !pulls.isEmpty { take(answer(pulls.removeFirst(), head, &core, &random)) }
+        while !pulls.isEmpty { take(answer(pulls.removeFirst(), head, &random)) }
         #expect(seen == Array(1...head), "seed \(seed)")
     }
 
     private func answer(
-        _ pull: ClientFrame, _ head: EntrySequence, _ core: inout ClientCore,
-        _ random: inout SplitMix64
+        _ pull: ClientFrame, _ head: EntrySequence, _ random: inout SplitMix64
     ) -> [ClientCore.Action] {
         guard case .pull(_, .after(let seq), _)? = pull.body, seq < head else {
             return core.received(

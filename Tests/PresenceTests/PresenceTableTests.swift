@@ -4,7 +4,8 @@ import Testing
 
 @testable import Presence
 
-struct PresenceTableTests {
+final class PresenceTableTests {
+    private var table = PresenceTable(startingAt: 5_000)
     private let ann = UserID(high: 1, low: 1)
     private let first = LeaseID(rawValue: 1)
     private let second = LeaseID(rawValue: 2)
@@ -14,11 +15,8 @@ struct PresenceTableTests {
         PresenceMoment(nowMs: 5_000 + seconds * 1_000, wallMs: wall + seconds * 1_000)
     }
 
-    private func table() -> PresenceTable { PresenceTable(startingAt: 5_000) }
-
     @Test("A user is online from the first socket on")
     func online() {
-        var table = table()
         let change = table.connect(ann, first, isActive: true, at: moment(0))
         #expect(change == PresenceView(user: ann, state: .online, lastSeenMs: nil))
         #expect(table.view(of: ann).state == .online)
@@ -26,12 +24,11 @@ struct PresenceTableTests {
 
     @Test("An unknown user is offline, last seen unknown")
     func unknown() {
-        #expect(table().view(of: ann) == PresenceView(user: ann, state: .offline, lastSeenMs: nil))
+        #expect(table.view(of: ann) == PresenceView(user: ann, state: .offline, lastSeenMs: nil))
     }
 
     @Test("An inactive socket shows away with the last activity, an active one online again")
     func away() {
-        var table = table()
         _ = table.connect(ann, first, isActive: true, at: moment(0))
         let away = table.refresh(ann, first, isActive: false, at: moment(10))
         #expect(away == PresenceView(user: ann, state: .away, lastSeenMs: wall))
@@ -41,7 +38,6 @@ struct PresenceTableTests {
 
     @Test("A lost socket goes offline after the time to live, with the last activity, once")
     func lost() {
-        var table = table()
         _ = table.connect(ann, first, isActive: true, at: moment(0))
         _ = table.refresh(ann, first, isActive: true, at: moment(100))
         table.disconnect(ann, first, isClean: false, at: moment(120))
@@ -54,7 +50,6 @@ struct PresenceTableTests {
 
     @Test("A clean close goes offline after 20 s")
     func clean() {
-        var table = table()
         _ = table.connect(ann, first, isActive: true, at: moment(0))
         table.disconnect(ann, first, isClean: true, at: moment(50))
         #expect(table.tick(at: moment(69)).isEmpty)
@@ -64,7 +59,6 @@ struct PresenceTableTests {
 
     @Test("Who comes back within the 20 s never went")
     func back() {
-        var table = table()
         _ = table.connect(ann, first, isActive: true, at: moment(0))
         table.disconnect(ann, first, isClean: true, at: moment(50))
         #expect(table.connect(ann, second, isActive: true, at: moment(60)) == nil)
@@ -76,7 +70,6 @@ struct PresenceTableTests {
 
     @Test("Another device keeps the user online")
     func devices() {
-        var table = table()
         _ = table.connect(ann, first, isActive: true, at: moment(0))
         _ = table.connect(ann, second, isActive: false, at: moment(0))
         table.disconnect(ann, first, isClean: true, at: moment(1))
@@ -86,7 +79,6 @@ struct PresenceTableTests {
 
     @Test("A wall clock set back leaves no last seen in the future")
     func clockSetBack() {
-        var table = table()
         _ = table.connect(ann, first, isActive: true, at: moment(0))
         let later = PresenceMoment(nowMs: moment(400).nowMs, wallMs: wall - 60_000)
         #expect(table.tick(at: later).map(\.lastSeenMs) == [wall - 60_000])
@@ -96,7 +88,7 @@ struct PresenceTableTests {
     func bounded() {
         var limits = PresenceLimits()
         limits.visitsPerTick = 10
-        var table = PresenceTable(limits: limits, startingAt: 5_000)
+        table = PresenceTable(limits: limits, startingAt: 5_000)
         for number in 1...25 {
             let user = UserID(high: 7, low: UInt64(number))
             _ = table.connect(
@@ -113,7 +105,7 @@ struct PresenceTableTests {
     func full() {
         var limits = PresenceLimits()
         limits.users = 1
-        var table = PresenceTable(limits: limits, startingAt: 5_000)
+        table = PresenceTable(limits: limits, startingAt: 5_000)
         _ = table.connect(ann, first, isActive: true, at: moment(0))
         let bob = UserID(high: 2, low: 2)
         #expect(table.connect(bob, second, isActive: true, at: moment(0)) == nil)
@@ -123,7 +115,6 @@ struct PresenceTableTests {
 
     @Test("Last seen is written on going offline, and the record then dropped")
     func writeBehind() {
-        var table = table()
         _ = table.connect(ann, first, isActive: true, at: moment(0))
         #expect(table.takeDirty(max: 10) == [LastSeenRow(user: ann, atMs: wall)])
         _ = table.refresh(ann, first, isActive: true, at: moment(10))
@@ -143,7 +134,6 @@ struct PresenceTableTests {
 
     @Test("After a restart nobody is offline until they had time to come back")
     func restart() {
-        var table = table()
         let row = LastSeenRow(user: ann, atMs: wall - 1_000)
         #expect(
             table.restore(row, isActive: true, graceMs: 60_000, at: moment(0))?.state == .online)
@@ -155,7 +145,6 @@ struct PresenceTableTests {
     @Test("Random operations agree with a simple model", arguments: [1, 2, 3, 4, 5, 6] as [UInt64])
     func model(seed: UInt64) {
         var random = SplitMix64(seed: seed)
-        var table = table()
         var model = PresenceModel()
         var second: Milliseconds = 0
         for step in 0..<6_000 {
@@ -167,11 +156,10 @@ struct PresenceTableTests {
             switch Int.random(in: 0..<10, using: &random) {
             case 0, 1:
                 let got = table.connect(user, lease, isActive: isActive, at: now)
-                #expect(got == model.sign(user, lease, isActive, true, now), "seed \(seed) \(step)")
+                #expect(got == model.sign(user, lease, isActive, now), "seed \(seed) \(step)")
             case 2, 3, 4:
                 let got = table.refresh(user, lease, isActive: isActive, at: now)
-                #expect(
-                    got == model.sign(user, lease, isActive, false, now), "seed \(seed) \(step)")
+                #expect(got == model.sign(user, lease, isActive, now), "seed \(seed) \(step)")
             case 5:
                 let isClean = Bool.random(using: &random)
                 table.disconnect(user, lease, isClean: isClean, at: now)
@@ -195,7 +183,6 @@ struct PresenceTableTests {
 
     @Test("Twelve thousand users expire, come back and leave no trace")
     func many() {
-        var table = table()
         for number in 0..<12_000 {
             let user = UserID(high: 3, low: UInt64(number))
             _ = table.connect(
@@ -232,7 +219,7 @@ private struct PresenceModel {
     func state(_ user: UserID) -> PresenceState { users[user]?.state ?? .offline }
 
     mutating func sign(
-        _ id: UserID, _ lease: LeaseID, _ isActive: Bool, _ isConnect: Bool, _ now: PresenceMoment
+        _ id: UserID, _ lease: LeaseID, _ isActive: Bool, _ now: PresenceMoment
     ) -> PresenceView? {
         var user = users[id] ?? User()
         let index = user.leases.firstIndex { $0.id == lease && !$0.lease.isClosed }
@@ -268,12 +255,7 @@ private struct PresenceModel {
     mutating func tick(_ now: PresenceMoment) -> [PresenceView] {
         var changes: [PresenceView] = []
         for id in users.keys.sorted() {
-            // One change for each lease that ends, in the order of their ends.
-            while let due = users[id]?.leases.indices.filter({
-                (users[id]?.leases[$0].lease.deadlineMs ?? .max) <= now.nowMs
-            }).first {
-                users[id]?.leases.remove(at: due)
-            }
+            users[id]?.leases.removeAll { $0.lease.deadlineMs <= now.nowMs }
             if let change = settle(id, now) { changes.append(change) }
         }
         return changes

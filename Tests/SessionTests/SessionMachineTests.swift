@@ -6,17 +6,12 @@ import Testing
 @testable import Session
 
 /// One sentence per rule of the protocol: opening, requests, time.
-struct SessionMachineTests {
+final class SessionMachineTests {
     private let one = Make.conversation(1)
-
-    private func code(_ frame: ServerFrame?) -> ErrorCode? {
-        if case .error(let error) = frame { return error.code }
-        return nil
-    }
+    private var socket = Socket()
 
     @Test("The first frame is hello")
     func hello() {
-        var socket = Socket()
         guard case .hello(let hello) = socket.takeFrames().first else {
             Issue.record("no hello")
             return
@@ -28,7 +23,6 @@ struct SessionMachineTests {
 
     @Test("Without auth within 10 s the socket closes with 4002")
     func authTimeout() {
-        var socket = Socket()
         socket.pass(9_999)
         #expect(socket.closed == nil)
         socket.pass(1)
@@ -38,7 +32,6 @@ struct SessionMachineTests {
 
     @Test("A wrong proof is answered with unauthenticated and closes with 4500")
     func wrongProof() {
-        var socket = Socket()
         socket.say(.auth(.token("bad"), resume: nil), id: "7")
         socket.answer(.failure(ServiceError(.unauthenticated, "no")))
         #expect(socket.frames.contains { code($0.frame) == .unauthenticated && $0.id == "7" })
@@ -48,7 +41,6 @@ struct SessionMachineTests {
 
     @Test("A node that cannot check a proof closes with a code that lets the client come back")
     func unavailableProof() {
-        var socket = Socket()
         socket.say(.auth(.token("t"), resume: nil))
         socket.answer(.failure(ServiceError(.unavailable, "busy", retryAfterMs: 700)))
         #expect(socket.closed == .internal)
@@ -57,7 +49,6 @@ struct SessionMachineTests {
 
     @Test("Requests before auth are refused and leave the socket open")
     func beforeAuth() {
-        var socket = Socket()
         socket.say(Make.send(1, 1), id: "x")
         #expect(code(socket.frames.last?.frame) == .unauthenticated)
         #expect(socket.frames.last?.id == "x")
@@ -67,7 +58,6 @@ struct SessionMachineTests {
 
     @Test("A second auth is refused")
     func secondAuth() {
-        var socket = Socket()
         socket.signIn()
         socket.say(.auth(.token("t"), resume: nil), id: "2")
         #expect(code(socket.frames.last?.frame) == .invalidArgument)
@@ -75,12 +65,11 @@ struct SessionMachineTests {
 
     @Test("The ear opens before the changes are asked, and ready repeats the id of auth")
     func ready() {
-        var socket = Socket()
         _ = socket.takeFrames()
         socket.say(.auth(.ticket("t"), resume: nil), id: "a")
         socket.answer(.identity(socket.identity))
         #expect(socket.notices == [.attach(socket.identity)])
-        #expect(socket.questions.map(\.question) == [.changes(since: 0, socket.identity)])
+        #expect(socket.asked == [.changes(since: 0, socket.identity)])
         let changes = FeedChanges(changed: [Make.view(1, head: 3)], position: 5, isComplete: true)
         socket.answer(.changes(changes))
         let ready = Ready(
@@ -91,7 +80,6 @@ struct SessionMachineTests {
 
     @Test("Answers repeat the id of their request")
     func ids() {
-        var socket = Socket()
         socket.signIn()
         socket.say(.pull(one, .newest, limit: nil), id: "p")
         #expect(socket.questions[0].question == .page(one, .newest, limit: 50, socket.identity))
@@ -111,11 +99,8 @@ struct SessionMachineTests {
 
     @Test("A page too long for a socket is cut at its far end and says more")
     func cutPage() {
-        var socket = Socket()
         socket.signIn()
-        var page = Make.page(1, 1...100)
-        let text = String(repeating: "x", count: 9_000)
-        page.entries = (1...100).map { Make.entry(1, $0, text: text) }
+        let page = Make.page(1, 1...100, text: String(repeating: "x", count: 9_000))
         socket.say(.pull(one, .after(0), limit: 100), id: "p")
         socket.answer(.page(page))
         guard case .page(let cut) = socket.takeFrames().last else {
@@ -136,7 +121,7 @@ struct SessionMachineTests {
     func outstanding() {
         var bounds = SessionLimits()
         bounds.outstanding = 3
-        var socket = Socket(bounds: bounds)
+        socket = Socket(bounds: bounds)
         socket.signIn()
         for number in 1...4 as ClosedRange<UInt64> { socket.say(Make.send(1, number), id: "s") }
         #expect(socket.questions.count == 3)
@@ -145,7 +130,6 @@ struct SessionMachineTests {
 
     @Test("Too many frames are refused, far too many close with 4006")
     func frameRate() {
-        var socket = Socket()
         socket.signIn()
         for _ in 0..<300 { socket.say(.typing(one)) }
         #expect(code(socket.frames.last?.frame) == .rateLimited)
@@ -158,7 +142,7 @@ struct SessionMachineTests {
     func unlimited() {
         var limits = Limits()
         limits.isRateLimited = false
-        var socket = Socket(limits: limits)
+        socket = Socket(limits: limits)
         socket.signIn()
         for _ in 0..<2_000 { socket.say(.typing(one)) }
         #expect(socket.frames.isEmpty)
@@ -166,7 +150,6 @@ struct SessionMachineTests {
 
     @Test("Marks of a conversation within 250 ms become one command, the larger of each")
     func marks() {
-        var socket = Socket()
         socket.signIn()
         socket.say(.mark([MarkRequest(conversation: one, delivered: 5, read: nil)]))
         socket.say(.mark([MarkRequest(conversation: one, delivered: 4, read: 3)]), id: "m")
@@ -174,7 +157,7 @@ struct SessionMachineTests {
         #expect(socket.questions.isEmpty)
         socket.pass(1)
         let merged = MarkRequest(conversation: one, delivered: 5, read: 3)
-        #expect(socket.questions.map(\.question) == [.submit(.mark(merged), socket.identity)])
+        #expect(socket.asked == [.submit(.mark(merged), socket.identity)])
         #expect(socket.frames.isEmpty)
         socket.answer(.result(.done))
         #expect(socket.frames.map(\.id) == ["m"])
@@ -183,15 +166,10 @@ struct SessionMachineTests {
 
     @Test("Marks that wait are kept when the client goes, and come before a send that follows them")
     func waitingMarks() {
-        var socket = Socket()
         socket.signIn()
         let mark = MarkRequest(conversation: one, delivered: 5, read: 5)
         socket.say(.mark([mark]))
-        let send = ClientFrameBody.message(
-            .send(
-                .conversation(one), cid: ClientMessageID(high: 1, low: 1), content: .init(text: "x")
-            ))
-        socket.say(send, id: "s")
+        socket.say(Make.send(1, 1), id: "s")
         #expect(socket.questions.first?.question == .submit(.mark(mark), socket.identity))
         #expect(socket.questions.count == 2)
         let later = MarkRequest(conversation: one, delivered: 6, read: 6)
@@ -202,7 +180,6 @@ struct SessionMachineTests {
 
     @Test("A mark without id that could not be kept is tried again")
     func markRetry() {
-        var socket = Socket()
         socket.signIn()
         socket.say(.mark([MarkRequest(conversation: one, delivered: nil, read: 3)]))
         socket.pass(250)
@@ -214,7 +191,6 @@ struct SessionMachineTests {
 
     @Test("Typing is told to the node and not answered")
     func typing() {
-        var socket = Socket()
         socket.signIn()
         socket.say(.typing(one))
         #expect(socket.notices == [.typing(one, socket.identity)])
@@ -223,7 +199,6 @@ struct SessionMachineTests {
 
     @Test("Changes that overtake the answer to watch come after it")
     func watchOrder() {
-        var socket = Socket()
         socket.signIn()
         socket.say(.watch(conversations: [], users: [Make.bob]), id: "w")
         let now = PresenceView(user: Make.bob, state: .online, lastSeenMs: nil)
@@ -236,7 +211,6 @@ struct SessionMachineTests {
 
     @Test("Twice 45 s of silence close with 4002, any frame counts as life")
     func heartbeat() {
-        var socket = Socket()
         socket.signIn()
         socket.pass(89_000)
         socket.say(nil)
@@ -249,7 +223,6 @@ struct SessionMachineTests {
 
     @Test("The end of the token closes with 4005")
     func expiry() {
-        var socket = Socket()
         socket.say(.auth(.token("t"), resume: nil))
         var identity = socket.identity
         identity.expiresAtMs = socket.moment.wallMs + 5_000
@@ -262,7 +235,6 @@ struct SessionMachineTests {
 
     @Test("A revoked device closes with 4502, another device's end does not")
     func revoked() {
-        var socket = Socket()
         socket.signIn()
         socket.hear(.deviceRevoked(DeviceID(high: 3, low: 3)))
         #expect(socket.closed == nil)
@@ -272,7 +244,6 @@ struct SessionMachineTests {
 
     @Test("A socket that the node cannot take in closes with 4007 and a wait of seconds")
     func crowded() {
-        var socket = Socket()
         socket.say(.auth(.token("t"), resume: nil))
         socket.answer(.identity(socket.identity))
         socket.frames = []
@@ -283,7 +254,6 @@ struct SessionMachineTests {
 
     @Test("A stop closes with 4000 and a wait within the window, by the generator given")
     func shutDown() {
-        var socket = Socket()
         socket.signIn()
         var random = SplitMix64(seed: 4)
         var same = random
@@ -295,7 +265,6 @@ struct SessionMachineTests {
 
     @Test("Frames that are none close the socket, frames with a wrong field are answered")
     func malformed() {
-        var socket = Socket()
         socket.signIn()
         let wrong = MalformedFrame.invalid(id: "q", ServiceError(.invalidArgument, "cid"))
         socket.perform(socket.machine.receivedMalformed(wrong, at: socket.moment))
@@ -310,7 +279,6 @@ struct SessionMachineTests {
 
     @Test("After the end nothing comes out")
     func afterTheEnd() {
-        var socket = Socket()
         socket.signIn()
         socket.perform(socket.machine.peerClosed(isClean: true, at: socket.moment))
         #expect(socket.notices == [.detach(isClean: true)])

@@ -11,7 +11,7 @@ import Testing
         socket.say(.auth(.token("good"), resume: nil))
         socket.answer(.identity(identity))
         socket.hear(.user(UserView(id: identity.user, username: "a", displayName: "A", avatar: "")))
-        socket.answer(.changes(FeedChanges(changed: [], position: 10, isComplete: true)))
+        socket.list([], upTo: 10)
         #expect(socket.notices.contains(.missesProfiles(since: socket.moment.wallMs, identity)))
     }
 }

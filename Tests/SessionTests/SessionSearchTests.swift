@@ -4,24 +4,16 @@ import Testing
 
 @testable import Session
 
-struct SessionSearchTests {
+final class SessionSearchTests {
+    private var socket = Socket()
     private let query = SearchQuery(text: "magpie", sort: .relevance, limit: 100)
 
-    private func live(bounds: SessionLimits = SessionLimits()) -> Socket {
-        var socket = Socket(bounds: bounds)
-        socket.signIn()
-        return socket
-    }
-
-    private func code(_ frame: ServerFrame?) -> ErrorCode? {
-        if case .error(let error) = frame { error.code } else { nil }
-    }
+    init() { socket.signIn() }
 
     @Test("A search is asked of the node as it came, and its results repeat the id")
     func answered() {
-        var socket = live()
         socket.say(.search(query), id: "s")
-        #expect(socket.questions.map(\.question) == [.search(query, socket.identity)])
+        #expect(socket.asked == [.search(query, socket.identity)])
         socket.answer(.results(Make.results(2)))
         #expect(socket.frames.map(\.id) == ["s"])
         #expect(socket.takeFrames() == [.results(Make.results(2))])
@@ -29,7 +21,6 @@ struct SessionSearchTests {
 
     @Test("What the node refuses is said, and so is an answer of another kind")
     func refused() {
-        var socket = live()
         socket.say(.search(query), id: "s")
         socket.answer(.failure(ServiceError(.notFound, "no such conversation")))
         #expect(code(socket.takeFrames().last) == .notFound)
@@ -43,7 +34,7 @@ struct SessionSearchTests {
 
     @Test("A search needs auth")
     func needsAuth() {
-        var socket = Socket()
+        socket = Socket()
         socket.say(.search(query), id: "s")
         #expect(code(socket.frames.last?.frame) == .unauthenticated)
         #expect(socket.questions.isEmpty)
@@ -51,7 +42,6 @@ struct SessionSearchTests {
 
     @Test("Searches and pulls share two places and come in order")
     func queued() {
-        var socket = live()
         let room = Make.conversation(1)
         socket.say(.search(query), id: "1")
         socket.say(.pull(room, .newest, limit: 1), id: "2")
@@ -70,7 +60,6 @@ struct SessionSearchTests {
 
     @Test("Searches wait while the socket has not taken what was sent")
     func waits() {
-        var socket = live()
         socket.moment.unsentBytes = 100 << 10
         socket.say(.search(query), id: "s")
         #expect(socket.questions.isEmpty)
@@ -84,7 +73,8 @@ struct SessionSearchTests {
         var bounds = SessionLimits()
         bounds.outstanding = outstanding
         bounds.waitingReads = waitingReads
-        var socket = live(bounds: bounds)
+        var socket = Socket(bounds: bounds)
+        socket.signIn()
         for number in 1...4 { socket.say(.search(query), id: "\(number)") }
         #expect(socket.frames.map(\.id) == ["4"])
         #expect(code(socket.takeFrames().last) == .rateLimited)
@@ -92,7 +82,6 @@ struct SessionSearchTests {
 
     @Test("Results too long for a socket are asked for again with as many hits as fit")
     func tooLong() {
-        var socket = live()
         socket.say(.search(query), id: "s")
         socket.say(.search(SearchQuery(text: "next")), id: "n")
         socket.say(.search(SearchQuery(text: "waits")), id: "w")
@@ -114,7 +103,6 @@ struct SessionSearchTests {
 
     @Test("One hit is sent however long it is, and a node that ignores the limit ends nothing")
     func longest() {
-        var socket = live()
         socket.say(.search(SearchQuery(text: "x", limit: 1)), id: "s")
         socket.answer(.results(Make.results(1, bytes: 200 << 10)))
         #expect(socket.takeFrames() == [.results(Make.results(1, bytes: 200 << 10))])

@@ -6,17 +6,12 @@ import FanOut
 
 /// A session without a socket: drives the machine and sorts what it wants done.
 struct Socket {
-    struct Asked {
-        var question: SessionQuestion
-        var token: QuestionToken
-    }
-
     var machine: SessionMachine
     var moment = SessionMoment(
         nowMs: 1_000_000, wallMs: 1_700_000_000_000, unsentBytes: 0, progressMs: 1_000_000)
     /// Frames since they were last taken, shared ones included.
     var frames: [(frame: ServerFrame, id: String?)] = []
-    var questions: [Asked] = []
+    var questions: [(question: SessionQuestion, token: QuestionToken)] = []
     var notices: [SessionNotice] = []
     var closed: CloseCode?
 
@@ -42,8 +37,7 @@ struct Socket {
             case .send(let frame, let id): frames.append((frame, id))
             case .sendShared(let event):
                 if let frame = event.body.frame { frames.append((frame, nil)) }
-            case .ask(let question, let token):
-                questions.append(Asked(question: question, token: token))
+            case .ask(let question, let token): questions.append((question, token))
             case .tell(let notice): notices.append(notice)
             case .close(let code, _): closed = code
             }
@@ -82,14 +76,26 @@ struct Socket {
         return frames.map(\.frame)
     }
 
-    /// Signs in; nothing has changed since `feed`.
-    mutating func signIn(resume: Resume? = nil, feed: FeedPosition = 10) {
+    /// Answers the oldest open question with a list of changes.
+    mutating func list(_ views: [ChangedView], upTo: FeedPosition, isComplete: Bool = true) {
+        answer(.changes(FeedChanges(changed: views, position: upTo, isComplete: isComplete)))
+    }
+
+    /// The open questions, oldest first.
+    var asked: [SessionQuestion] { questions.map(\.question) }
+
+    /// Signs in; nothing has changed since feed 10.
+    mutating func signIn(resume: Resume? = nil) {
         say(.auth(.token("t"), resume: resume), id: "a")
         answer(.identity(identity))
-        answer(.changes(FeedChanges(changed: [], position: feed, isComplete: true)))
+        list([], upTo: 10)
         frames = []
         notices = []
     }
+}
+
+func code(_ frame: ServerFrame?) -> ErrorCode? {
+    if case .error(let error) = frame { error.code } else { nil }
 }
 
 enum Make {
@@ -137,20 +143,20 @@ enum Make {
 
     static func view(
         _ conversation: UInt64, head: EntrySequence, floor: EntrySequence = 1,
-        delivered: EntrySequence = 0, read: EntrySequence = 0, marks: [MarkView] = [],
-        last: Entry? = nil, hasLeft: Bool = false
+        marks: [MarkView] = [], last: Entry? = nil, hasLeft: Bool = false
     ) -> ChangedView {
         ChangedView(
             conversation: Make.conversation(conversation), head: head, m: head, floor: floor,
-            unread: 0, delivered: delivered, read: read, marks: marks, last: last,
-            hasLeft: hasLeft)
+            unread: 0, delivered: 0, read: 0, marks: marks, last: last, hasLeft: hasLeft)
     }
 
-    static func page(_ conversation: UInt64, _ seqs: ClosedRange<EntrySequence>) -> PageView {
+    static func page(
+        _ conversation: UInt64, _ seqs: ClosedRange<EntrySequence>, text: String = "hi"
+    ) -> PageView {
         PageView(
             conversation: Make.conversation(conversation),
-            entries: seqs.map { entry(conversation, $0) }, hasMore: false, hasMoreBefore: false,
-            hasMoreAfter: false, floor: 1)
+            entries: seqs.map { entry(conversation, $0, text: text) }, hasMore: false,
+            hasMoreBefore: false, hasMoreAfter: false, floor: 1)
     }
 
     /// `count` hits of that many bytes each.
