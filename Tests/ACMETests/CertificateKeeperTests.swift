@@ -34,23 +34,24 @@ import Testing
         /// Runs the server until the machine's time is up; gives what it had to say.
         func run(
             _ domains: [String] = ["chat.example"], on machine: TestMachine,
-            directory: String? = nil, isReached: Bool = true
+            directory: String? = nil
         ) async -> [String] {
-            let lines = LogLines.Lines()
+            let lines = Mutex<[String]>([])
+            let log = LogLines { line in lines.withLock { $0.append(line) } }
             let keeper = CertificateKeeper(
                 .init(
                     domains: domains, directory: directory ?? authority.directory,
                     email: "a@chat.example", folder: folder,
                     accountSeed: [UInt8](repeating: 7, count: 32)),
                 group: MultiThreadedEventLoopGroup.singleton,
-                logger: Logger(label: "acme") { _ in LogLines(lines: lines) },
+                logger: Logger(label: "acme") { _ in log },
                 surroundings: machine.surroundings
             ) { chain, key in self.shown.withLock { $0.append((chain, key)) } }
-            authority.setSite { isReached ? keeper.answer(toChallenge: $0) : nil }
+            authority.setSite { keeper.answer(toChallenge: $0) }
             await keeper.run()
             // It would keep this server, and with it the folder.
             authority.setSite { _ in nil }
-            return lines.all
+            return lines.withLock { $0 }
         }
     }
 

@@ -1,7 +1,6 @@
 import Foundation
 import Logging
 import NIOCore
-import NIOHTTP1
 import NIOPosix
 import Secrets
 import Synchronization
@@ -14,30 +13,6 @@ import Testing
     private static let isInstalled = FileManager.default.isExecutableFile(
         atPath: "/usr/bin/pebble")
 
-    /// Serves challenges where the authority looks for them.
-    private final class Site: ChannelInboundHandler {
-        typealias InboundIn = HTTPServerRequestPart
-        typealias OutboundOut = HTTPServerResponsePart
-
-        private static let path = "/.well-known/acme-challenge/"
-        private let answer: (String) -> String?
-
-        init(_ answer: @escaping (String) -> String?) { self.answer = answer }
-
-        func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-            guard case .head(let head) = unwrapInboundIn(data) else { return }
-            let token = head.uri.hasPrefix(Self.path) ? head.uri.dropFirst(Self.path.count) : ""
-            let text = answer(String(token))
-            let headers: HTTPHeaders = ["Content-Length": "\(text?.utf8.count ?? 0)"]
-            let answer = HTTPResponseHead(
-                version: .http1_1, status: text == nil ? .notFound : .ok, headers: headers)
-            context.write(wrapOutboundOut(.head(answer)), promise: nil)
-            context.write(
-                wrapOutboundOut(.body(.byteBuffer(ByteBuffer(string: text ?? "")))), promise: nil)
-            context.writeAndFlush(wrapOutboundOut(.end(nil)), promise: nil)
-        }
-    }
-
     /// What the keeper of two names says first, and the certificate if that is the news. Where the
     /// authority asks for proofs, `site` is closed or answers.
     private static func firstLine(
@@ -47,22 +22,18 @@ import Testing
         defer { try? FileManager.default.removeItem(atPath: folder) }
         let keeper = Mutex<CertificateKeeper?>(nil)
         let group = MultiThreadedEventLoopGroup.singleton
-        let site = try await ServerBootstrap(group: group)
-            .childChannelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    let pipeline = channel.pipeline.syncOperations
-                    try pipeline.configureHTTPServerPipeline()
-                    try pipeline.addHandler(
-                        Site { token in keeper.withLock { $0 }?.answer(toChallenge: token) })
-                }
-            }
-            .bind(host: "127.0.0.1", port: 0).get()
+        let site = try await Listener.start { _, path, _ in
+            let prefix = "/.well-known/acme-challenge/"
+            let token = path.hasPrefix(prefix) ? String(path.dropFirst(prefix.count)) : ""
+            let text = keeper.withLock { $0 }?.answer(toChallenge: token)
+            return TestAuthority.Reply(status: text == nil ? 404 : 200, body: text ?? "")
+        }
         let pebble = try Pebble(port: try #require(site.localAddress?.port))
         defer { pebble.stop() }
         if !siteIsOpen { try await site.close() }
 
         let (lines, continuation) = AsyncStream<String>.makeStream()
-        let log = LogLines(lines: .init { continuation.yield($0) })
+        let log = LogLines { continuation.yield($0) }
         let shown = Mutex<CertificateFacts?>(nil)
         let made = CertificateKeeper(
             .init(

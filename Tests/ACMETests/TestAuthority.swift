@@ -46,15 +46,7 @@ final class TestAuthority: Sendable {
 
     init(_ machine: TestMachine) async throws {
         self.machine = machine
-        let opened = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
-            .childChannelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    let pipeline = channel.pipeline.syncOperations
-                    try pipeline.configureHTTPServerPipeline()
-                    try pipeline.addHandler(Listener { self.reply($0, $1, $2) })
-                }
-            }
-            .bind(host: "127.0.0.1", port: 0).get()
+        let opened = try await Listener.start { self.reply($0, $1, $2) }
         port.withLock { $0 = opened.localAddress?.port ?? 0 }
         channel.withLock { $0 = opened }
     }
@@ -216,16 +208,27 @@ final class TestAuthority: Sendable {
 }
 
 /// Collects a request, and writes what it is given for it.
-private final class Listener: ChannelInboundHandler {
+final class Listener: ChannelInboundHandler {
+    typealias Answer = @Sendable (HTTPMethod, String, [UInt8]) -> TestAuthority.Reply
     typealias InboundIn = HTTPServerRequestPart
     typealias OutboundOut = HTTPServerResponsePart
 
-    private let reply: (HTTPMethod, String, [UInt8]) -> TestAuthority.Reply
+    private let reply: Answer
     private var head: HTTPRequestHead?
     private var body: [UInt8] = []
 
-    init(_ reply: @escaping (HTTPMethod, String, [UInt8]) -> TestAuthority.Reply) {
-        self.reply = reply
+    private init(_ reply: @escaping Answer) { self.reply = reply }
+
+    /// Serves on a free port of this machine.
+    static func start(_ reply: @escaping Answer) async throws -> any Channel {
+        try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+            .childChannelInitializer { channel in
+                channel.eventLoop.makeCompletedFuture {
+                    try channel.pipeline.syncOperations.configureHTTPServerPipeline()
+                    try channel.pipeline.syncOperations.addHandler(Listener(reply))
+                }
+            }
+            .bind(host: "127.0.0.1", port: 0).get()
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {

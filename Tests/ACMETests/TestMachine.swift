@@ -48,21 +48,7 @@ final class TestMachine: Clock, RandomSource {
 
 /// Log lines, with their levels.
 struct LogLines: LogHandler {
-    final class Lines: Sendable {
-        private let lines = Mutex<[String]>([])
-        private let onLine: @Sendable (String) -> Void
-
-        init(onLine: @escaping @Sendable (String) -> Void = { _ in }) { self.onLine = onLine }
-
-        var all: [String] { lines.withLock { $0 } }
-
-        func add(_ line: String) {
-            lines.withLock { $0.append(line) }
-            onLine(line)
-        }
-    }
-
-    let lines: Lines
+    let take: @Sendable (String) -> Void
     var metadata: Logger.Metadata = [:]
     var logLevel = Logger.Level.trace
 
@@ -71,5 +57,5 @@ struct LogLines: LogHandler {
         set { metadata[key] = newValue }
     }
 
-    func log(event: LogEvent) { lines.add("\(event.level): \(event.message)") }
+    func log(event: LogEvent) { take("\(event.level): \(event.message)") }
 }

@@ -11,7 +11,6 @@ final class FakeNode: NodePort {
         var endpoints: [SessionEndpoint] = []
         var cleanDetaches = 0
         var detaches = 0
-        var heads: [ConversationID: EntrySequence] = [:]
         var entries: [Entry] = []
         var blobs: [BlobID: (type: String, bytes: [UInt8])] = [:]
         var abandoned = 0
@@ -135,7 +134,7 @@ final class FakeNode: NodePort {
                 return reply(
                     answer, .success(.refused(ServiceError(.notFound, "no such conversation"))))
             }
-            let entry = append(conversation, message.cid, content, by: identity.user)
+            let entry = append(message.cid, content, by: identity.user)
             reply(
                 answer,
                 .success(
@@ -151,16 +150,22 @@ final class FakeNode: NodePort {
         }
     }
 
-    private func append(
-        _ conversation: ConversationID, _ cid: ClientMessageID, _ content: MessageContent,
-        by user: UserID
+    static func entry(
+        _ seq: EntrySequence, _ content: MessageContent, cid: ClientMessageID? = nil,
+        by user: UserID = user("writer")
     ) -> Entry {
+        Entry(
+            conversation: conversation, seq: seq, m: seq, cid: cid, from: user,
+            atMs: FakeHost.wallMs, body: .message(Message(content: content, revision: seq)))
+    }
+
+    static func longEntry(_ seq: EntrySequence) -> Entry {
+        entry(seq, MessageContent(text: String(repeating: "x", count: 16_000)))
+    }
+
+    private func append(_ cid: ClientMessageID, _ content: MessageContent, by: UserID) -> Entry {
         state.withLock { state in
-            let seq = (state.heads[conversation] ?? 0) + 1
-            state.heads[conversation] = seq
-            let entry = Entry(
-                conversation: conversation, seq: seq, m: seq, cid: cid, from: user,
-                atMs: FakeHost.wallMs, body: .message(Message(content: content, revision: seq)))
+            let entry = Self.entry(UInt64(state.entries.count + 1), content, cid: cid, by: by)
             state.entries.append(entry)
             return entry
         }
@@ -194,7 +199,7 @@ final class FakeNode: NodePort {
     }
 
     private func conversationView(_ state: State) -> ConversationView {
-        let head = state.heads[Self.conversation] ?? 0
+        let head = EntrySequence(state.entries.count)
         return ConversationView(
             kind: .group, title: "three", memberCount: 1, members: [], role: .owner,
             state: ChangedView(

@@ -113,9 +113,9 @@ struct Running {
     }
 
     /// A WebSocket that has read `hello`.
-    func socket(_ subprotocol: String? = "magpie.v1.json") async throws -> TestConnection {
+    func socket() async throws -> TestConnection {
         let connection = try await connect()
-        let response = try await connection.upgrade(subprotocol: subprotocol)
+        let response = try await connection.upgrade(subprotocol: "magpie.v1.json")
         guard response.status == 101 else { throw TestFailure("no upgrade: \(response)") }
         guard case .text(let hello)? = try await connection.message(), hello.contains("\"hello\"")
         else { throw TestFailure("no hello") }

@@ -80,9 +80,7 @@ struct GatewayFuzzTests {
                 + "Authorization: Bearer good-a\r\n\r\n",
             "GET /v1/search?q=%22hi+there%22&has=image,link&limit=5&beforeMs=9&cursor=c HTTP/1.1"
                 + "\r\nHost: x\r\nAuthorization: Bearer good-a\r\n\r\n",
-            "GET /v1/ws HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
-                + "Sec-WebSocket-Version: 13\r\n"
-                + "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n",
+            TestConnection.upgradeHead(host: "x") + "\r\n",
             "GET /media/00000000-0000-8000-8000-000000000000?e=1&s=signed HTTP/1.1\r\nHost: x\r\n"
                 + "Range: bytes=0-5\r\n\r\n",
             "POST /v1/media HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer good-a\r\n"

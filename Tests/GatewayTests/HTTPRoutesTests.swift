@@ -37,57 +37,38 @@ struct HTTPRoutesTests {
     @Test("errors are problem documents with the code's status")
     func problems() async throws {
         try await withGateway { gateway in
-            let rows: [(TestResponse, Int, String)] = [
-                (
-                    try await gateway.request(
-                        "POST", "/v1/accounts", json: #"{"username":"taken","password":"x"}"#),
-                    409, "conflict"
-                ),
-                (
-                    try await gateway.request(
-                        "POST", "/v1/sessions", json: #"{"username":"ada","password":"wrong"}"#),
-                    429, "rate_limited"
-                ),
-                (
-                    try await gateway.request("POST", "/v1/accounts", json: #"{"username":7}"#),
-                    400, "invalid_argument"
-                ),
-                (
-                    try await gateway.request("POST", "/v1/accounts", json: "{"), 400,
-                    "invalid_argument"
-                ),
-                (
-                    try await gateway.request(
-                        "POST", "/v1/accounts", headers: ["Content-Type: text/csv"],
-                        body: [1]), 415, "unsupported_media_type"
-                ),
-                (try await gateway.request("GET", "/v1/me"), 401, "unauthenticated"),
-                (try await gateway.request("GET", "/v1/me", token: "bad"), 401, "unauthenticated"),
-                (try await gateway.request("GET", "/v1/none", token: "good-a"), 404, "not_found"),
-                (try await gateway.request("GET", "/nothing"), 404, "not_found"),
-                (try await gateway.request("GET", "/v1/friends"), 404, "not_found"),
-                (
-                    try await gateway.request("GET", "/v1/conversations/nope", token: "good-a"),
-                    404, "not_found"
-                ),
-                (
-                    try await gateway.request("DELETE", "/v1/conversations", token: "good-a"),
-                    405, "method_not_allowed"
-                ),
-                (
-                    try await gateway.request(
-                        "GET", "/v1/conversations?limit=0", token: "good-a"), 400,
-                    "invalid_argument"
-                ),
-                (try await gateway.request("GET", "/v1/ws"), 400, "invalid_argument"),
-            ]
-            for (response, status, code) in rows {
-                #expect(response.status == status, "\(response)")
-                #expect(response.text.contains(#""code":"\#(code)""#), "\(response)")
-                #expect(response["content-type"] == "application/problem+json", "\(response)")
+            func expect(_ status: Int, _ code: String, _ answer: TestResponse) {
+                #expect(answer.status == status, "\(answer)")
+                #expect(answer.text.contains(#""code":"\#(code)""#), "\(answer)")
+                #expect(answer["content-type"] == "application/problem+json", "\(answer)")
             }
-            #expect(rows[1].0["retry-after"] == "2")
-            #expect(rows[11].0["allow"] == "GET, POST, HEAD, OPTIONS")
+            func register(_ json: String) async throws -> TestResponse {
+                try await gateway.request("POST", "/v1/accounts", json: json)
+            }
+            func get(_ path: String, _ token: String? = nil) async throws -> TestResponse {
+                try await gateway.request("GET", path, token: token)
+            }
+            expect(409, "conflict", try await register(#"{"username":"taken","password":"x"}"#))
+            let wrong = try await gateway.request(
+                "POST", "/v1/sessions", json: #"{"username":"ada","password":"wrong"}"#)
+            expect(429, "rate_limited", wrong)
+            #expect(wrong["retry-after"] == "2")
+            expect(400, "invalid_argument", try await register(#"{"username":7}"#))
+            expect(400, "invalid_argument", try await register("{"))
+            let table = try await gateway.request(
+                "POST", "/v1/accounts", headers: ["Content-Type: text/csv"], body: [1])
+            expect(415, "unsupported_media_type", table)
+            expect(401, "unauthenticated", try await get("/v1/me"))
+            expect(401, "unauthenticated", try await get("/v1/me", "bad"))
+            expect(404, "not_found", try await get("/v1/none", "good-a"))
+            expect(404, "not_found", try await get("/nothing"))
+            expect(404, "not_found", try await get("/v1/friends"))
+            expect(404, "not_found", try await get("/v1/conversations/nope", "good-a"))
+            let delete = try await gateway.request("DELETE", "/v1/conversations", token: "good-a")
+            expect(405, "method_not_allowed", delete)
+            #expect(delete["allow"] == "GET, POST, HEAD, OPTIONS")
+            expect(400, "invalid_argument", try await get("/v1/conversations?limit=0", "good-a"))
+            expect(400, "invalid_argument", try await get("/v1/ws"))
         }
     }
 
@@ -112,15 +93,7 @@ struct HTTPRoutesTests {
     @Test("a page of long messages has fewer of them, and says that there are more")
     func longPages() async throws {
         let node = FakeNode()
-        node.state.withLock { state in
-            state.entries = (1...60 as ClosedRange<UInt64>).map { seq in
-                let content = MessageContent(text: String(repeating: "x", count: 16_000))
-                return Entry(
-                    conversation: FakeNode.conversation, seq: seq, m: seq, cid: nil,
-                    from: FakeNode.user("a"), atMs: 1,
-                    body: .message(Message(content: content, revision: seq)))
-            }
-        }
+        node.state.withLock { $0.entries = (1...60).map(FakeNode.longEntry) }
         try await withGateway(node: node) { gateway in
             let path = "/v1/conversations/\(FakeNode.conversation)/entries?limit=60"
             let page = try await gateway.request("GET", path, token: "good-a")

@@ -115,9 +115,7 @@ struct KeptConnectionTests {
         try await withGateway { gateway in
             let connection = try await gateway.connect()
             connection.send(
-                "GET /v1/ws HTTP/1.1\r\nHost: test.local\r\nConnection: upgrade\t\r\n"
-                    + "Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
-                    + "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n"
+                TestConnection.upgradeHead(connection: "upgrade\t") + "\r\n"
                     + "GET /healthz HTTP/1.1\r\nHost: test.local\r\n\r\n")
             #expect(await connection.readToEnd().hasPrefix("HTTP/1.1 400"))
             connection.close()
@@ -133,10 +131,7 @@ struct KeptConnectionTests {
                     connection.send("GET /healthz HTTP/1.1\r\nHost: test.local\r\n\r\n")
                 }
                 connection.send(
-                    "GET /v1/ws HTTP/1.1\r\nHost: test.local\r\nConnection: upgrade\r\n"
-                        + "Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
-                        + "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n"
-                        + "Content-Length: 5\r\n\r\n")
+                    TestConnection.upgradeHead(connection: "upgrade") + "Content-Length: 5\r\n\r\n")
                 #expect(await !connection.readToEnd().contains("101"))
                 connection.close()
             }

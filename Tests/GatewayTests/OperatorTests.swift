@@ -100,19 +100,15 @@ struct OperatorTests {
         let task = Task { try await gateway.run { bound.yield($0) } }
         var iterator = ports.makeAsyncIterator()
         let port = try #require(await iterator.next())
-        func ask(_ path: String) async throws -> TestResponse {
-            let connection = try await TestConnection(port: port)
-            defer { connection.close() }
-            return try await connection.request("GET", path)
-        }
-        #expect(try await ask("/healthz").status == 200)
+        let running = Running(gateway: gateway, node: FakeNode(), port: port)
+        #expect(try await running.request("GET", "/healthz").status == 200)
         for path in ["/readyz", "/", "/v1/ws"] {
-            let answer = try await ask(path)
+            let answer = try await running.request("GET", path)
             #expect(answer.status == 503)
             #expect(answer.text.contains("node 3 at 10.0.0.3:9080"))
         }
-        gateway.open(FakeNode(), FakeHost())
-        #expect(try await ask("/readyz").status == 200)
+        gateway.open(running.node, FakeHost())
+        #expect(try await running.request("GET", "/readyz").status == 200)
         await gateway.stop()
         try await task.value
     }

@@ -6,17 +6,6 @@ import Testing
 
 @Suite(.timeLimit(.minutes(2)))
 struct SlowReaderTests {
-    static func entry(_ seq: EntrySequence, bytes: Int) -> EventBody {
-        let entry = Entry(
-            conversation: FakeNode.conversation, seq: seq, m: seq, cid: nil,
-            from: FakeNode.user("writer"), atMs: FakeHost.wallMs,
-            body: .message(
-                Message(
-                    content: MessageContent(text: String(repeating: "x", count: bytes)),
-                    revision: seq)))
-        return .frame(.entry(entry))
-    }
-
     @Test("who stops reading gets a gap up to the head, and nobody else waits")
     func gap() async throws {
         // However long a busy machine takes, nobody is closed for silence.
@@ -27,7 +16,7 @@ struct SlowReaderTests {
             try await slow.pause()
             let count: EntrySequence = 1_000
             for seq in 1...count {
-                gateway.node.publish(Self.entry(seq, bytes: 16_000))
+                gateway.node.publish(.frame(.entry(FakeNode.longEntry(seq))))
                 // The quick one reads on, so the slow one alone falls behind.
                 _ = try await quick.text(containing: #""seq":"\#(seq)""#)
             }
@@ -59,7 +48,7 @@ struct SlowReaderTests {
             var seq: EntrySequence = 0
             while node.seen({ $0.detaches }) == 0 {
                 seq += 1
-                node.publish(Self.entry(seq, bytes: 16_000))
+                node.publish(.frame(.entry(FakeNode.longEntry(seq))))
                 await Task.yield()
             }
             #expect(node.seen { $0.cleanDetaches } == 0)

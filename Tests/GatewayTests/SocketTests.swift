@@ -49,9 +49,7 @@ struct SocketTests {
     func earlyFrames() async throws {
         try await withGateway { gateway in
             let connection = try await gateway.connect()
-            let head =
-                "GET /v1/ws HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
-                + "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n"
+            let head = TestConnection.upgradeHead() + "\r\n"
             connection.send(
                 [UInt8](head.utf8) + connection.frame(.ping, [7])
                     + connection.frame(.text, [UInt8](#"{"auth":{"token":"good-a"}}"#.utf8)))

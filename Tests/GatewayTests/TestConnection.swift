@@ -106,9 +106,7 @@ final class TestConnection {
             throw TestFailure("chunked answers are not expected")
         }
         let count = head["content-length"].flatMap { Int($0) } ?? 0
-        while buffer.readableBytes < count {
-            guard await more() else { throw TestFailure("the body ended early") }
-        }
+        guard await hasRead(count) else { throw TestFailure("the body ended early") }
         head.body = buffer.readBytes(length: count) ?? []
         return head
     }
@@ -145,16 +143,22 @@ final class TestConnection {
 
     // MARK: WebSocket
 
-    func upgrade(
-        subprotocol: String? = nil, headers: [String] = [],
-        key: String = "dGhlIHNhbXBsZSBub25jZQ=="
-    ) async throws -> TestResponse {
-        var lines = [
-            "GET /v1/ws HTTP/1.1", "Host: test.local", "Connection: keep-alive, Upgrade",
-            "Upgrade: websocket", "Sec-WebSocket-Version: 13", "Sec-WebSocket-Key: \(key)",
-        ]
-        if let subprotocol { lines.append("Sec-WebSocket-Protocol: \(subprotocol)") }
-        send((lines + headers).joined(separator: "\r\n") + "\r\n\r\n")
+    static let key = "dGhlIHNhbXBsZSBub25jZQ=="
+
+    /// A request for a WebSocket, without the empty line that ends it.
+    static func upgradeHead(
+        host: String = "test.local", connection: String = "Upgrade", key: String = key
+    ) -> String {
+        "GET /v1/ws HTTP/1.1\r\nHost: \(host)\r\nConnection: \(connection)\r\n"
+            + "Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: \(key)\r\n"
+    }
+
+    func upgrade(subprotocol: String? = nil, headers: [String] = [], key: String = key) async throws
+        -> TestResponse
+    {
+        var head = Self.upgradeHead(connection: "keep-alive, Upgrade", key: key)
+        if let subprotocol { head += "Sec-WebSocket-Protocol: \(subprotocol)\r\n" }
+        send(head + headers.map { $0 + "\r\n" }.joined() + "\r\n")
         return try await response()
     }
 

@@ -1,6 +1,4 @@
-import Bytes
 import ChatModel
-import Foundation
 import Gateway
 import Logging
 import NIOCore
@@ -16,28 +14,11 @@ import WireProtocol
 @testable import MagpieServer
 
 /// The whole server on a real disk and real sockets, spoken to by our own client.
-@Suite struct EndToEndTests {
-    /// What a client heard of entries, in order.
-    private final class Heard: Sendable {
-        private let entries = Mutex<[Entry]>([])
-
-        func take(_ event: ClientEvent) {
-            if case .entry(let entry) = event { entries.withLock { $0.append(entry) } }
-        }
-
-        var texts: [String] {
-            entries.withLock { entries in
-                entries.compactMap { entry in
-                    guard case .message(let message) = entry.body else { return nil }
-                    return message.content.text
-                }
-            }
-        }
-    }
+@Suite final class EndToEndTests {
+    private let folder = TemporaryFolder()
 
     /// A server in a folder of its own, on a free port.
     private struct RunningServer {
-        let directory: String
         let node: ChatNode
         let gateway: Gateway
         let group: MultiThreadedEventLoopGroup
@@ -87,8 +68,8 @@ import WireProtocol
             var iterator = ports.makeAsyncIterator()
             let bound = try #require(await iterator.next())
             return RunningServer(
-                directory: directory, node: node, gateway: gateway, group: group, port: bound,
-                task: task, starter: starter)
+                node: node, gateway: gateway, group: group, port: bound, task: task,
+                starter: starter)
         }
 
         func stop() async throws {
@@ -110,31 +91,25 @@ import WireProtocol
         }
 
         func connection(
-            _ token: String, isBinary: Bool, _ heard: Heard
+            _ token: String, isBinary: Bool, _ heard: Recorder<Entry>
         ) throws -> ClientConnection {
             var options = ClientOptions()
             options.isBinary = isBinary
             let address = try #require(ServerAddress("http://127.0.0.1:\(port)"))
             let connection = ClientConnection(
                 addresses: [address], token: token, options: options, on: group.next(),
-                random: SystemRandom(), onEvent: { heard.take($0) })
+                random: SystemRandom(),
+                onEvent: { if case .entry(let entry) = $0 { heard.add(entry) } })
             connection.start()
             return connection
         }
-    }
-
-    private static func folder() -> String {
-        let name = "magpie-end-to-end-" + Hex.encode(SystemRandom().bytes(8))
-        return FileManager.default.temporaryDirectory.appendingPathComponent(name).path
     }
 
     @Test(
         "The public client reacts, pins, and goes on with a renewed token", .timeLimit(.minutes(20))
     )
     func publicClient() async throws {
-        let folder = Self.folder()
-        defer { try? FileManager.default.removeItem(atPath: folder) }
-        let server = try await RunningServer.start(in: folder)
+        let server = try await RunningServer.start(in: folder.path)
         let url = "http://127.0.0.1:\(server.port)"
         let ann = try await ChatClient.register(url: url, username: "ann", password: "a good one")
         let bob = try await ChatClient.register(url: url, username: "bob", password: "a good one")
@@ -159,9 +134,7 @@ import WireProtocol
         "Two clients chat in either encoding, and a restart keeps every message",
         arguments: [WireEncoding.json, .binary])
     func chat(encoding: WireEncoding) async throws {
-        let folder = Self.folder()
-        defer { try? FileManager.default.removeItem(atPath: folder) }
-        let server = try await RunningServer.start(in: folder)
+        let server = try await RunningServer.start(in: folder.path)
         let http = try server.client()
         let api = APIClient(http, encoding)
         func register(_ name: String) async throws -> SignedIn {
@@ -170,9 +143,9 @@ import WireProtocol
             return try await api.register(body).session
         }
         let (ann, bob) = (try await register("ann"), try await register("bob"))
-        let heard = Heard()
+        let heard = Recorder<Entry>()
         let isBinary = encoding == .binary
-        let sender = try server.connection(ann.token, isBinary: isBinary, Heard())
+        let sender = try server.connection(ann.token, isBinary: isBinary, Recorder())
         let receiver = try server.connection(bob.token, isBinary: isBinary, heard)
         let first = try await sender.send(
             MessageContent(text: "0 你好 🐦"), to: .user(bob.user.id), cid: cid(0))
@@ -189,13 +162,13 @@ import WireProtocol
         let expected = ["0 你好 🐦"] + (1..<20).map { "\($0)" }
         // The pull goes the same way as the pushes, behind them.
         let page = try await receiver.pull(first.conversation, .after(0), limit: 200)
-        #expect(page.entries.count == 20 && heard.texts.count <= 20)
+        #expect(page.entries.count == 20 && heard.take().count <= 20)
         try await sender.close().get()
         try await receiver.close().get()
         try await http.close().get()
         try await server.stop()
 
-        let restarted = try await RunningServer.start(in: folder)
+        let restarted = try await RunningServer.start(in: folder.path)
         let later = try restarted.client()
         let entries = try await APIClient(later, encoding).page(
             first.conversation, .newest, limit: 200, token: bob.token

@@ -1,36 +1,15 @@
 import Bytes
 import Foundation
 import Logging
-import Platform
-import Synchronization
 import Testing
 
 @testable import MagpieServer
 
 @Suite struct LogTests {
-    private struct FixedClock: Clock {
-        func monotonicNanoseconds() -> UInt64 { 0 }
-        func wallMilliseconds() -> UInt64 { 1_769_860_800_007 }
-    }
-
-    /// What a log wrote, one item for each time.
-    private final class Written: Sendable {
-        private let writes = Mutex<[String]>([])
-
-        func add(_ line: String) { writes.withLock { $0.append(line) } }
-
-        func take() -> [String] {
-            writes.withLock { writes in
-                defer { writes = [] }
-                return writes
-            }
-        }
-    }
-
     @Test("The level and the form hold for all loggers, and can be changed at any time")
     func output() {
-        let written = Written()
-        let output = LogOutput(clock: FixedClock(), write: written.add)
+        let written = Recorder<String>()
+        let output = LogOutput(clock: StoppedClock(wallMs: 1_769_860_800_007), write: written.add)
         let logger = Logger(label: "a") { _ in output.handler() }
         var other = Logger(label: "b") { _ in output.handler() }
         other[metadataKey: "node"] = "1"

@@ -4,28 +4,18 @@ import Testing
 @testable import MagpieServer
 
 /// A `/proc` with processes that a test makes up.
-private final class ProcessFolder {
-    let root = FileManager.default.temporaryDirectory.path + "/proc-\(UUID().uuidString)"
-
-    init(tcp: String = "", tcp6: String = "") throws {
+extension TemporaryFolder {
+    fileprivate convenience init(tcp: String, tcp6: String = "") throws {
+        self.init()
         try write("net/tcp", tcp)
         try write("net/tcp6", tcp6)
     }
 
-    deinit { try? FileManager.default.removeItem(atPath: root) }
-
-    func write(_ path: String, _ text: String) throws {
-        let file = URL(fileURLWithPath: "\(root)/\(path)")
-        try FileManager.default.createDirectory(
-            at: file.deletingLastPathComponent(), withIntermediateDirectories: true)
-        try Data(text.utf8).write(to: file)
-    }
-
     /// A process of this user with files open.
-    func add(_ process: Int32, user: UInt32 = geteuid(), open files: [String]) throws {
+    fileprivate func add(_ process: Int32, user: UInt32 = geteuid(), open files: [String]) throws {
         try write("\(process)/comm", "magpie\n")
         try write("\(process)/status", "Name:\tmagpie\nUid:\t7\t\(user)\t7\t7\n")
-        let folder = "\(root)/\(process)/fd"
+        let folder = "\(path)/\(process)/fd"
         try FileManager.default.createDirectory(
             atPath: folder, withIntermediateDirectories: true)
         for (number, file) in files.enumerated() {
@@ -79,38 +69,38 @@ private let tcp6 = """
 
     @Test("A server is found by the lock that it holds, with its directory, sockets and token")
     func servers() throws {
-        let proc = try ProcessFolder(tcp: tcp, tcp6: tcp6)
+        let proc = try TemporaryFolder(tcp: tcp, tcp6: tcp6)
         try proc.write("data/LOCK", "magpie, process 12 on host\n")
         try proc.write("data/operator-token", "s3cret\n")
         // A lock that names another process was left behind, or is somebody else's.
         try proc.write("other/LOCK", "magpie, process 99 on host\n")
         try proc.add(
-            12, open: ["/dev/null", "\(proc.root)/data/LOCK", "socket:[81]", "socket:[71]"])
-        try proc.add(13, open: ["\(proc.root)/other/LOCK", "socket:[72]"])
+            12, open: ["/dev/null", "\(proc.path)/data/LOCK", "socket:[81]", "socket:[71]"])
+        try proc.add(13, open: ["\(proc.path)/other/LOCK", "socket:[72]"])
         try proc.add(14, open: ["pipe:[5]"])
-        let servers = RunningServer.all(proc: proc.root)
+        let servers = RunningServer.all(proc: proc.path)
         #expect(servers.map(\.process) == [12])
         let server = try #require(servers.first)
-        #expect(server.directory == "\(proc.root)/data")
+        #expect(server.directory == "\(proc.path)/data")
         #expect(server.sockets.map(\.port) == [80, 8080])
         #expect(server.token == "s3cret")
         let socket = try #require(ListeningSocket.parse(tcp).last)
-        #expect(PortHolder.of(socket, proc: proc.root) == PortHolder(process: 13, name: "magpie"))
+        #expect(PortHolder.of(socket, proc: proc.path) == PortHolder(process: 13, name: "magpie"))
     }
 
     @Test("A token that is a link, or another user's than the server, is not read")
     func foreignTokens() throws {
-        let proc = try ProcessFolder(tcp: tcp)
+        let proc = try TemporaryFolder(tcp: tcp)
         try proc.write("secret", "s3cret\n")
         for (process, name) in [(Int32(12), "link"), (13, "foreign")] {
             try proc.write("\(name)/LOCK", "magpie, process \(process) on host\n")
         }
         try FileManager.default.createSymbolicLink(
-            atPath: "\(proc.root)/link/operator-token", withDestinationPath: "\(proc.root)/secret")
+            atPath: "\(proc.path)/link/operator-token", withDestinationPath: "\(proc.path)/secret")
         try proc.write("foreign/operator-token", "s3cret\n")
-        try proc.add(12, open: ["\(proc.root)/link/LOCK"])
-        try proc.add(13, user: geteuid() + 1, open: ["\(proc.root)/foreign/LOCK"])
-        #expect(RunningServer.all(proc: proc.root).map(\.token) == [nil, nil])
+        try proc.add(12, open: ["\(proc.path)/link/LOCK"])
+        try proc.add(13, user: geteuid() + 1, open: ["\(proc.path)/foreign/LOCK"])
+        #expect(RunningServer.all(proc: proc.path).map(\.token) == [nil, nil])
     }
 
     @Test(

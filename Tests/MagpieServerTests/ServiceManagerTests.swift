@@ -1,5 +1,4 @@
 import Foundation
-import Platform
 import Testing
 
 @testable import MagpieServer
@@ -27,11 +26,6 @@ private final class Listener {
         let count = recv(descriptor, &bytes, bytes.count, Int32(MSG_DONTWAIT))
         return count < 0 ? nil : String(decoding: bytes[..<count], as: UTF8.self)
     }
-}
-
-private struct StoppedClock: Platform.Clock {
-    func monotonicNanoseconds() -> UInt64 { 7_000_999 }
-    func wallMilliseconds() -> WallMilliseconds { 0 }
 }
 
 @Suite struct ServiceManagerTests {

@@ -2,7 +2,6 @@ import Foundation
 import Logging
 import Platform
 import Secrets
-import Synchronization
 import Testing
 
 @testable import MagpieServer
@@ -12,9 +11,9 @@ import Testing
 
     /// A lane whose jobs run when the test says so.
     private final class HandLane: Lane {
-        private let jobs = Mutex<[@Sendable () -> Void]>([])
+        private let jobs = Recorder<@Sendable () -> Void>()
 
-        func submit(_ job: @escaping @Sendable () -> Void) { jobs.withLock { $0.append(job) } }
+        func submit(_ job: @escaping @Sendable () -> Void) { jobs.add(job) }
 
         func submit(after delay: Duration, _ job: @escaping @Sendable () -> Void) { submit(job) }
 
@@ -22,25 +21,12 @@ import Testing
 
         /// Runs what waits, but not what that submits.
         func turn() {
-            let due = jobs.withLock { jobs in
-                defer { jobs = [] }
-                return jobs
-            }
-            for job in due { job() }
+            for job in jobs.take() { job() }
         }
-    }
-
-    private struct StillClock: Clock {
-        func monotonicNanoseconds() -> UInt64 { 0 }
-        func wallMilliseconds() -> WallMilliseconds { UInt64(now) * 1_000 }
     }
 
     private struct LogLines: LogHandler {
-        final class Lines: Sendable {
-            let all = Mutex<[String]>([])
-        }
-
-        let lines: Lines
+        let lines: Recorder<String>
         var metadata: Logger.Metadata = [:]
         var logLevel = Logger.Level.trace
 
@@ -50,60 +36,37 @@ import Testing
         }
 
         func log(event: LogEvent) {
-            lines.all.withLock { $0.append("\(event.level): \(event.message)") }
+            lines.add("\(event.level): \(event.message)")
         }
-    }
-
-    private final class Shown: Sendable {
-        let all = Mutex<[CertificatePair]>([])
     }
 
     /// Two files, and who watches them.
     private final class Files: Sendable {
-        let folder = NSTemporaryDirectory() + "watched-" + UUID().uuidString
+        let folder = TemporaryFolder()
         let lane = HandLane()
-        private let lines = LogLines.Lines()
-        private let shown = Shown()
+        let lines = Recorder<String>()
+        let shown = Recorder<CertificatePair>()
 
-        var certificate: String { folder + "/chain.pem" }
-        var key: String { folder + "/key.pem" }
+        var certificate: String { folder.path + "/chain.pem" }
+        var key: String { folder.path + "/key.pem" }
 
         init(_ pair: CertificatePair) throws {
-            try FileManager.default.createDirectory(
-                atPath: folder, withIntermediateDirectories: true)
             try write(pair)
         }
 
-        deinit { try? FileManager.default.removeItem(atPath: folder) }
-
         func write(_ pair: CertificatePair) throws {
-            try pair.certificate.write(toFile: certificate, atomically: true, encoding: .utf8)
-            try pair.key.write(toFile: key, atomically: true, encoding: .utf8)
+            try folder.write("chain.pem", pair.certificate)
+            try folder.write("key.pem", pair.key)
         }
 
         func watch() throws -> WatchedCertificate {
             let (lines, shown) = (lines, shown)
             return try WatchedCertificate(
-                certificateFile: certificate, keyFile: key, lane: lane, clock: StillClock(),
+                certificateFile: certificate, keyFile: key, lane: lane,
+                clock: StoppedClock(wallMs: UInt64(now) * 1_000),
                 logger: Logger(label: "tls") { _ in LogLines(lines: lines) }
             ) { chain, key in
-                shown.all.withLock { $0.append(CertificatePair(certificate: chain, key: key)) }
-            }
-        }
-
-        /// What was shown since the last call.
-        func news() -> [CertificatePair] {
-            shown.all.withLock { shown in
-                defer { shown = [] }
-                return shown
-            }
-        }
-
-        /// What was said since the last call.
-        func said() -> [String] {
-            lines.all.withLock { lines in
-                defer { lines = [] }
-                return lines
+                shown.add(CertificatePair(certificate: chain, key: key))
             }
         }
     }
@@ -117,17 +80,17 @@ import Testing
         let (first, second) = (try Self.pair(), try Self.pair())
         let files = try Files(first)
         _ = try files.watch()
-        #expect(files.news() == [first])
+        #expect(files.shown.take() == [first])
         files.lane.turn()
-        #expect(files.news().isEmpty && files.said().isEmpty)
+        #expect(files.shown.take().isEmpty && files.lines.take().isEmpty)
         try files.write(second)
         files.lane.turn()
-        #expect(files.news().isEmpty)
+        #expect(files.shown.take().isEmpty)
         files.lane.turn()
-        #expect(files.news() == [second])
+        #expect(files.shown.take() == [second])
         files.lane.turn()
-        #expect(files.news().isEmpty)
-        #expect(files.said() == ["notice: the certificate of \(files.certificate) is in use"])
+        #expect(files.shown.take().isEmpty)
+        #expect(files.lines.take() == ["notice: the certificate of \(files.certificate) is in use"])
     }
 
     @Test("Files that are no good leave the former certificate in use, and are told once")
@@ -135,15 +98,15 @@ import Testing
         let (first, second) = (try Self.pair(), try Self.pair())
         let files = try Files(first)
         _ = try files.watch()
-        _ = files.news()
+        _ = files.shown.take()
         try files.write(CertificatePair(certificate: second.certificate, key: first.key))
         for _ in 0..<5 { files.lane.turn() }
-        #expect(files.news().isEmpty)
-        let said = files.said()
+        #expect(files.shown.take().isEmpty)
+        let said = files.lines.take()
         #expect(said.count == 1 && said[0].hasSuffix("the former certificate stays in use"))
         try files.write(second)
         for _ in 0..<5 { files.lane.turn() }
-        #expect(files.news() == [second])
+        #expect(files.shown.take() == [second])
     }
 
     @Test("A reload reads at once and says what came of it")
@@ -151,16 +114,16 @@ import Testing
         let (first, second) = (try Self.pair(), try Self.pair())
         let files = try Files(first)
         let watched = try files.watch()
-        _ = files.news()
+        _ = files.shown.take()
         try files.write(second)
         watched.reload()
         files.lane.turn()
-        #expect(files.news() == [second])
+        #expect(files.shown.take() == [second])
         try FileManager.default.removeItem(atPath: files.key)
         watched.reload()
         files.lane.turn()
-        #expect(files.news().isEmpty)
-        #expect(files.said().last?.contains("\(files.key) does not exist") == true)
+        #expect(files.shown.take().isEmpty)
+        #expect(files.lines.take().last?.contains("\(files.key) does not exist") == true)
     }
 
     @Test("At the start files that are no good are refused with file and remedy")
@@ -177,7 +140,7 @@ import Testing
             let files = try Files(CertificatePair(certificate: certificate, key: key))
             let error = #expect(throws: ConfigurationError.self) { try files.watch() }
             #expect(error?.description.contains(words) == true, "\(error?.description ?? "")")
-            #expect(files.news().isEmpty)
+            #expect(files.shown.take().isEmpty)
         }
     }
 
@@ -186,16 +149,17 @@ import Testing
         let old = try Self.pair(at: Self.now - 11 * 365 * 86_400)
         let files = try Files(old)
         let watched = try files.watch()
-        #expect(files.news() == [old])
-        #expect(files.said().last?.contains("chain.pem expired 365 days ago: renew it") == true)
+        #expect(files.shown.take() == [old])
+        #expect(
+            files.lines.take().last?.contains("chain.pem expired 365 days ago: renew it") == true)
         let new = try Self.pair()
         for pair in [new, old] {
             try files.write(pair)
             watched.reload()
             files.lane.turn()
         }
-        #expect(files.news() == [new])
-        #expect(files.said().last?.contains("the former certificate stays in use") == true)
+        #expect(files.shown.take() == [new])
+        #expect(files.lines.take().last?.contains("the former certificate stays in use") == true)
     }
 
     @Test("A certificate without those between it and its authority is shown, with a notice")
@@ -205,8 +169,8 @@ import Testing
             1, cluster: "lab", authority: authority, now: Self.now)
         let files = try Files(node)
         _ = try files.watch()
-        #expect(files.news() == [node])
-        let said = files.said()
+        #expect(files.shown.take() == [node])
+        let said = files.lines.take()
         #expect(said.count == 1 && said[0].contains("give the full chain"))
     }
 }

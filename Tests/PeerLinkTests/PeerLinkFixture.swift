@@ -164,9 +164,19 @@ final class RawPeer {
     /// Dials and introduces itself; the answer is consumed.
     static func dial(_ node: TestNode, as hello: PeerHello) async throws -> RawPeer {
         let peer = try await dial(node.port)
-        try await peer.write(PeerLinkFormat.encode(.hello(hello)))
+        try await peer.greet(hello)
         #expect(try await peer.greeting() == .hello(node.hello))
         return peer
+    }
+
+    func greet(_ hello: PeerHello) async throws {
+        try await write(PeerLinkFormat.encode(.hello(hello)))
+    }
+
+    /// The node's greeting, which must be a refusal.
+    func refusal() async throws -> PeerRefusal {
+        guard case .refusal(let refusal) = try await greeting() else { throw NothingCame() }
+        return refusal
     }
 
     func write(_ bytes: [UInt8]) async throws {

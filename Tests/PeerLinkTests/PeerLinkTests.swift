@@ -30,10 +30,8 @@ import Testing
             for expected in small + large + small {
                 let (hello, bytes) = try await to.frame()
                 #expect(hello == from.hello)
-                guard bytes == expected else {
-                    Issue.record("a frame of \(bytes.count) bytes came out of order")
-                    return
-                }
+                let isExpected = bytes == expected
+                try #require(isExpected, "a frame of \(bytes.count) bytes came out of order")
             }
         }
     }

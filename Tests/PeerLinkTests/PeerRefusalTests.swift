@@ -49,11 +49,8 @@ import Testing
         ]
         for (hello, code, words) in cases {
             let peer = try await RawPeer.dial(node.port)
-            try await peer.write(PeerLinkFormat.encode(.hello(hello)))
-            guard case .refusal(let refusal) = try await peer.greeting() else {
-                Issue.record("\(code) was welcome")
-                continue
-            }
+            try await peer.greet(hello)
+            let refusal = try await peer.refusal()
             #expect(refusal.code == code && refusal.text.contains(words))
             #expect(await peer.rest() == [])
             let (number, text) = try await node.refused()
@@ -72,10 +69,7 @@ import Testing
         ] {
             let peer = try await RawPeer.dial(node.port)
             try await peer.write(bytes)
-            guard case .refusal(let refusal) = try await peer.greeting() else {
-                Issue.record("\(code) was welcome")
-                continue
-            }
+            let refusal = try await peer.refusal()
             #expect(refusal.code == code)
             #expect(try await node.refused().text.contains(refusal.text))
         }
@@ -96,12 +90,8 @@ import Testing
         let node = try makeNode()
         let first = try await RawPeer.dial(node, as: hello(incarnation: 5))
         let second = try await RawPeer.dial(node.port)
-        try await second.write(PeerLinkFormat.encode(.hello(hello(incarnation: 6))))
-        guard case .refusal(let refusal) = try await second.greeting() else {
-            Issue.record("the second process was welcome")
-            return
-        }
-        #expect(refusal.code == .duplicate)
+        try await second.greet(hello(incarnation: 6))
+        #expect(try await second.refusal().code == .duplicate)
         #expect(
             try await node.refused().text.contains(
                 "node 2 is already connected with another data directory"))
@@ -112,7 +102,7 @@ import Testing
         // Its end reaches the node at some time; until then the second one is refused.
         while true {
             let third = try await RawPeer.dial(node.port)
-            try await third.write(PeerLinkFormat.encode(.hello(hello(incarnation: 6))))
+            try await third.greet(hello(incarnation: 6))
             if case .hello = try await third.greeting() { break }
         }
     }
@@ -200,9 +190,8 @@ import Testing
         #expect(try await node.refused().text.contains("2 connections"))
         // The oldest went, the other is still there.
         #expect(await silent.removeFirst().rest() == [])
-        try await silent[0].write(PeerLinkFormat.encode(.hello(hello(3))))
-        guard case .refusal(let refusal) = try await silent[0].greeting() else { return }
-        #expect(refusal.code == .unknownNode)
+        try await silent[0].greet(hello(3))
+        #expect(try await silent[0].refusal().code == .unknownNode)
     }
 
     @Test("A flood from another address does not displace a node that has yet to speak")
@@ -215,7 +204,7 @@ import Testing
         var flood: [RawPeer] = []
         for _ in 0..<3 { flood.append(try await RawPeer.dial(node.port, from: "127.0.0.2")) }
         _ = try await node.refused()
-        try await peer.write(PeerLinkFormat.encode(.hello(hello())))
+        try await peer.greet(hello())
         #expect(try await peer.greeting() == .hello(node.hello))
     }
 
@@ -247,7 +236,7 @@ import Testing
         let node = try makeNode()
         for _ in 0..<5 {
             let peer = try await RawPeer.dial(node.port)
-            try await peer.write(PeerLinkFormat.encode(.hello(hello(7))))
+            try await peer.greet(hello(7))
             _ = await peer.rest()
         }
         node.stop()

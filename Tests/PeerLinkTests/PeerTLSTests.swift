@@ -11,8 +11,10 @@ import Testing
 @Suite(.timeLimit(.minutes(2))) final class PeerTLSTests {
     private let directory: URL
     private let now = Int64(Date.now.timeIntervalSince1970)
+    private let authority: CertificatePair
 
     init() throws {
+        authority = try ClusterCertificates.makeAuthority(cluster: "lab", now: now)
         directory = FileManager.default.temporaryDirectory.appending(
             path: "peer-tls-\(UUID().uuidString)")
         try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
@@ -26,38 +28,33 @@ import Testing
         return file.path
     }
 
-    /// The files of a node.
+    /// The files of a node that trusts our authority, whoever signs its certificate.
     private func files(
-        _ node: NodeNumber, _ authority: CertificatePair, cluster: String = "lab",
-        trusting trusted: CertificatePair? = nil, now: Int64? = nil
+        _ node: NodeNumber, signedBy signer: CertificatePair? = nil, now: Int64? = nil
     ) throws -> PeerTLS {
         let pair = try ClusterCertificates.makeNode(
-            node, cluster: cluster, dnsNames: ["localhost"], addresses: ["127.0.0.1"],
-            authority: authority, now: now ?? self.now)
+            node, cluster: "lab", dnsNames: ["localhost"], addresses: ["127.0.0.1"],
+            authority: signer ?? authority, now: now ?? self.now)
         let name = UUID().uuidString
         return PeerTLS(
-            caFile: try store((trusted ?? authority).certificate, "\(name)-ca.pem"),
+            caFile: try store(authority.certificate, "\(name)-ca.pem"),
             certificateFile: try store(pair.certificate, "\(name).pem"),
             keyFile: try store(pair.key, "\(name)-key.pem"))
     }
 
-    private func makeAuthority(_ cluster: String = "lab") throws -> CertificatePair {
-        try ClusterCertificates.makeAuthority(cluster: cluster, now: now)
+    private func makeAuthority() throws -> CertificatePair {
+        try ClusterCertificates.makeAuthority(cluster: "lab", now: now)
     }
 
     @Test("Nodes with certificates of one authority exchange frames over TLS")
     func works() async throws {
-        let authority = try makeAuthority()
-        let a = try TestNode(1, tls: files(1, authority))
-        let b = try TestNode(2, tls: files(2, authority))
+        let a = try TestNode(1, tls: files(1))
+        let b = try TestNode(2, tls: files(2))
         try await connect([a, b])
         let frames = (0..<2_000).map { [UInt8](repeating: UInt8($0 & 255), count: 1 + $0 * 7) }
         for frame in frames { while !a.link.send(frame, to: 2) { await Task.yield() } }
         for frame in frames {
-            guard try await b.frame().1 == frame else {
-                Issue.record("a frame came out of order")
-                return
-            }
+            try #require(try await b.frame().1 == frame, "a frame came out of order")
         }
         #expect(b.link.send([1], to: 1))
         #expect(try await a.frame().1 == [1])
@@ -65,10 +62,9 @@ import Testing
 
     @Test("A node with a certificate of another authority is refused, and both sides say so")
     func otherAuthority() async throws {
-        let (ours, theirs) = (try makeAuthority(), try makeAuthority())
-        let a = try TestNode(1, tls: files(1, ours))
+        let a = try TestNode(1, tls: files(1))
         // It trusts our authority, so only its own certificate is wrong.
-        let b = try TestNode(2, tls: files(2, theirs, trusting: ours))
+        let b = try TestNode(2, tls: files(2, signedBy: makeAuthority()))
         a.link.setPeers([(2, "127.0.0.1:1")])
         b.link.setPeers([(1, a.address)])
         #expect(try await a.refused().text.contains("the same cluster authority"))
@@ -78,9 +74,8 @@ import Testing
 
     @Test("A node that dials a server of another authority tells it nothing")
     func otherServer() async throws {
-        let (ours, theirs) = (try makeAuthority(), try makeAuthority())
-        let a = try TestNode(1, tls: files(1, ours))
-        let b = try TestNode(2, tls: files(2, theirs, trusting: ours))
+        let a = try TestNode(1, tls: files(1))
+        let b = try TestNode(2, tls: files(2, signedBy: makeAuthority()))
         a.link.setPeers([(2, b.address)])
         let (number, text) = try await a.refused()
         #expect(number == 2 && text.contains("TLS with node 2"))
@@ -88,10 +83,9 @@ import Testing
 
     @Test("A certificate that is not valid any more is refused")
     func expired() async throws {
-        let authority = try makeAuthority()
-        let a = try TestNode(1, tls: files(1, authority))
+        let a = try TestNode(1, tls: files(1))
         let old = now - ClusterCertificates.nodeSeconds - 1
-        let b = try TestNode(2, tls: files(2, authority, now: old))
+        let b = try TestNode(2, tls: files(2, now: old))
         a.link.setPeers([(2, "127.0.0.1:1")])
         b.link.setPeers([(1, a.address)])
         #expect(try await a.refused().text.contains("valid now"))
@@ -99,7 +93,7 @@ import Testing
 
     @Test("A node without TLS and a node with it refuse each other, whoever dials")
     func plain() async throws {
-        let secure = try TestNode(1, tls: files(1, makeAuthority()))
+        let secure = try TestNode(1, tls: files(1))
         let plain = try TestNode(2)
         secure.link.setPeers([(2, "127.0.0.1:1")])
         plain.link.setPeers([(1, secure.address)])
@@ -112,8 +106,7 @@ import Testing
 
     @Test("A client without a certificate is refused")
     func clientWithoutCertificate() async throws {
-        let authority = try makeAuthority()
-        let tls = try files(1, authority)
+        let tls = try files(1)
         let a = try TestNode(1, tls: tls)
         a.link.setPeers([(2, "127.0.0.1:1")])
         var configuration = TLSConfiguration.makeClientConfiguration()
@@ -137,9 +130,8 @@ import Testing
 
     @Test("The certificate of node 3 opens no channel as node 2, nor answers as it")
     func borrowedNumber() async throws {
-        let authority = try makeAuthority()
-        let a = try TestNode(1, tls: files(1, authority))
-        let liar = try TestNode(2, tls: files(3, authority))
+        let a = try TestNode(1, tls: files(1))
+        let liar = try TestNode(2, tls: files(3))
         a.link.setPeers([(2, "127.0.0.1:1")])
         liar.link.setPeers([(1, a.address)])
         let (number, text) = try await a.refused()
@@ -152,8 +144,7 @@ import Testing
 
     @Test("Files that are missing or don't belong together are told at the start")
     func badFiles() throws {
-        let authority = try makeAuthority()
-        let (one, two) = (try files(1, authority), try files(2, authority))
+        let (one, two) = (try files(1), try files(2))
         for tls in [
             PeerTLS(caFile: "/nowhere", certificateFile: one.certificateFile, keyFile: one.keyFile),
             PeerTLS(

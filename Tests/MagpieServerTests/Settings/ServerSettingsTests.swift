@@ -5,18 +5,8 @@ import Testing
 
 @testable import MagpieServer
 
-@Suite struct ServerSettingsTests {
-    /// A file of its own, gone after the test.
-    private final class File {
-        let path = FileManager.default.temporaryDirectory.path + "/magpie-\(UUID()).yaml"
-
-        init(_ text: String) throws { try write(text) }
-        deinit { try? FileManager.default.removeItem(atPath: path) }
-
-        func write(_ text: String) throws {
-            try text.write(toFile: path, atomically: true, encoding: .utf8)
-        }
-    }
+@Suite final class ServerSettingsTests {
+    private let folder = TemporaryFolder()
 
     private func mistakes(of source: ServerSettings.Source) throws -> [String] {
         try #require(throws: ConfigurationError.self) { try source.read() }.mistakes
@@ -26,11 +16,12 @@ import Testing
 
     @Test("Options win over variables, these over the file, and that over the defaults")
     func precedence() throws {
-        let file = try File("data: /f\nmemory: 65\nscrub: 5\norigins: [https://f]\n")
+        let file = try folder.write(
+            "magpie.yaml", "data: /f\nmemory: 65\nscrub: 5\norigins: [https://f]\n")
         let settings = try ServerSettings.Source(
             flags: ["data": ["/o"]],
             environment: ["MAGPIE_DATA": "/v", "MAGPIE_MEMORY": "66", "HOME": "/h"],
-            file: file.path
+            file: file
         ).read()
         let configuration = try settings.configuration()
         #expect(configuration.data == "/o" && configuration.memoryMegabytes == 66)
@@ -38,7 +29,7 @@ import Testing
         #expect(configuration.origins == ["https://f"])
         #expect(settings.origin(of: try setting("data")) == .flag)
         #expect(settings.origin(of: try setting("memory")) == .variable)
-        #expect(settings.origin(of: try setting("scrub")) == .file(file.path, line: 3, column: 1))
+        #expect(settings.origin(of: try setting("scrub")) == .file(file, line: 3, column: 1))
         #expect(settings.origin(of: try setting("presenceTtl")) == .standard)
     }
 
@@ -54,11 +45,12 @@ import Testing
 
     @Test("MAGPIE_CONFIG names the file, and --config another one")
     func fileVariable() throws {
-        let (one, other) = (try File("scrub: 1"), try File("scrub: 2"))
+        let one = try folder.write("one.yaml", "scrub: 1")
+        let other = try folder.write("other.yaml", "scrub: 2")
         var source = ServerSettings.Source(
-            flags: ["data": ["/d"]], environment: ["MAGPIE_CONFIG": one.path])
+            flags: ["data": ["/d"]], environment: ["MAGPIE_CONFIG": one])
         #expect(try source.read().configuration().scrubMegabytes == 1)
-        source.file = other.path
+        source.file = other
         #expect(try source.read().configuration().scrubMegabytes == 2)
     }
 
@@ -88,8 +80,8 @@ import Testing
 
     @Test("Mistakes of all sources are told at once, and whether options are among them")
     func allMistakes() throws {
-        let file = try File("memory: 1")
-        var source = ServerSettings.Source(environment: ["MAGPIE_SCRUB": "-1"], file: file.path)
+        let file = try folder.write("magpie.yaml", "memory: 1")
+        var source = ServerSettings.Source(environment: ["MAGPIE_SCRUB": "-1"], file: file)
         let error = try #require(throws: ConfigurationError.self) { try source.read() }
         #expect(error.mistakes.count == 2 && !error.isUsage)
         source.flags = ["listen": ["8080"]]
@@ -126,8 +118,8 @@ import Testing
             ("listen: 10.0.0.1:443", "10.0.0.1:443", nil),
         ])
     func addresses(text: String, listen: String, plain: String?) throws {
-        let file = try File("data: /d\n" + text)
-        let configuration = try ServerSettings.Source(file: file.path).read().configuration()
+        let file = try folder.write("magpie.yaml", "data: /d\n" + text)
+        let configuration = try ServerSettings.Source(file: file).read().configuration()
         #expect("\(configuration.listen)" == listen)
         #expect(configuration.plainListen.map { "\($0)" } == plain)
     }
@@ -156,17 +148,18 @@ import Testing
             ),
         ])
     func conflicts(text: String, expected: String) throws {
-        let file = try File(text)
-        #expect(try mistakes(of: .init(file: file.path)) == ["\(file.path):\(expected)"])
+        let file = try folder.write("magpie.yaml", text)
+        #expect(try mistakes(of: .init(file: file)) == ["\(file):\(expected)"])
     }
 
     @Test("The log is told what was given and is no default, and of a cluster its name")
     func given() throws {
-        let file = try File(
+        let file = try folder.write(
+            "magpie.yaml",
             "cluster: {name: c, number: 1, nodes: [{number: 1, peer: a:1, url: http://a}]}\n"
                 + "scrub: 4\nmemory: 64")
         #expect(
-            try ServerSettings.Source(file: file.path).read().given == [
+            try ServerSettings.Source(file: file).read().given == [
                 "cluster": "c", "memory": "64",
             ])
     }
@@ -180,11 +173,12 @@ import Testing
 
     @Test("A source that is read again says what changed, and what of it needs a restart")
     func reload() throws {
-        let file = try File("data: /d\nmemory: 64\nlogLevel: info\n")
-        let source = ServerSettings.Source(file: file.path)
+        let file = try folder.write("magpie.yaml", "data: /d\nmemory: 64\nlogLevel: info\n")
+        let source = ServerSettings.Source(file: file)
         let old = try source.read().configuration()
         #expect(try source.read().configuration().changes(from: old) == .init())
-        try file.write("data: /d\nlogLevel: debug\nregistration: closed\nlisten: :1\n")
+        try folder.write(
+            "magpie.yaml", "data: /d\nlogLevel: debug\nregistration: closed\nlisten: :1\n")
         let new = try source.read().configuration()
         #expect(
             new.changes(from: old)
@@ -194,13 +188,13 @@ import Testing
 
     @Test("The printed table has a line for each setting, with its value and source")
     func table() throws {
-        let file = try File("\ndata: /d\n")
-        let settings = try ServerSettings.Source(flags: ["scrub": ["5"]], file: file.path).read()
+        let file = try folder.write("magpie.yaml", "\ndata: /d\n")
+        let settings = try ServerSettings.Source(flags: ["scrub": ["5"]], file: file).read()
         let lines = settings.table.split(separator: "\n").map {
             $0.split(separator: " ", omittingEmptySubsequences: true)
         }
         #expect(lines.count == Setting.all.count)
-        #expect(lines.contains(["data", "/d", "\(file.path):2"]))
+        #expect(lines.contains(["data", "/d", "\(file):2"]))
         #expect(lines.contains(["scrub", "5", "--scrub"]))
         #expect(lines.contains(["publicUrl", "-", "default"]))
         struct Entry: Decodable {
@@ -215,8 +209,8 @@ import Testing
         let given = ServerSettings.Source(
             flags: ["data": ["/d"], "listen": ["[::1]:1"], "rateLimits": ["off"]])
         let settings = try given.read()
-        let file = try File(settings.commentedFile)
-        let again = try ServerSettings.Source(file: file.path).read()
+        let file = try folder.write("magpie.yaml", settings.commentedFile)
+        let again = try ServerSettings.Source(file: file).read()
         #expect(again.given == settings.given && again.given.count == 3)
 
         let examples = settings.commentedFile.split(separator: "\n").map {

@@ -92,15 +92,13 @@ import Testing
 
     @Test("A control group's limit counts, and that of those around it")
     func controlGroups() throws {
-        let root = FileManager.default.temporaryDirectory.path + "/magpie-\(UUID())"
-        defer { try? FileManager.default.removeItem(atPath: root) }
-        try FileManager.default.createDirectory(
-            atPath: root + "/a/b", withIntermediateDirectories: true)
-        #expect(MachineMemory.limit(of: "0::/a/b\n", under: root) == nil)
-        try "max\n".write(toFile: root + "/a/b/memory.max", atomically: true, encoding: .utf8)
-        try "1048576\n".write(toFile: root + "/a/memory.max", atomically: true, encoding: .utf8)
-        #expect(MachineMemory.limit(of: "0::/a/b\n", under: root) == 1_048_576)
-        #expect(MachineMemory.limit(of: "0::/\n", under: root) == nil)
+        let root = TemporaryFolder()
+        try root.write("a/b/cgroup.procs", "")
+        #expect(MachineMemory.limit(of: "0::/a/b\n", under: root.path) == nil)
+        try root.write("a/b/memory.max", "max\n")
+        try root.write("a/memory.max", "1048576\n")
+        #expect(MachineMemory.limit(of: "0::/a/b\n", under: root.path) == 1_048_576)
+        #expect(MachineMemory.limit(of: "0::/\n", under: root.path) == nil)
         #expect(MachineMemory.megabytes > 0)
     }
 }
