@@ -25,22 +25,16 @@ struct ClientConnectionTests {
         options.backoffCap = .milliseconds(5)
         // Only the script breaks a socket, however slow the machine.
         options.connectTimeout = .seconds(3600)
-        let events = EventLog()
+        let events = Mutex<[ClientEvent]>([])
         let connection = ClientConnection(
             addresses: [address], token: "t", options: options, on: group.next(),
             random: SystemRandom()
-        ) { events.add($0) }
+        ) { event in events.withLock { $0.append(event) } }
         connection.start()
         try await body(connection, server)
         try await connection.close().get()
         try await listener.close()
-        return events.all
-    }
-
-    private final class EventLog: Sendable {
-        private let log = Mutex<[ClientEvent]>([])
-        func add(_ event: ClientEvent) { log.withLock { $0.append(event) } }
-        var all: [ClientEvent] { log.withLock { $0 } }
+        return events.withLock { $0 }
     }
 
     @Test("sends are answered in both encodings", arguments: [false, true])

@@ -138,13 +138,10 @@ struct HTTPClientTests {
     @Test("a server that never answers is not waited for")
     func timeout() async throws {
         try await served { client, _ in
-            do {
-                _ = try await client.call(
-                    HTTPCall("GET", "/hang", timeout: .milliseconds(20)))
-                Issue.record("answered")
-            } catch let error as ServiceError {
-                #expect(error.code == .unavailable)
+            let error = await #expect(throws: ServiceError.self) {
+                try await client.call(HTTPCall("GET", "/hang", timeout: .milliseconds(20)))
             }
+            #expect(error?.code == .unavailable)
         }
     }
 
@@ -165,29 +162,21 @@ struct HTTPClientTests {
     func problem() async throws {
         try await served { client, _ in
             let body = SignInRequest(username: "a", password: "b", deviceName: "")
-            do {
-                _ = try await APIClient(client).signIn(body)
-                Issue.record("signed in")
-            } catch let error as ServiceError {
-                #expect(error == ServiceError(.unauthenticated, "no"))
+            await #expect(throws: ServiceError(.unauthenticated, "no")) {
+                try await APIClient(client).signIn(body)
             }
         }
     }
 
     @Test("nobody listening is unavailable, and so is a URL of another kind an argument error")
     func nobody() async throws {
-        do throws(ChatError) {
-            _ = try await ChatClient.signIn(
-                url: "http://127.0.0.1:1", username: "a", password: "b")
-            Issue.record("signed in")
-        } catch {
-            #expect(error.code == "unavailable")
-        }
-        do throws(ChatError) {
-            _ = try await ChatClient.signIn(url: "mailto:a", username: "a", password: "b")
-            Issue.record("signed in")
-        } catch {
-            #expect(error.code == "invalid_argument")
+        for (url, code) in [
+            ("http://127.0.0.1:1", "unavailable"), ("mailto:a", "invalid_argument"),
+        ] {
+            let error = await #expect(throws: ChatError.self) {
+                try await ChatClient.signIn(url: url, username: "a", password: "b")
+            }
+            #expect(error?.code == code)
         }
     }
 }

@@ -70,12 +70,7 @@ struct ServerTrustTests {
         let port = try #require(listener.localAddress?.port)
         let address = try #require(ServerAddress("https://\(host):\(port)/chat/"))
         let client = HTTPClient(address, trust: trust, on: group.next())
-        let result: Result<HTTPReply, any Error>
-        do {
-            result = .success(try await client.call(HTTPCall("GET", "/x")))
-        } catch {
-            result = .failure(error)
-        }
+        let result = await Task { try await client.call(HTTPCall("GET", "/x")) }.result
         try await client.close().get()
         try await listener.close()
         return String(decoding: try result.get().body, as: UTF8.self)
@@ -93,13 +88,11 @@ struct ServerTrustTests {
         let authority = try Authority(names: ["chat.example"], addresses: [])
         let known = try ServerTrust(authorityFile: authority.file)
         for (host, trust) in [("127.0.0.1", ServerTrust.system), ("localhost", known)] {
-            do {
-                _ = try await get(host: host, authority.certificate, trust)
-                Issue.record("\(host): accepted")
-            } catch let error as ServiceError {
-                #expect(error.code == .unavailable)
-                #expect(error.detail.contains("no trusted authority"), "\(error.detail)")
+            let error = try await #require(throws: ServiceError.self, "\(host)") {
+                try await get(host: host, authority.certificate, trust)
             }
+            #expect(error.code == .unavailable)
+            #expect(error.detail.contains("no trusted authority"), "\(error.detail)")
         }
     }
 

@@ -1,4 +1,4 @@
-import Bytes
+import Foundation
 import Secrets
 import Testing
 
@@ -37,10 +37,10 @@ import Testing
             // 2027-01-15 07:00:00, an hour before now, and five years of 365 days after it.
             Array("270115070000Z".utf8), Array("320114080000Z".utf8),
         ] {
-            #expect(Self.contains(der, part), "\(String(decoding: part, as: UTF8.self))")
+            #expect(der.contains(part), "\(String(decoding: part, as: UTF8.self))")
         }
         let ca = try #require(Self.der(authority.certificate))
-        #expect(Self.contains(ca, Array("370112080000Z".utf8)))
+        #expect(ca.contains(Array("370112080000Z".utf8)))
     }
 
     @Test("What a certificate can't say is refused")
@@ -97,17 +97,6 @@ import Testing
     /// The bytes between the lines of a PEM text.
     private static func der(_ pem: String) -> [UInt8]? {
         let body = pem.split(separator: "\n").filter { !$0.hasPrefix("-") }.joined()
-        let text = body.map { character -> Character in
-            switch character {
-            case "+": "-"
-            case "/": "_"
-            default: character
-            }
-        }
-        return Base64URL.decode(String(text.filter { $0 != "=" }))
-    }
-
-    private static func contains(_ bytes: [UInt8], _ part: [UInt8]) -> Bool {
-        bytes.indices.contains { bytes[$0...].starts(with: part) }
+        return Data(base64Encoded: body).map { [UInt8]($0) }
     }
 }

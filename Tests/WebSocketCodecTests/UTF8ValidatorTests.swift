@@ -4,27 +4,8 @@ import Testing
 @testable import WebSocketCodec
 
 struct UTF8ValidatorTests {
-    /// The dumb judge: decode scalar by scalar as the table of RFC 3629 says.
     static func isValid(_ bytes: [UInt8]) -> Bool {
-        var rest = bytes[...]
-        while let lead = rest.popFirst() {
-            let count: Int
-            var value: UInt32
-            switch lead {
-            case 0..<0x80: continue
-            case 0xC0..<0xE0: (count, value) = (1, UInt32(lead & 0x1F))
-            case 0xE0..<0xF0: (count, value) = (2, UInt32(lead & 0x0F))
-            case 0xF0..<0xF8: (count, value) = (3, UInt32(lead & 0x07))
-            default: return false
-            }
-            for _ in 0..<count {
-                guard let next = rest.popFirst(), next & 0xC0 == 0x80 else { return false }
-                value = value << 6 | UInt32(next & 0x3F)
-            }
-            let lowest: UInt32 = [0, 0x80, 0x800, 0x1_0000][count]
-            guard value >= lowest, Unicode.Scalar(value) != nil else { return false }
-        }
-        return true
+        String(validating: bytes, as: UTF8.self) != nil
     }
 
     static func accepts(_ pieces: [[UInt8]]) -> Bool {

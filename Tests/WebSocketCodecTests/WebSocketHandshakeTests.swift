@@ -1,3 +1,4 @@
+import Bytes
 import Testing
 
 @testable import WebSocketCodec
@@ -22,10 +23,7 @@ struct WebSocketHandshakeTests {
             (String(repeating: "a", count: 1000), "291e9a6c66994949b57ba5e650361e98fc36b1ba"),
         ])
     func sha1(message: String, digest: String) {
-        let hex = SHA1.digest([UInt8](message.utf8)).map { byte in
-            (byte < 16 ? "0" : "") + String(byte, radix: 16)
-        }.joined()
-        #expect(hex == digest)
+        #expect(Hex.encode(SHA1.digest([UInt8](message.utf8))) == digest)
     }
 
     @Test("only the base64 of 16 bytes is a key")
