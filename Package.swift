@@ -231,34 +231,40 @@ let package = Package(
                 "Bytes", "Platform", "RaftCore", "RecordLog", "SortedTable", "LSMTree",
                 "Replication", "SearchIndex", "ShardStore",
             ], path: "Tests/Fuzz"),
+        library("TestSupport", ["Bytes", "LSMTree", "Simulation"], path: "Tests/TestSupport"),
         tests(
             "Simulation",
             ["Bytes", "Platform", "ChatModel", "Replication", "Session", "ChatNode"]),
         .target(name: "CAllocationCount", path: "Tests/CAllocationCount"),
-        tests("Platform", ["Bytes", "Simulation"]),
-        tests("RaftCore", ["Bytes"], copies: ["Scenarios"]),
-        tests("ChatModel", ["Bytes"], copies: ["Golden"]),
+        tests("Platform", ["Bytes", "Simulation", "TestSupport"]),
+        tests("RaftCore", ["Bytes", "TestSupport"], copies: ["Scenarios"]),
+        tests("ChatModel", ["Bytes", "TestSupport"], copies: ["Golden"]),
         tests("Secrets", ["Bytes"]),
-        tests("RecordLog", ["Bytes", "Platform", "Simulation"], copies: ["Golden"]),
-        tests("SortedTable", ["Bytes", "Platform"], copies: ["Golden"]),
-        tests("BlobStore", ["Bytes", "Platform", "Simulation"], copies: ["Golden"]),
+        tests("RecordLog", ["Bytes", "Platform", "Simulation", "TestSupport"], copies: ["Golden"]),
+        tests("SortedTable", ["Bytes", "Platform", "TestSupport"], copies: ["Golden"]),
+        tests("BlobStore", ["Bytes", "Platform", "Simulation", "TestSupport"], copies: ["Golden"]),
         tests(
             "LSMTree",
-            ["Bytes", "Platform", "RecordLog", "SortedTable", "Simulation", "CAllocationCount"],
+            [
+                "Bytes", "Platform", "RecordLog", "SortedTable", "Simulation", "CAllocationCount",
+                "TestSupport",
+            ],
             copies: ["Golden"]),
         tests(
-            "Replication", ["Bytes", "Platform", "RaftCore", "RecordLog", "Simulation"],
+            "Replication",
+            ["Bytes", "Platform", "RaftCore", "RecordLog", "Simulation", "TestSupport"],
             copies: ["Golden"]),
         tests(
             "PeerLink",
-            ["Bytes", "Replication", "Secrets", nioCore, nioPosix, nioSSL, logging],
+            ["Bytes", "Replication", "Secrets", "TestSupport", nioCore, nioPosix, nioSSL, logging],
             copies: ["Golden"]),
         tests(
             "ACME",
             [
                 "Bytes", "CCrypto", "Platform", "Secrets", nioCore, nioPosix, nioHTTP1, logging,
             ]),
-        tests("SearchIndex", ["Bytes", "Platform", "Simulation"], copies: ["Golden"]),
+        tests(
+            "SearchIndex", ["Bytes", "Platform", "Simulation", "TestSupport"], copies: ["Golden"]),
         tests("Presence", ["Bytes", "ChatModel"]),
         tests("FanOut", ["Bytes", "ChatModel"]),
         tests("WireProtocol", ["Bytes", "ChatModel"]),
@@ -267,12 +273,13 @@ let package = Package(
             "ShardStore",
             [
                 "Bytes", "Platform", "ChatModel", "RaftCore", "RecordLog", "SortedTable",
-                "Replication", "LSMTree", "Simulation", "Fuzz",
+                "Replication", "LSMTree", "Simulation", "Fuzz", "TestSupport",
             ],
             copies: ["Golden"]),
         tests("ChatSearch", ["ChatModel", "Replication"]),
         tests(
-            "ChatEngine", ["Bytes", "Platform", "ChatModel", "LSMTree", "Simulation"],
+            "ChatEngine",
+            ["Bytes", "Platform", "ChatModel", "LSMTree", "Simulation", "TestSupport"],
             copies: ["Golden"]),
         tests("Session", ["Bytes", "ChatModel", "FanOut"]),
         tests(
@@ -280,7 +287,7 @@ let package = Package(
             [
                 "Bytes", "Platform", "RaftCore", "ChatModel", "ChatEngine", "Secrets", "FanOut",
                 "ChatSearch", "LSMTree", "Replication", "SearchIndex", "Session", "ShardStore",
-                "Simulation",
+                "Simulation", "TestSupport",
             ], copies: ["Golden"]),
         tests(
             "Gateway",
@@ -293,6 +300,7 @@ let package = Package(
             [
                 "Bytes", "Platform", "ChatModel", "ChatEngine", "RaftCore", "RecordLog",
                 "SortedTable", "LSMTree", "Replication", "SearchIndex", "ShardStore", "Simulation",
+                "TestSupport",
             ]),
         tests(
             "MagpieClient",

@@ -1,13 +1,14 @@
 import Bytes
 import Platform
 import Simulation
+import TestSupport
 import Testing
 
 @testable import BlobStore
 
 /// Crashes and corruption: exact bytes or an error, never wrong bytes; what was finished stays.
 @Suite struct BlobStoreCrashTests {
-    private static let seedsMax: UInt64 = ProcessEnvironment.value("MAGPIE_LONG") == nil ? 1 : 8
+    private static let seedsMax: UInt64 = isLong ? 8 : 1
 
     /// Every blob that the store shows is whole, and all of `finished` are there.
     private static func check(

@@ -1,6 +1,7 @@
 import Bytes
 import Platform
 import Simulation
+import TestSupport
 import Testing
 
 @testable import BlobStore
@@ -226,7 +227,7 @@ import Testing
         let path = store.files.path(location.volume)
         try Golden.check("blob-volume.bin", try #require(disk.contents(path)))
         let lines = try BlobDump.lines(try disk.open(path, .read), id: location.volume)
-        try Golden.check("blob-volume.txt", Array((lines.joined(separator: "\n") + "\n").utf8))
+        try Golden.check("blob-volume.txt", lines: lines)
     }
 
     @Test("The store runs on the real disk")

@@ -1,7 +1,7 @@
 import Bytes
 import ChatModel
-import Foundation
 import LSMTree
+import TestSupport
 import Testing
 
 @testable import ChatEngine
@@ -106,14 +106,11 @@ import Testing
 
     @Test("Rows are the bytes of the golden file, and other bytes throw or are another row")
     func golden() throws {
-        let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-        let file = folder.appendingPathComponent("Golden/rows.hex")
-        let lines = try String(contentsOf: file, encoding: .utf8).split(separator: "\n")
+        let lines = try Golden.samples("rows.hex")
         #expect(lines.count == Self.samples.count)
         for (line, sample) in zip(lines, Self.samples) {
-            let parts = line.split(separator: ": ")
-            #expect(String(parts[0]) == sample.name)
-            try check(sample.row, try #require(Hex.decode(parts[1])), sample.name)
+            #expect(line.name == sample.name)
+            try check(sample.row, line.bytes, sample.name)
         }
     }
 

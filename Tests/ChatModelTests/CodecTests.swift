@@ -1,22 +1,7 @@
 import Bytes
 import ChatModel
-import Foundation
+import TestSupport
 import Testing
-
-/// The golden files: bytes that every later release must still read, as lines of `name: hex`.
-enum Golden {
-    static func lines(_ name: String) throws -> [(name: String, bytes: [UInt8])] {
-        let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-        let file = folder.appendingPathComponent("Golden").appendingPathComponent(name)
-        return try String(contentsOf: file, encoding: .utf8).split(separator: "\n").map { line in
-            let parts = line.split(separator: ": ")
-            guard parts.count == 2, let bytes = Hex.decode(parts[1]) else { throw Malformed() }
-            return (String(parts[0]), bytes)
-        }
-    }
-
-    struct Malformed: Error {}
-}
 
 @Suite struct CommandCodecTests {
     @Test("Every command comes back from its bytes")
@@ -28,7 +13,7 @@ enum Golden {
 
     @Test("The bytes are those of the golden file")
     func golden() throws {
-        let lines = try Golden.lines("commands.hex")
+        let lines = try Golden.samples("commands.hex")
         #expect(lines.count == Samples.commands.count)
         for (line, command) in zip(lines, Samples.commands) {
             #expect(CommandCodec.encode(command) == line.bytes, "\(line.name)")
@@ -115,7 +100,7 @@ enum Golden {
 
     @Test("The bytes are those of the golden file")
     func golden() throws {
-        let lines = try Golden.lines("entries.hex")
+        let lines = try Golden.samples("entries.hex")
         #expect(lines.count == Samples.entries.count)
         for (line, stored) in zip(lines, Samples.entries) {
             #expect(

@@ -2,6 +2,7 @@ import Bytes
 import ChatModel
 import RaftCore
 import Replication
+import TestSupport
 import Testing
 
 @testable import ChatNode

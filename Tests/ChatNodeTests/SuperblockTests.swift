@@ -1,6 +1,7 @@
 import Bytes
 import ChatModel
 import Simulation
+import TestSupport
 import Testing
 
 @testable import ChatNode

@@ -1,9 +1,9 @@
 import Bytes
-import Foundation
 import Platform
 import RecordLog
 import Simulation
 import SortedTable
+import TestSupport
 import Testing
 
 @testable import LSMTree
@@ -57,8 +57,7 @@ import Testing
         let bytes = try #require(disk.contents("/t/" + ManifestFormat.name(1)))
         let lines = try ManifestDump.lines(fileSystem: disk, directory: "/t", id: 1)
         try Golden.check("0000000000000001.manifest", bytes)
-        let text = lines.joined(separator: "\n") + "\n"
-        try Golden.check("0000000000000001.txt", Array(text.utf8))
+        try Golden.check("0000000000000001.txt", lines: lines)
     }
 
     @Test("what is written is read")
@@ -145,20 +144,5 @@ import Testing
         tree.close()
         try disk.unlink(Harness.directory + "/CURRENT")
         #expect(throws: TreeError.self) { try Harness.open(disk, options, scheduler) }
-    }
-}
-
-/// Golden files beside the tests.
-enum Golden {
-    /// Compares `bytes` with a golden file. With MAGPIE_REWRITE=1 the file is written instead.
-    static func check(_ name: String, _ bytes: [UInt8]) throws {
-        let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-            .appendingPathComponent("Golden")
-        let url = folder.appendingPathComponent(name)
-        if ProcessInfo.processInfo.environment["MAGPIE_REWRITE"] == "1" {
-            try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
-            try Data(bytes).write(to: url)
-        }
-        #expect([UInt8](try Data(contentsOf: url)) == bytes, "\(name)")
     }
 }

@@ -3,6 +3,7 @@ import Platform
 import Simulation
 import SortedTable
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import LSMTree

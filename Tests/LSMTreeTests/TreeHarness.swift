@@ -1,14 +1,10 @@
 import Bytes
-import Foundation
 import Platform
 import Simulation
 import SortedTable
 import Synchronization
 
 @testable import LSMTree
-
-/// True in the long run: more seeds, every crash point.
-let isLong = ProcessInfo.processInfo.environment["MAGPIE_LONG"] == "1"
 
 /// The tree's dumb twin: a dictionary per keyspace, sorted when asked.
 struct Model: Equatable {

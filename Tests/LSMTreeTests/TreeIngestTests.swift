@@ -2,6 +2,7 @@ import Bytes
 import Platform
 import Simulation
 import SortedTable
+import TestSupport
 import Testing
 
 @testable import LSMTree

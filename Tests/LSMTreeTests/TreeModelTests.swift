@@ -1,6 +1,7 @@
 import Bytes
 import Simulation
 import SortedTable
+import TestSupport
 import Testing
 
 @testable import LSMTree

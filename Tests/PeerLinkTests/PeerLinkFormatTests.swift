@@ -1,6 +1,7 @@
 import Bytes
 import Foundation
 import Replication
+import TestSupport
 import Testing
 
 @testable import PeerLink
@@ -166,19 +167,6 @@ import Testing
 
     private static func dumpFrame(_ bytes: [UInt8]) -> String {
         line("length", bytes[..<4]) + line("checksum", bytes[4..<8]) + line("payload", bytes[8...])
-    }
-}
-
-/// Golden files beside the tests. `MAGPIE_REWRITE=1` writes them anew, for a change of format that
-/// is meant.
-enum Golden {
-    static func check(_ name: String, _ bytes: [UInt8]) throws {
-        let file = URL(filePath: "\(#filePath)").deletingLastPathComponent()
-            .appending(path: "Golden/\(name)")
-        if ProcessInfo.processInfo.environment["MAGPIE_REWRITE"] == "1" {
-            try Data(bytes).write(to: file)
-        }
-        #expect(try [UInt8](Data(contentsOf: file)) == bytes, "\(name) differs from the code's")
     }
 }
 

@@ -1,6 +1,6 @@
 import Bytes
-import Foundation
 import RaftCore
+import TestSupport
 import Testing
 
 /// Whole groups under loss, reordering, duplication, partitions, slow disks and crashes, while
@@ -8,7 +8,6 @@ import Testing
 /// a seed; the rules of Raft are checked at every step, progress at the end.
 @Suite("Random clusters")
 struct RandomClusterTests {
-    static let isLong = ProcessInfo.processInfo.environment["MAGPIE_LONG"] == "1"
     static let seeds: Range<UInt64> = isLong ? 0..<2_000 : 0..<40
 
     @Test("Safety holds under faults and progress returns without them", arguments: [1, 3, 5])

@@ -1,5 +1,6 @@
 import Foundation
 import RaftCore
+import TestSupport
 import Testing
 
 /// Runs the scripts in `Scenarios/`: blocks of commands, a divider, what they print. With
@@ -30,7 +31,7 @@ struct ScenarioTests {
         let text = try String(contentsOf: url, encoding: .utf8)
         var runner = ScriptRunner()
         let actual = runner.run(text)
-        if ProcessInfo.processInfo.environment["MAGPIE_REWRITE"] == "1" {
+        if Golden.isRewriting {
             try actual.write(to: url, atomically: true, encoding: .utf8)
         }
         #expect(actual == text, "\(name): set MAGPIE_REWRITE=1 to rewrite the expectation")

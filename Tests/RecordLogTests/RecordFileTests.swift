@@ -1,6 +1,7 @@
 import Bytes
 import Platform
 import Simulation
+import TestSupport
 import Testing
 
 @testable import RecordLog
@@ -219,7 +220,7 @@ import Testing
         try writer.sync()
         try Golden.check("record-file.bin", try #require(disk.contents("/m")))
         let lines = try RecordDump.lines(try disk.open("/m", .read), id: 7)
-        try Golden.check("record-file.txt", Array((lines.joined(separator: "\n") + "\n").utf8))
+        try Golden.check("record-file.txt", lines: lines)
     }
 
     @Test("Records that find no room are forgotten, and others come in their place")

@@ -1,5 +1,6 @@
 import Platform
 import Simulation
+import TestSupport
 import Testing
 
 @testable import RecordLog
@@ -7,7 +8,7 @@ import Testing
 /// Power goes at every operation of a script that appends, syncs, marks, rotates, releases and
 /// reuses: what is recovered is a prefix that holds everything synced.
 @Suite struct SegmentLogCrashTests {
-    private static let seedsMax: UInt64 = ProcessEnvironment.value("MAGPIE_LONG") == nil ? 1 : 8
+    private static let seedsMax: UInt64 = isLong ? 8 : 1
 
     /// Runs one life: start, script; what was known when it ended.
     private static func live(

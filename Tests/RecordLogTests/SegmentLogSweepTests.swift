@@ -1,14 +1,13 @@
 import Bytes
 import Platform
 import Simulation
+import TestSupport
 import Testing
 
 @testable import RecordLog
 
 /// Every file of a small log is damaged in every way, one at a time.
 @Suite struct SegmentLogSweepTests {
-    private static let isLong = ProcessEnvironment.value("MAGPIE_LONG") != nil
-
     /// A log of some segments, one of them reused, whose last batch lies behind the last mark.
     private struct Swept {
         let world: LogWorld
@@ -72,7 +71,7 @@ import Testing
         var (flips, refused) = (0, 0)
         for path in swept.paths {
             let isLast = path == swept.paths.last
-            let step = Self.isLong ? 1 : isLast ? 13 : 61
+            let step = isLong ? 1 : isLast ? 13 : 61
             for bit in stride(from: 0, to: swept.bytes(path).count * 8, by: step) {
                 let disk = swept.disk.copy()
                 disk.flipBit(path, offset: bit / 8, bit: bit % 8)
@@ -90,7 +89,7 @@ import Testing
         var (cuts, refused) = (0, 0)
         for path in swept.paths {
             let bytes = swept.bytes(path)
-            for length in stride(from: 0, to: bytes.count, by: Self.isLong ? 1 : 11) {
+            for length in stride(from: 0, to: bytes.count, by: isLong ? 1 : 11) {
                 let disk = swept.disk.copy()
                 disk.setContents(path, Array(bytes[..<length]))
                 let isProofless = path == swept.paths.last && length < swept.markEnd

@@ -1,6 +1,7 @@
 import Bytes
 import Platform
 import Simulation
+import TestSupport
 import Testing
 
 @testable import RecordLog
@@ -427,7 +428,7 @@ import Testing
         let bytes = try #require(disk.contents(path)).prefix(Int(log.end.offset))
         try Golden.check("log-segment.bin", Array(bytes))
         let lines = try RecordDump.lines(try disk.open(path, .read), id: log.end.segment)
-        try Golden.check("log-segment.txt", Array((lines.joined(separator: "\n") + "\n").utf8))
+        try Golden.check("log-segment.txt", lines: lines)
     }
 
     @Test("The log runs on the real disk, with files made by a thread")

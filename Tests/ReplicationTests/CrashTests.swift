@@ -1,17 +1,16 @@
 import Bytes
-import Foundation
 import Platform
 import RaftCore
 import RecordLog
 import Replication
 import Simulation
+import TestSupport
 import Testing
 
 /// Power cuts at random operations, life after life on one disk. What came out committed was
 /// acknowledged: it must come out again, with the same index, term and bytes, unless a cut has it.
 @Suite("Crashes")
 struct CrashTests {
-    static let isLong = ProcessInfo.processInfo.environment["MAGPIE_LONG"] == "1"
     static let seeds: Range<UInt64> = isLong ? 0..<3_000 : 0..<60
 
     @Test("Acknowledged entries, terms and votes survive power cuts at random operations")
@@ -33,7 +32,7 @@ struct CrashTests {
         // The first life without a cut tells how many operations there are.
         var whole = CrashRun(seed: 1)
         whole.live(lives: 1, plan: nil)
-        let step = Self.isLong ? 1 : 3
+        let step = isLong ? 1 : 3
         for index in stride(from: 0, to: whole.operations, by: step) {
             var run = CrashRun(seed: 1)
             run.live(

@@ -1,7 +1,7 @@
 import Bytes
-import Foundation
 import RaftCore
 import RecordLog
+import TestSupport
 import Testing
 
 @testable import Replication
@@ -54,13 +54,8 @@ struct RaftLogFormatTests {
 
     @Test("The bytes are those of the golden file")
     func theBytesAreThoseOfTheGoldenFile() throws {
-        let url = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-            .appendingPathComponent("Golden/raft-log.txt")
         let text = samples.map { "\($0.name), type \($0.type): \(Hex.encode($0.bytes))\n" }.joined()
-        if ProcessInfo.processInfo.environment["MAGPIE_REWRITE"] == "1" {
-            try text.write(to: url, atomically: true, encoding: .utf8)
-        }
-        #expect(try String(contentsOf: url, encoding: .utf8) == text)
+        try Golden.check("raft-log.txt", Array(text.utf8))
     }
 
     @Test("What is written is read again")

@@ -1,6 +1,6 @@
 import Bytes
-import Foundation
 import RaftCore
+import TestSupport
 import Testing
 
 @testable import Replication
@@ -53,15 +53,10 @@ struct RaftMessageFormatTests {
 
     @Test("The bytes are those of the golden file")
     func golden() throws {
-        let url = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-            .appendingPathComponent("Golden/raft-messages.txt")
         let text = zip(Self.bodies, Self.messages).map { body, item in
             "\(body.name): \(Hex.encode(Self.encode([item])))\n"
         }.joined()
-        if ProcessInfo.processInfo.environment["MAGPIE_REWRITE"] == "1" {
-            try text.write(to: url, atomically: true, encoding: .utf8)
-        }
-        #expect(try String(contentsOf: url, encoding: .utf8) == text)
+        try Golden.check("raft-messages.txt", Array(text.utf8))
     }
 
     @Test("The worked example of the page is right")

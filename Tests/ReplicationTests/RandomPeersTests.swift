@@ -1,15 +1,14 @@
 import Bytes
-import Foundation
 import RaftCore
 import Replication
 import Simulation
+import TestSupport
 import Testing
 
 /// Three replicators through cuts of power and network, releases of the log and snapshots, drawn
 /// from a seed: what any of them called decided stays decided, and in the end all have it.
 @Suite("Replicators with peers, at random")
 struct RandomPeersTests {
-    static let isLong = ProcessInfo.processInfo.environment["MAGPIE_LONG"] == "1"
     static let seeds: Range<UInt64> = isLong ? 0..<1_000 : 0..<40
 
     private struct Totals {

@@ -1,6 +1,7 @@
 import Bytes
 import Platform
 import Simulation
+import TestSupport
 import Testing
 
 @testable import SearchIndex

@@ -1,5 +1,6 @@
 import Bytes
 import Simulation
+import TestSupport
 import Testing
 
 @testable import SearchIndex

@@ -1,16 +1,14 @@
 import Bytes
-import Foundation
 import LSMTree
 import Platform
 import RaftCore
 import RecordLog
 import Replication
 import Simulation
+import TestSupport
 import Testing
 
 @testable import ShardStore
-
-private let isLong = ProcessInfo.processInfo.environment["MAGPIE_LONG"] == "1"
 
 /// Power cuts through log and tree together (invariant I12): what is recovered is the state after a
 /// prefix of each shard's commands that holds every acknowledged one, whole batches only.

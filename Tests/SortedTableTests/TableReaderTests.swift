@@ -1,6 +1,7 @@
 import Bytes
 import Platform
 import SortedTable
+import TestSupport
 import Testing
 
 @Suite("A table")
