@@ -241,7 +241,7 @@ let package = Package(
         tests("ChatModel", ["Bytes", "TestSupport"], copies: ["Golden"]),
         tests("Secrets", ["Bytes"]),
         tests("RecordLog", ["Bytes", "Platform", "Simulation", "TestSupport"], copies: ["Golden"]),
-        tests("SortedTable", ["Bytes", "Platform", "TestSupport"], copies: ["Golden"]),
+        tests("SortedTable", ["Bytes", "Platform", "TestSupport", "Fuzz"], copies: ["Golden"]),
         tests("BlobStore", ["Bytes", "Platform", "Simulation", "TestSupport"], copies: ["Golden"]),
         tests(
             "LSMTree",
@@ -264,7 +264,8 @@ let package = Package(
                 "Bytes", "CCrypto", "Platform", "Secrets", nioCore, nioPosix, nioHTTP1, logging,
             ]),
         tests(
-            "SearchIndex", ["Bytes", "Platform", "Simulation", "TestSupport"], copies: ["Golden"]),
+            "SearchIndex", ["Bytes", "Platform", "Simulation", "TestSupport", "Fuzz"],
+            copies: ["Golden"]),
         tests("Presence", ["Bytes", "ChatModel"]),
         tests("FanOut", ["Bytes", "ChatModel"]),
         tests("WireProtocol", ["Bytes", "ChatModel"]),

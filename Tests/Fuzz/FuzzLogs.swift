@@ -13,14 +13,14 @@ enum FuzzLogs {
         var payload: [UInt8]
     }
 
-    /// Seals records behind each other from `start` on.
-    private static func seal(_ records: [Record], id: UInt64, from start: Int = 0) -> [UInt8] {
+    /// Seals records behind each other.
+    private static func seal(_ records: [Record], id: UInt64) -> [UInt8] {
         var bytes: [UInt8] = []
         for record in records {
             record.payload.withUnsafeBytes { raw in
                 RecordFormat.append(
                     type: record.type, payload: raw, mark: record.mark, id: id,
-                    offset: UInt64(start + bytes.count), to: &bytes)
+                    offset: UInt64(bytes.count), to: &bytes)
             }
         }
         return bytes
@@ -90,7 +90,7 @@ enum FuzzLogs {
                 bytes[input.below(bytes.count)] ^= 1 << (input.byte() % 8)
             }
             bytes += [UInt8](repeating: 0, count: max(0, 4096 - bytes.count))
-            disk["log/" + name(number)] = bytes
+            disk["log/\(Hex.encode(word: number)).log"] = bytes
         }
         guard let first = start(disk) else { return .refused }
         guard let second = start(disk) else {
@@ -137,10 +137,6 @@ enum FuzzLogs {
         } catch {
             return nil
         }
-    }
-
-    private static func name(_ number: UInt64) -> String {
-        Hex.encode(withUnsafeBytes(of: number.bigEndian) { [UInt8]($0) }) + ".log"
     }
 
     // MARK: Seeds

@@ -3,7 +3,7 @@ import Platform
 import SearchIndex
 
 /// The search index: its files, and the texts that go into it and come to it.
-enum FuzzSearch {
+package enum FuzzSearch {
     private static let tokenVersion = TokenVersion(tokenizer: 1, unicode: 0x0F_0000)
     private static let directory = "/index"
     private static let fileID: UInt64 = 1
@@ -60,7 +60,7 @@ enum FuzzSearch {
     // MARK: Segments
 
     static func segment(_ input: [UInt8]) -> FuzzTarget.Outcome {
-        guard let bytes = sealedSegment(input),
+        guard let bytes = sealedSegment(input, fileID: fileID),
             let reader = try? SegmentReader.open(
                 file: MemoryFile("segment", bytes), fileID: fileID)
         else { return .refused }
@@ -100,7 +100,7 @@ enum FuzzSearch {
     }
 
     /// The bytes with right checksums; nil when the footer's numbers allow none.
-    private static func sealedSegment(_ input: [UInt8]) -> [UInt8]? {
+    package static func sealedSegment(_ input: [UInt8], fileID: UInt64) -> [UInt8]? {
         var bytes = input
         let footer = bytes.count - 160
         guard footer >= 0 else { return nil }
@@ -110,12 +110,13 @@ enum FuzzSearch {
         for piece in 0..<pieces {
             let range = (piece * 65_536)..<min(body, (piece + 1) * 65_536)
             let seed = Checksum.seed(file: fileID, offset: UInt64(range.lowerBound))
-            put(Checksum.xxh3(Array(bytes[range]), seed: seed), &bytes, body + piece * 8)
+            bytes.put(Checksum.xxh3(Array(bytes[range]), seed: seed), at: body + piece * 8)
         }
         let tableSeed = Checksum.seed(file: fileID, offset: UInt64(body))
-        put(Checksum.xxh3(Array(bytes[body..<footer]), seed: tableSeed), &bytes, footer + 136)
+        bytes.put(Checksum.xxh3(Array(bytes[body..<footer]), seed: tableSeed), at: footer + 136)
         let seed = Checksum.seed(file: fileID, offset: UInt64(footer))
-        put(Checksum.xxh3(Array(bytes[footer..<(footer + 144)]), seed: seed), &bytes, footer + 144)
+        bytes.put(
+            Checksum.xxh3(Array(bytes[footer..<(footer + 144)]), seed: seed), at: footer + 144)
         return bytes
     }
 
@@ -123,17 +124,11 @@ enum FuzzSearch {
         bytes[at..<(at + 8)].reversed().reduce(0) { $0 << 8 | UInt64($1) }
     }
 
-    private static func put(_ value: UInt64, _ bytes: inout [UInt8], _ at: Int) {
-        for index in 0..<8 {
-            bytes[at + index] = UInt8(truncatingIfNeeded: value >> UInt64(index * 8))
-        }
-    }
-
     static var segmentSeeds: [[UInt8]] {
         [texts, Array(texts.prefix(3))].map { texts in
             let file = MemoryFile("segment", [])
             _ = try? builder(texts).write(to: file, fileID: fileID, tokens: tokenVersion)
-            return file.contents
+            return file.bytes
         }
     }
 
@@ -154,7 +149,8 @@ enum FuzzSearch {
         }
     }
 
-    private static func sealed(_ body: [UInt8], _ seed: UInt64) -> [UInt8] {
+    /// `body` followed by its checksum, as in a manifest or a list of the dead.
+    package static func sealed(_ body: [UInt8], _ seed: UInt64) -> [UInt8] {
         var writer = ByteWriter()
         writer.write(raw: body)
         writer.write(fixed: Checksum.xxh3(body, seed: seed))

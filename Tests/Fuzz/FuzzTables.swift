@@ -57,7 +57,7 @@ enum FuzzTables {
             let reader = try TableReader.open(
                 file: file, fileID: fileID, cache: BlockCache(budgetBytes: 0))
             return Base(
-                bytes: file.contents, blocks: try reader.layout().blocks, keys: keys)
+                bytes: file.bytes, blocks: try reader.layout().blocks, keys: keys)
         } catch {
             return nil
         }
@@ -167,7 +167,7 @@ enum FuzzTables {
     private static func seal(_ payload: Range<Int>, _ bytes: inout [UInt8]) {
         let seed = Checksum.seed(file: fileID, offset: UInt64(payload.lowerBound))
         let sum = Checksum.xxh3(Array(bytes[payload.lowerBound...payload.upperBound]), seed: seed)
-        put(sum, at: payload.upperBound + 1, &bytes)
+        bytes.put(sum, at: payload.upperBound + 1)
     }
 
     private static func sealFooter(_ bytes: inout [UInt8]) {
@@ -179,16 +179,8 @@ enum FuzzTables {
         writer.write(fixed: fileID)
         bytes.replaceSubrange((offset + 36)..<(offset + 52), with: writer.bytes)
         let seed = Checksum.seed(file: fileID, offset: UInt64(offset))
-        put(
-            Checksum.xxh3(Array(bytes[offset..<(offset + 52)]), seed: seed), at: offset + 52,
-            &bytes)
-        put(TableFormat.magic, at: offset + 60, &bytes)
-    }
-
-    private static func put(_ value: UInt64, at offset: Int, _ bytes: inout [UInt8]) {
-        for index in 0..<8 {
-            bytes[offset + index] = UInt8(truncatingIfNeeded: value >> UInt64(8 * index))
-        }
+        bytes.put(Checksum.xxh3(Array(bytes[offset..<(offset + 52)]), seed: seed), at: offset + 52)
+        bytes.put(TableFormat.magic, at: offset + 60)
     }
 
     /// Changes the length in the handle that leads to a block, wherever it stands, and seals what

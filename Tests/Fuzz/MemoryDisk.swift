@@ -5,22 +5,18 @@ import Synchronization
 final class MemoryDisk: FileSystem {
     private let files: Mutex<[String: MemoryFile]>
 
-    init() {
-        files = Mutex([:])
-    }
-
-    private init(_ files: [String: MemoryFile]) {
+    init(_ files: [String: MemoryFile] = [:]) {
         self.files = Mutex(files)
     }
 
     /// A second disk with the same contents.
     func copy() -> MemoryDisk {
-        MemoryDisk(files.withLock { $0.mapValues { MemoryFile($0.path, $0.contents) } })
+        MemoryDisk(files.withLock { $0.mapValues { MemoryFile($0.path, $0.bytes) } })
     }
 
     /// The bytes of a file; nil when there is none.
     subscript(path: String) -> [UInt8]? {
-        get { files.withLock { $0[path] }?.contents }
+        get { files.withLock { $0[path] }?.bytes }
         set {
             files.withLock { $0[path] = newValue.map { MemoryFile(path, $0) } }
         }
@@ -81,59 +77,6 @@ final class MemoryDisk: FileSystem {
     }
 
     func freeBytes(_ path: String) throws(DiskError) -> UInt64 { 1 << 40 }
-}
-
-/// A file in memory.
-final class MemoryFile: File {
-    let path: String
-    private let bytes: Mutex<[UInt8]>
-
-    init(_ path: String, _ bytes: [UInt8]) {
-        self.path = path
-        self.bytes = Mutex(bytes)
-    }
-
-    var contents: [UInt8] { bytes.withLock { $0 } }
-
-    func size() throws(DiskError) -> UInt64 { UInt64(bytes.withLock { $0.count }) }
-
-    func read(
-        into target: UnsafeMutableRawBufferPointer, at offset: UInt64
-    ) throws(DiskError) -> Int {
-        bytes.withLock { bytes in
-            guard offset < UInt64(bytes.count) else { return 0 }
-            let count = min(target.count, bytes.count - Int(offset))
-            bytes.withUnsafeBytes { raw in
-                target.copyMemory(
-                    from: UnsafeRawBufferPointer(rebasing: raw[Int(offset)..<(Int(offset) + count)])
-                )
-            }
-            return count
-        }
-    }
-
-    func write(_ source: UnsafeRawBufferPointer, at offset: UInt64) throws(DiskError) {
-        bytes.withLock { bytes in
-            let end = Int(offset) + source.count
-            if bytes.count < end {
-                bytes.append(contentsOf: repeatElement(0, count: end - bytes.count))
-            }
-            bytes.replaceSubrange(Int(offset)..<end, with: source)
-        }
-    }
-
-    func sync() throws(DiskError) {}
-
-    func preallocate(_ size: UInt64) throws(DiskError) { try truncate(size) }
-
-    func truncate(_ size: UInt64) throws(DiskError) {
-        bytes.withLock { bytes in
-            let zeros = max(0, Int(size) - bytes.count)
-            bytes = Array(bytes.prefix(Int(size))) + repeatElement(0, count: zeros)
-        }
-    }
-
-    func close() {}
 }
 
 /// All lanes in one queue, which runs when it is told to.

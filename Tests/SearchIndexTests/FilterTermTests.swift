@@ -1,4 +1,5 @@
 import Bytes
+import Fuzz
 import TestSupport
 import Testing
 

@@ -1,4 +1,5 @@
 import Bytes
+import Fuzz
 
 @testable import SearchIndex
 
@@ -117,34 +118,7 @@ enum Segments {
     /// Makes checksums right again after bytes were changed; nil when the footer's numbers allow
     /// no checksums.
     static func seal(_ changed: [UInt8], fileID: UInt64 = 7) -> [UInt8]? {
-        var bytes = changed
-        let footerOffset = bytes.count - SegmentFooter.bytes
-        guard footerOffset >= 0 else { return nil }
-        func word(_ at: Int) -> UInt64 {
-            (0..<8).reduce(0) { $0 | UInt64(bytes[footerOffset + at + $1]) << UInt64($1 * 8) }
-        }
-        func put(_ value: UInt64, at offset: Int) {
-            for index in 0..<8 {
-                bytes[offset + index] = UInt8(truncatingIfNeeded: value >> UInt64(index * 8))
-            }
-        }
-        let body = Int(clamping: word(56))
-        guard body <= footerOffset else { return nil }
-        let pieces = (body + SegmentFormat.pieceBytes - 1) / SegmentFormat.pieceBytes
-        guard footerOffset - body == pieces * 8 else { return nil }
-        for piece in 0..<pieces {
-            let start = piece * SegmentFormat.pieceBytes
-            let end = min(body, start + SegmentFormat.pieceBytes)
-            let seed = Checksum.seed(file: fileID, offset: UInt64(start))
-            put(Checksum.xxh3(Array(bytes[start..<end]), seed: seed), at: body + piece * 8)
-        }
-        let tableSeed = Checksum.seed(file: fileID, offset: UInt64(body))
-        let table = Checksum.xxh3(Array(bytes[body..<footerOffset]), seed: tableSeed)
-        put(table, at: footerOffset + 136)
-        let seed = Checksum.seed(file: fileID, offset: UInt64(footerOffset))
-        let footer = Array(bytes[footerOffset..<(footerOffset + 144)])
-        put(Checksum.xxh3(footer, seed: seed), at: footerOffset + 144)
-        return bytes
+        FuzzSearch.sealedSegment(changed, fileID: fileID)
     }
 }
 

@@ -1,4 +1,5 @@
 import Bytes
+import Fuzz
 import TestSupport
 import Testing
 
@@ -82,10 +83,7 @@ struct SearchFormatTests {
                 default: if body.count > 1 { body.removeLast() }
                 }
             }
-            var writer = ByteWriter()
-            writer.write(raw: body)
-            writer.write(fixed: Checksum.xxh3(body, seed: seed(body.count + 8)))
-            return writer.bytes
+            return FuzzSearch.sealed(body, seed(body.count + 8))
         }
         for _ in 0..<300 {
             let list = change(DeadFormat.encode(dead, segment: 1, version: 2)) { _ in

@@ -1,4 +1,5 @@
 import Bytes
+import Fuzz
 import Platform
 import Simulation
 import TestSupport
@@ -205,11 +206,8 @@ struct SearchStoreTests {
         // Version 1 had entries of 48 bytes.
         var old = Array(manifest[..<(48 + cursor.count + 48)])
         old[8] = 1
-        var writer = ByteWriter()
-        writer.write(raw: old)
         let seed = Checksum.seed(file: 0, offset: UInt64(old.count + 8))
-        writer.write(fixed: Checksum.xxh3(old, seed: seed))
-        files.setContents("/index/MANIFEST", writer.bytes)
+        files.setContents("/index/MANIFEST", FuzzSearch.sealed(old, seed))
         let expected = SearchError.otherFormat(file: "/index/MANIFEST", version: 1)
         #expect(throws: expected) { _ = try Self.open(files) }
         try SearchStore.discard(files: files, directory: "/index")

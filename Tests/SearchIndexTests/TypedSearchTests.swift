@@ -1,3 +1,4 @@
+import Fuzz
 import TestSupport
 import Testing
 

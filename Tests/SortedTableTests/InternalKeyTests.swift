@@ -1,4 +1,5 @@
 import Bytes
+import Fuzz
 import SortedTable
 import Testing
 

@@ -1,4 +1,5 @@
 import Bytes
+import Fuzz
 import Platform
 import SortedTable
 import TestSupport
@@ -166,9 +167,7 @@ struct TableCorruptionTests {
             }
             let seed = Checksum.seed(file: 7, offset: UInt64(start))
             let sum = Checksum.xxh3([UInt8](bytes[start...end]), seed: seed)
-            for byte in 0..<8 {
-                bytes[end + 1 + byte] = UInt8(truncatingIfNeeded: sum >> UInt64(8 * byte))
-            }
+            bytes.put(sum, at: end + 1)
             file.bytes = bytes
             touchAll(file, model)
         }

@@ -1,4 +1,5 @@
 import Bytes
+import Fuzz
 import Platform
 import SortedTable
 import TestSupport

@@ -1,4 +1,5 @@
 import Bytes
+import Fuzz
 import Platform
 import SortedTable
 import TestSupport
@@ -244,18 +245,18 @@ struct TableReaderTests {
         let model = maker.table(rows: 50, style: 1)
         let failing = MemoryFile()
         failing.fail(writes: true)
-        #expect(throws: TableError.disk(DiskError(.noSpace, "pwrite", "table.sst"))) {
+        #expect(throws: TableError.disk(DiskError(.noSpace, "pwrite", "memory"))) {
             try model.write(to: failing)
         }
         failing.fail(sync: true)
-        #expect(throws: TableError.disk(DiskError(.inputOutput, "fdatasync", "table.sst"))) {
+        #expect(throws: TableError.disk(DiskError(.inputOutput, "fdatasync", "memory"))) {
             try model.write(to: failing)
         }
         let file = MemoryFile()
         _ = try model.write(to: file)
         let reader = try TableReader.open(file: file, fileID: 7, cache: BlockCache(budgetBytes: 0))
         file.fail(reads: true)
-        #expect(throws: TableError.disk(DiskError(.inputOutput, "pread", "table.sst"))) {
+        #expect(throws: TableError.disk(DiskError(.inputOutput, "pread", "memory"))) {
             try reader.allRows()
         }
     }

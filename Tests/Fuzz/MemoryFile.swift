@@ -1,8 +1,8 @@
-import Platform
+package import Platform
 import Synchronization
 
 /// A file in memory, for tests that change its bytes.
-final class MemoryFile: File {
+package final class MemoryFile: File {
     private struct State {
         var bytes: [UInt8] = []
         var reads = 0
@@ -11,22 +11,26 @@ final class MemoryFile: File {
         var failsSync = false
     }
 
-    let path: String
+    package let path: String
     private let state = Mutex(State())
 
-    init(_ path: String = "table.sst", _ bytes: [UInt8] = []) {
+    /// `path` only names the file in errors.
+    package init(_ path: String = "memory", _ bytes: [UInt8] = []) {
         self.path = path
         state.withLock { $0.bytes = bytes }
     }
 
-    var bytes: [UInt8] {
+    /// The contents; access is not counted and never fails.
+    package var bytes: [UInt8] {
         get { state.withLock { $0.bytes } }
         set { state.withLock { $0.bytes = newValue } }
     }
 
-    var reads: Int { state.withLock { $0.reads } }
+    /// Calls of `read` so far.
+    package var reads: Int { state.withLock { $0.reads } }
 
-    func fail(writes: Bool = false, reads: Bool = false, sync: Bool = false) {
+    /// From now on exactly these operations fail.
+    package func fail(writes: Bool = false, reads: Bool = false, sync: Bool = false) {
         state.withLock {
             $0.failsWrites = writes
             $0.failsReads = reads
@@ -34,9 +38,10 @@ final class MemoryFile: File {
         }
     }
 
-    func size() throws(DiskError) -> UInt64 { UInt64(bytes.count) }
+    package func size() throws(DiskError) -> UInt64 { UInt64(bytes.count) }
 
-    func read(into target: UnsafeMutableRawBufferPointer, at offset: UInt64) throws(DiskError)
+    package func read(into target: UnsafeMutableRawBufferPointer, at offset: UInt64)
+        throws(DiskError)
         -> Int
     {
         let got: Int? = state.withLock { state in
@@ -55,7 +60,7 @@ final class MemoryFile: File {
         return got
     }
 
-    func write(_ source: UnsafeRawBufferPointer, at offset: UInt64) throws(DiskError) {
+    package func write(_ source: UnsafeRawBufferPointer, at offset: UInt64) throws(DiskError) {
         let isDone = state.withLock { state in
             if state.failsWrites { return false }
             let end = Int(offset) + source.count
@@ -68,15 +73,18 @@ final class MemoryFile: File {
         if !isDone { throw DiskError(.noSpace, "pwrite", path) }
     }
 
-    func sync() throws(DiskError) {
+    package func sync() throws(DiskError) {
         if state.withLock({ $0.failsSync }) { throw DiskError(.inputOutput, "fdatasync", path) }
     }
 
-    func preallocate(_ size: UInt64) throws(DiskError) {}
+    package func preallocate(_ size: UInt64) throws(DiskError) { try truncate(size) }
 
-    func truncate(_ size: UInt64) throws(DiskError) {
-        state.withLock { $0.bytes = [UInt8]($0.bytes.prefix(Int(size))) }
+    package func truncate(_ size: UInt64) throws(DiskError) {
+        state.withLock { state in
+            let zeros = max(0, Int(size) - state.bytes.count)
+            state.bytes = Array(state.bytes.prefix(Int(size))) + repeatElement(0, count: zeros)
+        }
     }
 
-    func close() {}
+    package func close() {}
 }
