@@ -13,7 +13,7 @@ import Testing
     private final class Stage {
         let files = SimulatedFileSystem(seed: 1)
         let scheduler = SimulatedScheduler(seed: 1)
-        let failures = FailureBox()
+        let failures = Recorded<TreeError>()
         let tree: Tree
         var model = Model(3)
         private var cuts = 0
@@ -173,7 +173,7 @@ import Testing
         options.compactionBytesPerSecond = generator.next() % 2 == 0 ? 0 : 5000
         let files = SimulatedFileSystem(seed: UInt64(seed))
         let scheduler = SimulatedScheduler(seed: UInt64(seed))
-        let failures = FailureBox()
+        let failures = Recorded<TreeError>()
         let tree = try Harness.open(files, options, scheduler, failures: failures)
         var model = Model(3)
         var snapshots: [(Snapshot, Model)] = []

@@ -2,6 +2,7 @@ import Bytes
 import Platform
 import Simulation
 import SortedTable
+import TestSupport
 
 @testable import LSMTree
 
@@ -86,11 +87,11 @@ struct IngestRun {
     let fileSystem: SimulatedFileSystem
     let scheduler: SimulatedScheduler
     let options: TreeOptions
-    let failures = FailureBox()
+    let failures = Recorded<TreeError>()
     var generator: SplitMix64
     var machine: SimulatedMachine
     var tree: Tree
-    var installed = InstalledBox()
+    var installed = Recorded<[UInt8]>()
     var open: OpenIngest?
     var installs = 0
     var ingestErrors: [TreeError] = []
@@ -248,7 +249,7 @@ struct IngestRun {
         open = nil
         machine = scheduler.group()
         tree = try Harness.open(fileSystem, options, machine, failures: failures)
-        installed = InstalledBox()
+        installed = Recorded<[UInt8]>()
         changes = []
         base = tree.installedState.map { cutModels[Harness.number($0)] } ?? Model(3)
     }

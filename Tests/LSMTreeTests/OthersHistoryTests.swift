@@ -2,6 +2,7 @@ import Bytes
 import Platform
 import Simulation
 import SortedTable
+import TestSupport
 import Testing
 
 @testable import LSMTree
@@ -13,8 +14,8 @@ import Testing
     private struct Stage {
         let files: SimulatedFileSystem
         let scheduler = SimulatedScheduler(seed: 5)
-        let failures = FailureBox()
-        let installed = InstalledBox()
+        let failures = Recorded<TreeError>()
+        let installed = Recorded<[UInt8]>()
         let tree: Tree
 
         init(_ files: SimulatedFileSystem, _ change: (inout TreeOptions) -> Void = { _ in }) throws

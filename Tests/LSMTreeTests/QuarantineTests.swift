@@ -13,7 +13,7 @@ import Testing
     private final class Stage {
         let files = SimulatedFileSystem(seed: 8)
         var scheduler = SimulatedScheduler(seed: 8)
-        let (failures, damages) = (FailureBox(), FailureBox())
+        let (failures, damages) = (Recorded<TreeError>(), Recorded<TreeError>())
         let options: TreeOptions
         var tree: Tree
         var model = Model(3)

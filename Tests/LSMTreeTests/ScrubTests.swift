@@ -97,7 +97,7 @@ import Testing
     private func find(_ stage: Stage, _ path: String, _ role: String, _ offset: Int) throws {
         let files = stage.files.copy()
         let scheduler = SimulatedScheduler(seed: 1)
-        let (failures, damages) = (FailureBox(), FailureBox())
+        let (failures, damages) = (Recorded<TreeError>(), Recorded<TreeError>())
         let tree = try Harness.open(
             files, stage.options, scheduler, failures: failures, damages: damages)
         defer { tree.close() }

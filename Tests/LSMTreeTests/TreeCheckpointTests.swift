@@ -2,7 +2,6 @@ import Bytes
 import Platform
 import Simulation
 import SortedTable
-import Synchronization
 import TestSupport
 import Testing
 
@@ -22,7 +21,7 @@ import Testing
         let box = run.checkpoint("/data/copy")
         run.write(40)
         run.scheduler.runUntilIdle()
-        let made = try #require(try box.value?.get())
+        let made = try #require(try box.last?.get())
         #expect(made.state == Harness.state(0) && made.tables > 0)
         // The original compacts everything away, and is gone at last.
         for keyspace in Harness.keyspaces { run.tree?.requestCompaction(keyspace.keyspace) }
@@ -52,10 +51,10 @@ import Testing
         let second = run.checkpoint("/data/copy")
         let own = run.checkpoint(Harness.directory)
         run.scheduler.runUntilIdle()
-        #expect(try first.value?.get().tables == 0)
+        #expect(try first.last?.get().tables == 0)
         for box in [second, own] {
-            guard case .failure(.disk(let error)) = box.value else {
-                Issue.record("\(String(describing: box.value))")
+            guard case .failure(.disk(let error)) = box.last else {
+                Issue.record("\(String(describing: box.last))")
                 continue
             }
             #expect(error.reason == .exists)
@@ -63,7 +62,7 @@ import Testing
         #expect(try run.difference(run.openCopy("/data/copy"), Model(3)) == nil)
         let late = run.checkpoint("/data/late")
         run.tree?.close()
-        #expect(late.value == nil || (try? late.value?.get()) == nil)
+        #expect(late.last == nil || (try? late.last?.get()) == nil)
     }
 
     @Test("a disk that fails in the middle leaves nothing of it, and the next one succeeds")
@@ -77,14 +76,14 @@ import Testing
             run.files.inject(DiskFault([operation], .noSpace, on: "/data/copy", .once))
             let box = run.checkpoint("/data/copy")
             run.scheduler.runUntilIdle()
-            guard case .failure = box.value else {
+            guard case .failure = box.last else {
                 Issue.record("\(operation) failed, the checkpoint did not")
                 continue
             }
             #expect(!run.files.paths.contains { $0.contains("copy/") }, "\(operation)")
             let again = run.checkpoint("/data/copy")
             run.scheduler.runUntilIdle()
-            #expect((try? again.value?.get().tables) ?? 0 > 0, "\(operation)")
+            #expect((try? again.last?.get().tables) ?? 0 > 0, "\(operation)")
             #expect(run.failures.all == [], "\(operation)")
         }
     }
@@ -113,30 +112,16 @@ import Testing
     }
 }
 
-/// What a checkpoint answered.
-private final class CheckpointBox: Sendable {
-    private let result = Mutex<Result<Checkpoint, TreeError>?>(nil)
-    var value: Result<Checkpoint, TreeError>? { result.withLock { $0 } }
-    func set(_ value: Result<Checkpoint, TreeError>) { result.withLock { $0 = value } }
-}
-
-/// Directories.
-private final class NameBox: Sendable {
-    private let names = Mutex<[String]>([])
-    var all: [String] { names.withLock { $0 } }
-    func add(_ name: String) { names.withLock { $0.append(name) } }
-}
-
 /// A tree with merges in slices, and checkpoints of it.
 private final class VerbRun {
     let seed: UInt64
     let files: SimulatedFileSystem
     let scheduler: SimulatedScheduler
     let machine: SimulatedMachine
-    let failures = FailureBox()
-    let installed = InstalledBox()
+    let failures = Recorded<TreeError>()
+    let installed = Recorded<[UInt8]>()
     /// Directories of checkpoints that were announced.
-    let announced = NameBox()
+    let announced = Recorded<String>()
     var generator: SplitMix64
     var options: TreeOptions
     var tree: Tree?
@@ -184,9 +169,9 @@ private final class VerbRun {
         cutModels.append(model)
     }
 
-    func checkpoint(_ directory: String) -> CheckpointBox {
-        let box = CheckpointBox()
-        tree?.checkpoint(to: directory) { box.set($0) }
+    func checkpoint(_ directory: String) -> Recorded<Result<Checkpoint, TreeError>> {
+        let box = Recorded<Result<Checkpoint, TreeError>>()
+        tree?.checkpoint(to: directory) { box.add($0) }
         return box
     }
 

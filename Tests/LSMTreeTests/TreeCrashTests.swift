@@ -86,7 +86,7 @@ import Testing
     ) throws {
         let fileSystem = SimulatedFileSystem(seed: 1)
         let scheduler = SimulatedScheduler(seed: 1)
-        let failures = FailureBox()
+        let failures = Recorded<TreeError>()
         var generator = SplitMix64(seed: 5)
         let options = Harness.options(&generator)
         let tree = try Harness.open(fileSystem, options, scheduler, failures: failures)
@@ -96,7 +96,7 @@ import Testing
             tree.apply(batch)
             model.apply(batch)
         }
-        let installed = InstalledBox()
+        let installed = Recorded<[UInt8]>()
         fileSystem.inject(DiskFault([operation], reason, on: ".sst", .always))
         tree.cut(state: [7]) { installed.add($0) }
         scheduler.advance(by: .seconds(5))
@@ -165,8 +165,8 @@ import Testing
 private struct CrashScript {
     let seed: UInt64
     let fileSystem: SimulatedFileSystem
-    let failures = FailureBox()
-    let installed = InstalledBox()
+    let failures = Recorded<TreeError>()
+    let installed = Recorded<[UInt8]>()
 
     init(seed: UInt64) {
         self.seed = seed
@@ -233,7 +233,7 @@ private struct CrashScript {
         var generator = SplitMix64(seed: seed &* 77 &+ 5)
         let options = Harness.options(&generator)
         let scheduler = SimulatedScheduler(seed: seed)
-        let failures = FailureBox()
+        let failures = Recorded<TreeError>()
         let tree: Tree
         do {
             tree = try Harness.open(fileSystem, options, scheduler, failures: failures)
@@ -329,7 +329,7 @@ final class FaultTrigger: Sendable {
     private let index: Int
     private let reason: DiskError.Reason
     private let only: DiskOperation?
-    private let hit: OperationBox = OperationBox()
+    private let hit = Recorded<DiskOperation>()
 
     init(
         fileSystem: SimulatedFileSystem, index: Int, reason: DiskError.Reason,
@@ -341,12 +341,12 @@ final class FaultTrigger: Sendable {
         self.reason = reason
     }
 
-    var operation: DiskOperation? { hit.value }
+    var operation: DiskOperation? { hit.last }
 
     func look(_ event: DiskEvent) {
         guard event.index == index, event.operation.isChange else { return }
         if let only, event.operation != only { return }
-        hit.value = event.operation
+        hit.add(event.operation)
         fileSystem.inject(DiskFault([event.operation], reason, on: event.path, .once))
     }
 }

@@ -2,7 +2,7 @@ import Bytes
 import Platform
 import Simulation
 import SortedTable
-import Synchronization
+import TestSupport
 
 @testable import LSMTree
 
@@ -57,21 +57,6 @@ struct Row: Equatable, CustomStringConvertible {
     var description: String { "\(Hex.encode(key))=\(Hex.encode(value.prefix(12)))" }
 }
 
-/// What went wrong in the background of a tree.
-final class FailureBox: Sendable {
-    private let errors = Mutex<[TreeError]>([])
-    var all: [TreeError] { errors.withLock { $0 } }
-    func add(_ error: TreeError) { errors.withLock { $0.append(error) } }
-    func clear() { errors.withLock { $0 = [] } }
-}
-
-/// States of cuts whose installation was announced.
-final class InstalledBox: Sendable {
-    private let states = Mutex<[[UInt8]]>([])
-    var all: [[UInt8]] { states.withLock { $0 } }
-    func add(_ state: [UInt8]) { states.withLock { $0.append(state) } }
-}
-
 /// A tree on a simulated disk, with random batches to feed it.
 enum Harness {
     static let messages = Keyspace(rawValue: 1)
@@ -106,7 +91,7 @@ enum Harness {
 
     static func open(
         _ fileSystem: SimulatedFileSystem, _ options: TreeOptions, _ scheduler: any Scheduler,
-        failures: FailureBox = FailureBox(), damages: FailureBox = FailureBox()
+        failures: Recorded<TreeError> = Recorded(), damages: Recorded<TreeError> = Recorded()
     ) throws -> Tree {
         try Tree.open(
             fileSystem: fileSystem, directory: directory, options: options, scheduler: scheduler,

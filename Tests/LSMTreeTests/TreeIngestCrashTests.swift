@@ -43,7 +43,7 @@ import Testing
             let ingest = try tree.beginIngest(ranges: [KeyRange(lower: [1], upper: [2])])
             try ingest.add(Harness.heads, packed: [1, 1, 1, 77])
             try ingest.seal()
-            let installed = InstalledBox()
+            let installed = Recorded<[UInt8]>()
             tree.install(ingest, state: [2], memtableState: [1]) { installed.add($0) }
             scheduler.runUntilIdle()
             #expect(installed.all == [[2]])

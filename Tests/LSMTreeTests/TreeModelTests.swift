@@ -22,7 +22,7 @@ private struct ModelRun {
     let fileSystem: SimulatedFileSystem
     let scheduler: SimulatedScheduler
     let options: TreeOptions
-    let failures = FailureBox()
+    let failures = Recorded<TreeError>()
     let seed: UInt64
     var tree: Tree
     var model = Model(3)

@@ -211,7 +211,7 @@ struct SweptTree {
     /// which file is damaged, are recorded.
     func look(_ copy: SimulatedFileSystem, damaged: String?, _ comment: String) -> Outcome {
         let scheduler = SimulatedScheduler(seed: 1)
-        let failures = FailureBox()
+        let failures = Recorded<TreeError>()
         do {
             let tree = try Harness.open(copy, options, scheduler, failures: failures)
             defer { tree.close() }

@@ -3,7 +3,7 @@ import RaftCore
 import RecordLog
 import Replication
 import Simulation
-import Synchronization
+import TestSupport
 
 /// A replicator on a simulated disk, with its owner's part played by the test.
 final class TestNode {
@@ -13,7 +13,8 @@ final class TestNode {
     let scheduler: SimulatedScheduler
     let lane: any Lane
     let replicator: Replicator
-    private let mail: Mail
+    /// The owner's queue of completions.
+    private let mail = Recorded<LogCompletion>()
     /// Everything committed since the start.
     private(set) var committed: [CommittedEntry] = []
     private(set) var roleChanges: [(group: GroupID, change: RoleChange)] = []
@@ -26,11 +27,6 @@ final class TestNode {
     /// A group whose entries are not applied: they stay live and in memory.
     var heldGroup: GroupID?
 
-    /// The owner's queue of completions.
-    private final class Mail: Sendable {
-        let waiting = Mutex<[LogCompletion]>([])
-    }
-
     init(
         _ disk: SimulatedFileSystem, groups: [GroupStart], seed: UInt64 = 1,
         segmentBytes: Int = 1 << 16, adjust: (inout ReplicatorOptions) -> Void = { _ in }
@@ -38,15 +34,13 @@ final class TestNode {
         self.disk = disk
         scheduler = SimulatedScheduler(seed: seed)
         lane = scheduler.lane("log")
-        let mail = Mail()
-        self.mail = mail
         var options = ReplicatorOptions()
         options.log = SegmentLogOptions(segmentBytes: segmentBytes)
         adjust(&options)
         replicator = try Replicator.open(
             disk, Self.directory, groups: groups, options: options, lane: lane,
             fileLane: scheduler.lane("files"),
-            complete: { completion in mail.waiting.withLock { $0.append(completion) } })
+            complete: mail.add)
     }
 
     /// Gives the replicator a turn: takes what is decided and starts the log's next turn.
@@ -76,10 +70,7 @@ final class TestNode {
     @discardableResult
     func work() -> Bool {
         scheduler.runUntilIdle()
-        let waiting = mail.waiting.withLock { waiting in
-            defer { waiting = [] }
-            return waiting
-        }
+        let waiting = mail.take()
         for completion in waiting { replicator.completed(completion) }
         return !waiting.isEmpty
     }

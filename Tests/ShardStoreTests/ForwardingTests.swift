@@ -5,6 +5,7 @@ import RaftCore
 import Replication
 import Simulation
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import ShardStore
@@ -18,12 +19,12 @@ struct ForwardingTests {
             let take: @Sendable (PeerEvent) -> Void
         }
 
-        private let frames = Mutex<[(node: NodeNumber, frame: PeerFrame)]>([])
+        let frames = Recorded<(node: NodeNumber, frame: PeerFrame)>()
         private let consumer = Mutex<Consumer?>(nil)
 
         func send(_ frame: [UInt8], to node: NodeNumber) -> Bool {
             guard let frame = try? PeerFrame.decode(frame) else { return false }
-            frames.withLock { $0.append((node, frame)) }
+            frames.add((node, frame))
             return true
         }
 
@@ -39,13 +40,6 @@ struct ForwardingTests {
         func setPeers(_ peers: [(node: NodeNumber, address: String)]) {}
 
         func stop() {}
-
-        func take() -> [(node: NodeNumber, frame: PeerFrame)] {
-            frames.withLock { frames in
-                defer { frames = [] }
-                return frames
-            }
-        }
     }
 
     private final class Bench {
@@ -112,7 +106,7 @@ struct ForwardingTests {
 
         /// The commands that went out since the last call: the node, the request, the text.
         func sent() -> [(node: NodeNumber, request: UInt64, texts: [String])] {
-            wire.take().compactMap { node, frame in
+            wire.frames.take().compactMap { node, frame in
                 guard case .propose(let batch) = frame else { return nil }
                 return (
                     node, batch.request, batch.commands.map { String(decoding: $0, as: UTF8.self) }
@@ -167,13 +161,13 @@ struct ForwardingTests {
         let bench = try Bench(votes: [1])
         #expect(bench.store.replicator.isLeading(Bench.shard))
         func outcome(request: UInt64, window: UInt64, epoch: UInt64) -> PeerFrame? {
-            _ = bench.wire.take()
+            _ = bench.wire.frames.take()
             bench.receive(
                 .propose(
                     .init(
                         request: request, window: window, shard: Bench.shard, epoch: epoch,
                         commands: [Self.command])), from: 2)
-            return bench.wire.take().first?.frame
+            return bench.wire.frames.take().first?.frame
         }
         #expect(outcome(request: 1, window: 1, epoch: 0) == .proposed(request: 1, .notLeader))
         #expect(outcome(request: 2, window: 1, epoch: 1) == .proposed(request: 2, .notLeader))
@@ -188,13 +182,14 @@ struct ForwardingTests {
     func unreadable() throws {
         let bench = try Bench(votes: [1])
         func outcome(_ request: UInt64, _ commands: [[UInt8]]) -> PeerFrame.ForwardOutcome? {
-            _ = bench.wire.take()
+            _ = bench.wire.frames.take()
             bench.receive(
                 .propose(
                     .init(
                         request: request, window: request, shard: Bench.shard, epoch: 1,
                         commands: commands)), from: 2)
-            guard case .proposed(request, let outcome) = bench.wire.take().first?.frame else {
+            guard case .proposed(request, let outcome) = bench.wire.frames.take().first?.frame
+            else {
                 return nil
             }
             return outcome
@@ -235,13 +230,13 @@ struct ForwardingTests {
             [Proposal(shard: Bench.shard, command: [1], answer: { _ in })], deadline: 1_000)
         let isParked = loop.forwarding.park(waiting, of: Bench.shard)
         #expect(isParked)
-        _ = bench.wire.take()
+        _ = bench.wire.frames.take()
         bench.receive(
             .propose(
                 .init(
                     request: 1, window: 1, shard: Bench.shard, epoch: 1, commands: [Self.command])),
             from: 2)
-        guard case .proposed(request: 1, .accepted)? = bench.wire.take().first?.frame else {
+        guard case .proposed(request: 1, .accepted)? = bench.wire.frames.take().first?.frame else {
             Issue.record("the other node's batch is refused")
             return
         }

@@ -6,7 +6,7 @@ import RaftCore
 import RecordLog
 import Replication
 import Simulation
-import Synchronization
+import TestSupport
 
 @testable import ShardStore
 
@@ -145,7 +145,7 @@ final class StoreNode {
     let scheduler: SimulatedScheduler
     let machine: SimulatedMachine
     let numbers = NumberMachine()
-    private let failed = Failures()
+    private let failed = Recorded<StoreFailure>()
     private var isStarted = false
 
     /// Opens the store; it starts with the first ``settle()``.
@@ -177,10 +177,10 @@ final class StoreNode {
         store = try ShardStore(
             fileSystem: disk, directory: "/data", clock: scheduler.clock, scheduler: machine,
             options: options, shards: shards, isOwn: isOwn,
-            failed: { [failed] failure in failed.all.withLock { $0.append(failure) } })
+            failed: failed.add)
     }
 
-    var failures: [StoreFailure] { failed.all.withLock { $0 } }
+    var failures: [StoreFailure] { failed.all }
 
     func start() throws {
         if isStarted { return }
@@ -205,9 +205,4 @@ final class StoreNode {
         try start()
         scheduler.runUntilIdle()
     }
-}
-
-/// What went wrong on a store's lanes.
-private final class Failures: Sendable {
-    let all = Mutex<[StoreFailure]>([])
 }

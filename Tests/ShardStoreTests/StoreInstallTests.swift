@@ -5,7 +5,7 @@ import Platform
 import RaftCore
 import Replication
 import Simulation
-import Synchronization
+import TestSupport
 import Testing
 
 @testable import ShardStore
@@ -84,15 +84,10 @@ import Testing
 
     /// Gives a snapshot's rows to the apply lane; what that answers.
     private static func install(_ ingest: TreeIngest, _ node: StoreNode) -> Bool? {
-        let answer = Answered()
-        node.store.applyBox.putCompletion(
-            .install(snapshot, ingest) { taken in answer.isTaken.withLock { $0 = taken } })
+        let answer = Recorded<Bool>()
+        node.store.applyBox.putCompletion(.install(snapshot, ingest) { answer.add($0) })
         node.scheduler.runUntilIdle()
-        return answer.isTaken.withLock { $0 }
-    }
-
-    private final class Answered: Sendable {
-        let isTaken = Mutex<Bool?>(nil)
+        return answer.last
     }
 
     /// What a life of the script was told.
@@ -101,7 +96,6 @@ import Testing
         var isInstalled = false
         /// Entries of shard 1 that were applied and those a cut has.
         var applied: LogIndex = 0
-        var operations = 0
     }
 
     /// A follower with old rows, a cut behind some of them, and undecided entries gets a snapshot.

@@ -5,18 +5,13 @@ import RaftCore
 import RecordLog
 import Replication
 import Simulation
-import Synchronization
+import TestSupport
 import Testing
 
 @testable import ShardStore
 
 /// What a store does as a whole: copies, room that comes back, and how much it takes.
 @Suite struct StoreVerbTests {
-    private final class Box: Sendable {
-        private let result = Mutex<Result<Checkpoint, TreeError>?>(nil)
-        var value: Result<Checkpoint, TreeError>? { result.withLock { $0 } }
-        func set(_ value: Result<Checkpoint, TreeError>) { result.withLock { $0 = value } }
-    }
 
     /// A store whose owner has committed entries from nowhere.
     private static func open(
@@ -97,15 +92,15 @@ import Testing
         }
         let expected = try StoreModel.read(node.store.tree)
         let positions = StoreNode.shards.compactMap { node.store.position(of: $0.shard) }
-        let box = Box()
-        node.store.checkpoint(to: "/data/copy") { box.set($0) }
+        let box = Recorded<Result<Checkpoint, TreeError>>()
+        node.store.checkpoint(to: "/data/copy") { box.add($0) }
         // Writes go on meanwhile.
         for _ in 0..<20 {
             _ = node.propose(ShardID(number % 3), number)
             number += 1
             try node.settle()
         }
-        let made = try #require(try box.value?.get())
+        let made = try #require(try box.last?.get())
         #expect(try CutStateFormat.decode(made.state ?? []) == positions)
         let copy = try Self.open(
             disk, node.scheduler, directory: "/data/copy", isCheckpoint: true)

@@ -2,6 +2,7 @@ import Bytes
 import Platform
 import Simulation
 import SortedTable
+import TestSupport
 
 @testable import LSMTree
 
@@ -65,12 +66,12 @@ struct MetaRun {
     private let forgetsRangeDeletes: Bool
     private let fileSystem: SimulatedFileSystem
     private let scheduler: SimulatedScheduler
-    private let failures = FailureBox()
+    private let failures = Recorded<TreeError>()
     private var machine: SimulatedMachine
     private var tree: Tree
     private var life = 0
     private var changes: [Change] = []
-    private var installed = InstalledBox()
+    private var installed = Recorded<[UInt8]>()
     private var snapshots: [Snapshot?] = Array(repeating: nil, count: MetaOperation.slots)
     private var cursors: [MetaCursor?] = Array(repeating: nil, count: MetaOperation.slots)
     private var ingests: [OpenIngest?] = Array(repeating: nil, count: MetaOperation.slots)
@@ -335,7 +336,7 @@ struct MetaRun {
         // While the disk is down: what the old life lets go of removes no file.
         forgetSlots()
         machine.kill()
-        failures.clear()
+        failures.take()
         counts.crashes += 1
         fileSystem.restart()
         try start(again: again, seed: plan.seed)
@@ -345,7 +346,7 @@ struct MetaRun {
     /// does not have.
     private mutating func start(again: Int?, seed: UInt64) throws {
         life += 1
-        installed = InstalledBox()
+        installed = Recorded<[UInt8]>()
         if let again {
             fileSystem.plan(
                 CrashPlan(
@@ -357,7 +358,7 @@ struct MetaRun {
             if !fileSystem.isDown { fileSystem.crash(seed: seed &+ 2) }
             half?.close()
             machine.kill()
-            failures.clear()
+            failures.take()
             counts.crashes += 1
             fileSystem.restart()
         }
