@@ -55,8 +55,7 @@ import Testing
                     }
                     isDone = true
                 } catch {}
-                disk.crash(seed: seed &+ UInt64(index))
-                disk.restart()
+                disk.powerCycle(seed: seed &+ UInt64(index))
                 // Power goes again, in the start or just after.
                 disk.plan(
                     CrashPlan(
@@ -69,8 +68,7 @@ import Testing
                 } catch let error as BlobError {
                     guard case .disk = error else { throw error }
                 }
-                disk.crash(seed: seed)
-                disk.restart()
+                disk.powerCycle(seed: seed)
                 let store = try BlobWorld.open(disk, options: Self.options)
                 try Self.check(
                     store, finished: finished, among: numbers + [100, 103], comment + ", again")
@@ -169,8 +167,7 @@ import Testing
             let second = try BlobWorld.open(disk, options: Self.options)
             let shown = second.hashes
             #expect(shown.count == 3)
-            disk.crash(seed: seed)
-            disk.restart()
+            disk.powerCycle(seed: seed)
             let third = try BlobWorld.open(disk, options: Self.options)
             #expect(third.hashes == shown && third.damage.isEmpty, "seed \(seed)")
             for hash in shown { try third.verify(hash) }

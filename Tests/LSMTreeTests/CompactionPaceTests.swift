@@ -160,7 +160,7 @@ import Testing
         #expect(!stage.tree.isQuiet)
         let listed = stage.tree.statistics.keyspaces.flatMap(\.levels).reduce(0) { $0 + $1.tables }
         stage.tree.close()
-        #expect(stage.files.paths.filter { $0.hasSuffix(".sst") }.count == listed)
+        #expect(stage.files.paths(ending: ".sst").count == listed)
     }
 
     @Test(

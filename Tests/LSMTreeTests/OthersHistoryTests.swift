@@ -70,8 +70,7 @@ import Testing
                 stage.cut(1)
                 stage.scheduler.runUntilIdle()
                 let isAnnounced = !stage.installed.all.isEmpty
-                if !files.isDown { files.crash(seed: seed) }
-                files.restart()
+                files.powerCycle(seed: seed)
                 let again = try Stage(files)
                 let isThere = again.tree.installedState != nil
                 #expect(isThere || !isAnnounced, "operation \(index), seed \(seed)")
@@ -91,9 +90,7 @@ import Testing
                 stage.put(UInt8(number), 9)
                 stage.cut(number)
                 while stage.installed.all.count < number { stage.scheduler.step() }
-                let copy = files.copy()
-                copy.crash(seed: seed)
-                copy.restart()
+                let copy = files.crashedCopy(seed: seed)
                 let again = try Stage(copy)
                 #expect(again.tree.installedState == Harness.state(number), "seed \(seed)")
                 #expect(try again.get(UInt8(number)) == [9], "seed \(seed)")
@@ -193,9 +190,7 @@ import Testing
                 #expect(stage.installed.all[announced - 1] == Harness.state(announced))
             }
             if announced == 0 { continue }
-            let copy = files.copy()
-            copy.crash(seed: UInt64(failing))
-            copy.restart()
+            let copy = files.crashedCopy(seed: UInt64(failing))
             let again = try Stage(copy)
             let state = try #require(again.tree.installedState.map(Harness.number))
             #expect(state >= announced)

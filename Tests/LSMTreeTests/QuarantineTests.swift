@@ -30,7 +30,7 @@ import Testing
             model.apply(batch)
         }
 
-        var tables: [String] { files.paths.filter { $0.hasSuffix(".sst") } }
+        var tables: [String] { files.paths(ending: ".sst") }
 
         /// Flips a bit of a table's first block, if it has none yet.
         func damage(_ path: String) {

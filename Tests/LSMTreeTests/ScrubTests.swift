@@ -49,7 +49,7 @@ import Testing
     }
 
     private func tables(_ files: SimulatedFileSystem) -> [String] {
-        files.paths.filter { $0.hasSuffix(".sst") }
+        files.paths(ending: ".sst")
     }
 
     /// The blocks of a table, and its footer, as spans of the file.

@@ -9,9 +9,6 @@ import Testing
 
 /// Second trees by hard link.
 @Suite struct TreeCheckpointTests {
-    /// Every operation in the long run, a sample in the short one.
-    private static let stride = isLong ? 1 : 23
-
     @Test("a checkpoint is the tree at its newest cut, and both go their ways")
     func apart() throws {
         let run = VerbRun(seed: 4)
@@ -96,18 +93,12 @@ import Testing
         clean.play()
         let count = clean.files.operationCount
         #expect(count > 300 && clean.announced.all.count > 2)
-        var index = script % Self.stride
-        while index < count {
-            for moment in isLong ? CrashPlan.Moment.allCases : [.allCases[index % 3]] {
-                let plan = CrashPlan(
-                    index: index, moment: moment, seed: UInt64(index * 37 + script))
-                let run = VerbRun(seed: UInt64(script))
-                run.files.plan(plan)
-                run.play()
-                if !run.files.isDown { run.files.crash(seed: plan.seed) }
-                try run.checkAfterCrash("script \(script), \(plan)")
-            }
-            index += Self.stride
+        for plan in CrashPlan.sweep(count, from: script, step: 23, seed: { $0 * 37 + script }) {
+            let run = VerbRun(seed: UInt64(script))
+            run.files.plan(plan)
+            run.play()
+            if !run.files.isDown { run.files.crash(seed: plan.seed) }
+            try run.checkAfterCrash("script \(script), \(plan)")
         }
     }
 }

@@ -20,29 +20,16 @@ import Testing
         let clean = try CrashScript(seed: UInt64(script)).run(plan: nil)
         let count = clean.operations
         #expect(count > 200, "the script is long enough to mean something")
-        var index = script % Self.stride
-        var crashes = 0
-        defer { Trust.report(crashes, "simulated crashes") }
-        while index < count {
-            let all = CrashPlan.Moment.allCases
-            for moment in isLong ? all : [all[index % all.count]] {
-                let plan = CrashPlan(
-                    index: index, moment: moment, seed: UInt64(index * 31 + script))
-                try CrashScript(seed: UInt64(script)).check(plan)
-                crashes += 1
-            }
-            index += Self.stride
-        }
+        let plans = CrashPlan.sweep(count, from: script, step: Self.stride) { $0 * 31 + script }
+        for plan in plans { try CrashScript(seed: UInt64(script)).check(plan) }
+        Trust.report(plans.count, "simulated crashes")
     }
 
     @Test("an error at any operation surfaces, and what was announced stays")
     func errorsEverywhere() throws {
         let count = try CrashScript(seed: 77).run(plan: nil).operations
-        var index = 0
-        var surfaced = 0
-        while index < count {
-            if try CrashScript(seed: 77).checkError(at: index, .inputOutput) { surfaced += 1 }
-            index += Self.stride
+        let surfaced = try Swift.stride(from: 0, to: count, by: Self.stride).count { index in
+            try CrashScript(seed: 77).checkError(at: index, .inputOutput)
         }
         #expect(surfaced > 0)
     }
@@ -66,11 +53,8 @@ import Testing
     @Test("a disk without room for any one operation is waited out, a failed sync never")
     func noSpaceEverywhere() throws {
         let count = try CrashScript(seed: 78).run(plan: nil).operations
-        var index = 0
-        var waits = 0
-        while index < count {
-            if try CrashScript(seed: 78).checkNoSpace(at: index) { waits += 1 }
-            index += Self.stride
+        let waits = try Swift.stride(from: 0, to: count, by: Self.stride).count { index in
+            try CrashScript(seed: 78).checkNoSpace(at: index)
         }
         #expect(waits > 0)
     }
@@ -127,7 +111,7 @@ import Testing
         tree.cut(state: [1]) { _ in }
         scheduler.runUntilIdle()
         tree.close()
-        let tables = fileSystem.paths.filter { $0.hasSuffix(".sst") }
+        let tables = fileSystem.paths(ending: ".sst")
         #expect(!tables.isEmpty)
         var refused = 0
         for path in tables {
@@ -224,8 +208,7 @@ private struct CrashScript {
     /// Crashes at the plan, restarts, and compares with the cut that the tree says it is at.
     func check(_ plan: CrashPlan) throws {
         let outcome = try run(plan: plan)
-        if !fileSystem.isDown { fileSystem.crash(seed: plan.seed) }
-        fileSystem.restart()
+        fileSystem.powerCycle(seed: plan.seed)
         try checkContent(outcome, "seed \(seed), \(plan)")
     }
 

@@ -2,6 +2,7 @@ import Bytes
 import Platform
 import Simulation
 import SortedTable
+import TestSupport
 import Testing
 
 @testable import LSMTree
@@ -17,12 +18,7 @@ import Testing
     private static let text: [UInt8] = (0..<24).map { UInt8(truncatingIfNeeded: 0x9D &* $0 &+ 7) }
 
     private static func holders(_ files: SimulatedFileSystem) -> [String] {
-        files.paths.filter { path in
-            guard path.hasSuffix(".sst"), let bytes = files.contents(path) else { return false }
-            return bytes.indices.contains { start in
-                bytes[start] == text[0] && bytes[start...].prefix(text.count).elementsEqual(text)
-            }
-        }
+        files.paths(holding: text).filter { $0.hasSuffix(".sst") }
     }
 
     private static func key(_ row: Int) -> [UInt8] { [1, UInt8(row >> 8), UInt8(row & 255)] }

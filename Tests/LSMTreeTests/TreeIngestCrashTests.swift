@@ -17,18 +17,14 @@ import Testing
         let clean = try Script(seed: UInt64(seed)).run(plan: nil)
         #expect(clean.installs > 3, "seed \(seed)")
         #expect(clean.operations > 200, "seed \(seed)")
-        var index = seed % Self.stride
-        while index < clean.operations {
-            let all = CrashPlan.Moment.allCases
-            for moment in isLong ? all : [all[index % all.count]] {
-                let plan = CrashPlan(index: index, moment: moment, seed: UInt64(index * 31 + seed))
-                let script = Script(seed: UInt64(seed))
-                let outcome = try script.run(plan: plan)
-                if !script.fileSystem.isDown { script.fileSystem.crash(seed: plan.seed) }
-                script.fileSystem.restart()
-                try script.check(outcome, "seed \(seed), \(plan)")
-            }
-            index += Self.stride
+        let plans = CrashPlan.sweep(clean.operations, from: seed, step: Self.stride) {
+            $0 * 31 + seed
+        }
+        for plan in plans {
+            let script = Script(seed: UInt64(seed))
+            let outcome = try script.run(plan: plan)
+            script.fileSystem.powerCycle(seed: plan.seed)
+            try script.check(outcome, "seed \(seed), \(plan)")
         }
     }
 
@@ -59,8 +55,7 @@ import Testing
     @Test("an error at any operation surfaces, and what was announced stays")
     func errorsEverywhere() throws {
         let count = try Script(seed: 5).run(plan: nil).operations
-        var index = 0
-        while index < count {
+        for index in Swift.stride(from: 0, to: count, by: Self.stride) {
             let script = Script(seed: 5)
             let trigger = FaultTrigger(
                 fileSystem: script.fileSystem, index: index, reason: .inputOutput)
@@ -75,7 +70,6 @@ import Testing
             script.fileSystem.kill()
             script.fileSystem.restart()
             try script.check(outcome, comment)
-            index += Self.stride
         }
     }
 }
@@ -132,7 +126,7 @@ private struct Script {
         #expect(difference == nil, "\(comment)")
         // Nothing of an ingest that was under way is left.
         let listed = run.tree.statistics.keyspaces.flatMap(\.levels).reduce(0) { $0 + $1.tables }
-        let names = fileSystem.paths.filter { $0.hasSuffix(".sst") }
+        let names = fileSystem.paths(ending: ".sst")
         #expect(names.count == listed, "\(comment)")
         // It also goes on from there.
         run.cutModels = outcome.cutModels

@@ -67,7 +67,7 @@ import Testing
     /// Nothing is left of ingests that were dropped.
     private func checkFiles(_ run: IngestRun) {
         let listed = run.tree.statistics.keyspaces.flatMap(\.levels).reduce(0) { $0 + $1.tables }
-        let names = run.fileSystem.paths.filter { $0.hasSuffix(".sst") }
+        let names = run.fileSystem.paths(ending: ".sst")
         #expect(names.count == listed, "seed \(run.seed)")
     }
 

@@ -6,6 +6,7 @@ import RaftCore
 import RecordLog
 import ShardStore
 import Simulation
+import TestSupport
 import Testing
 
 @testable import MagpieDump
@@ -72,7 +73,7 @@ struct DataFixture {
 
     /// Files of one ending.
     func files(_ ending: String) -> [String] {
-        disk.paths.filter { $0.hasSuffix(ending) }.map { "/" + $0 }
+        disk.paths(ending: ending).map { "/" + $0 }
     }
 }
 

@@ -2,6 +2,7 @@ import Bytes
 import Platform
 import Simulation
 import Synchronization
+import TestSupport
 import Testing
 
 @Suite struct SimulatedFileSystemTests {
@@ -19,8 +20,7 @@ import Testing
         try file.sync()
         try disk.syncDirectory("/d")
         try Self.write(file, [UInt8](repeating: 6, count: 1000), at: 3000)
-        disk.crash(seed: seed)
-        disk.restart()
+        disk.powerCycle(seed: seed)
         let found = try #require(disk.contents("/d/f"))
         #expect(Array(found.prefix(3000)) == bytes, "seed \(seed)")
         #expect(found.count >= 3000 && found.count <= 4000)
@@ -35,8 +35,7 @@ import Testing
             disk.setContents("/f", [UInt8](repeating: 1, count: 2048))
             let file = try disk.open("/f", .readWrite)
             try Self.write(file, [UInt8](repeating: 2, count: 4096), at: 0)
-            disk.crash(seed: seed)
-            disk.restart()
+            disk.powerCycle(seed: seed)
             let found = try #require(disk.contents("/f"))
             let sectors = stride(from: 0, to: found.count - 511, by: 512).map {
                 Set(found[$0..<($0 + 512)])
@@ -61,8 +60,7 @@ import Testing
         disk.setContents("/f", [UInt8](repeating: 1, count: 512))
         let file = try disk.open("/f", .readWrite)
         try Self.write(file, [UInt8](repeating: 2, count: 100), at: 200)
-        disk.crash(seed: seed)
-        disk.restart()
+        disk.powerCycle(seed: seed)
         let found = try #require(disk.contents("/f"))
         #expect(found[..<200].allSatisfy { $0 == 1 } && found[300...].allSatisfy { $0 == 1 })
     }
@@ -77,8 +75,7 @@ import Testing
             _ = try disk.open("/new", .create)
             try disk.rename("/old", to: "/moved")
             try disk.unlink("/gone")
-            disk.crash(seed: seed)
-            disk.restart()
+            disk.powerCycle(seed: seed)
             let paths = disk.paths
             #expect(paths.contains("old") != paths.contains("moved"), "seed \(seed)")
             outcomes.insert(paths)
@@ -113,9 +110,7 @@ import Testing
         #expect(disk.contents("/f") == [2])
         var seen: Set<[UInt8]> = []
         for seed in 0..<40 as Range<UInt64> {
-            let copy = disk.copy()
-            copy.crash(seed: seed)
-            copy.restart()
+            let copy = disk.crashedCopy(seed: seed)
             seen.insert(copy.contents("/f") ?? [])
         }
         #expect(seen.isSuperset(of: [[1], [2]]))
@@ -133,8 +128,7 @@ import Testing
             #expect(throws: DiskError(.inputOutput, "sync", "/f")) { try file.sync() }
             try file.sync()
             #expect(disk.contents("/f") == [2])
-            disk.crash(seed: seed)
-            disk.restart()
+            disk.powerCycle(seed: seed)
             if disk.contents("/f") == [1] { lost += 1 }
         }
         #expect(lost > 25)

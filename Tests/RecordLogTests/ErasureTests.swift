@@ -1,6 +1,6 @@
-import Foundation
 import Platform
 import Simulation
+import TestSupport
 import Testing
 
 @testable import RecordLog
@@ -61,13 +61,7 @@ struct ErasureTests {
         }
 
         /// Files that hold the text.
-        var holders: [String] { ErasureTests.holders(disk) }
-    }
-
-    private static func holders(_ disk: SimulatedFileSystem) -> [String] {
-        disk.paths.filter { path in
-            disk.contents(path).map { Data($0).range(of: Data(text)) != nil } ?? false
-        }
+        var holders: [String] { disk.paths(holding: text) }
     }
 
     /// A log that has released what its start found, so that only erasures noted since count.
@@ -115,8 +109,7 @@ struct ErasureTests {
         try world.release()
         #expect(world.holders == [])
         let last = try world.write([UInt8](repeating: 4, count: 10))
-        world.disk.crash(seed: 9)
-        world.disk.restart()
+        world.disk.powerCycle(seed: 9)
         #expect(try World(world.disk).log.segmentIDs.contains(last))
     }
 
@@ -183,8 +176,7 @@ struct ErasureTests {
         world.log.noteErasure()
         world.log.release(before: world.log.end.segment)
         try world.log.mark()
-        world.disk.crash(seed: 3)
-        world.disk.restart()
+        world.disk.powerCycle(seed: 3)
         #expect(world.holders.count == 1)
         #expect(try World(world.disk).holders == [])
     }
@@ -205,8 +197,7 @@ struct ErasureTests {
                     CrashPlan(index: first + index, moment: moment, seed: UInt64(index)))
                 try? world.release()
                 if !world.disk.isDown { break }
-                world.disk.crash(seed: UInt64(index) &+ 7)
-                world.disk.restart()
+                world.disk.powerCycle(seed: UInt64(index) &+ 7)
                 let again = try World(world.disk)
                 #expect(again.log.segmentIDs.contains(kept), "operation \(index), \(moment)")
                 try again.release()

@@ -1,6 +1,7 @@
 import Bytes
 import Platform
 import Simulation
+import TestSupport
 import Testing
 
 @testable import RecordLog
@@ -49,14 +50,6 @@ import Testing
 
         func path(_ segment: UInt64) -> String { "/log/" + SegmentName.name(segment) }
         var lastPath: String { path(log.end.segment) }
-    }
-
-    private static func crashed(_ disk: SimulatedFileSystem, _ seed: UInt64) -> SimulatedFileSystem
-    {
-        let copy = disk.copy()
-        copy.crash(seed: seed)
-        copy.restart()
-        return copy
     }
 
     // https://github.com/cockroachdb/pebble/issues/567, /pull/580: a log file that was written by
@@ -148,7 +141,7 @@ import Testing
             number += 1
             try journal.write(number)
             for seed in 0..<12 as Range<UInt64> {
-                let seen = try Journal(Self.crashed(journal.disk, seed)).seen
+                let seen = try Journal(journal.disk.crashedCopy(seed: seed)).seen
                 try #require(seen == Array(1...number), "seed \(seed), record \(number)")
             }
         }
@@ -169,7 +162,7 @@ import Testing
         try journal.log.sync()
         for seed in 0..<24 as Range<UInt64> {
             #expect(
-                try Journal(Self.crashed(journal.disk, seed)).seen == Array(1...number),
+                try Journal(journal.disk.crashedCopy(seed: seed)).seen == Array(1...number),
                 "seed \(seed)")
         }
         // The same with a mark, which ends a segment by itself.
@@ -179,7 +172,7 @@ import Testing
         try journal.log.mark()
         for seed in 0..<24 as Range<UInt64> {
             #expect(
-                try Journal(Self.crashed(journal.disk, seed)).seen == Array(1...(number + 2)),
+                try Journal(journal.disk.crashedCopy(seed: seed)).seen == Array(1...(number + 2)),
                 "seed \(seed)")
         }
     }

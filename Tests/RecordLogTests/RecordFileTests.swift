@@ -178,16 +178,14 @@ import Testing
                     }
                     isDone = true
                 } catch {}
-                disk.crash(seed: seed)
-                disk.restart()
+                disk.powerCycle(seed: seed)
                 let (seen, summary) = try Self.read(disk)
                 #expect(seen.count >= synced && Self.isPrefix(seen, records), "\(index) \(seed)")
                 let resumed = try RecordFileWriter(
                     resuming: try disk.open("/m", .readWrite), id: 7, after: summary)
                 try resumed.append(type: 9, payload: [1, 2, 3])
                 try resumed.sync()
-                disk.crash(seed: seed)
-                disk.restart()
+                disk.powerCycle(seed: seed)
                 let (again, _) = try Self.read(disk)
                 #expect(again.count == seen.count + 1 && again.last?.payload == [1, 2, 3])
                 #expect(Self.isPrefix(Array(again.dropLast()), records))

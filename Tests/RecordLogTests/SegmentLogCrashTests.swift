@@ -40,8 +40,7 @@ import Testing
                     disk: disk, lane: isBackground ? scheduler.lane("files") : nil)
                 disk.plan(CrashPlan(index: index, moment: moment, seed: seed ^ UInt64(index)))
                 let isDone = Self.live(world, scheduler: scheduler, script: script)
-                disk.crash(seed: seed)
-                disk.restart()
+                disk.powerCycle(seed: seed)
                 try Self.checkTwoLives(after: world, disk, seed: seed, index: index, comment)
                 if isDone { break }
             }
@@ -75,8 +74,7 @@ import Testing
             guard case .disk = error else { throw error }
         }
         appended = max(appended, second.next)
-        disk.crash(seed: seed)
-        disk.restart()
+        disk.powerCycle(seed: seed)
         let third = LogWorld(disk: disk)
         SegmentLogTests.check(
             try third.recover(), synced: synced, appended: appended, released: world.released,
@@ -99,8 +97,7 @@ import Testing
             #expect(fresh > highest, "life \(life)")
             try world.script(seed: life, steps: 8)
             highest = try #require(world.log?.segmentIDs.max())
-            disk.crash(seed: life)
-            disk.restart()
+            disk.powerCycle(seed: life)
         }
     }
 }

@@ -153,9 +153,7 @@ import Testing
         #expect(ids.count > 12, "many lives")
         #expect(try world.disk.list("/log").count <= 8, "in few files")
         for crash in 0..<10 as Range<UInt64> {
-            let disk = world.disk.copy()
-            disk.crash(seed: seed * 100 + crash)
-            disk.restart()
+            let disk = world.disk.crashedCopy(seed: seed * 100 + crash)
             let seen = try LogWorld(disk: disk).recover()
             Self.check(
                 seen, synced: world.synced, appended: world.next, released: world.released,
@@ -198,8 +196,7 @@ import Testing
                 ])
                 try log.sync()
             }
-            disk.crash(seed: seed)
-            disk.restart()
+            disk.powerCycle(seed: seed)
             let seen = try recover().1
             #expect(seen.count >= 6 && seen.suffix(6).allSatisfy { $0 == life }, "\(seen)")
             #expect(seen == seen.sorted())
@@ -214,8 +211,7 @@ import Testing
             try world.append(2)
             try world.sync()
             for _ in 0..<5 { try world.append(4) }
-            world.disk.crash(seed: seed)
-            world.disk.restart()
+            world.disk.powerCycle(seed: seed)
             let seen = try LogWorld(disk: world.disk).recover()
             Self.check(seen, synced: 2, appended: 22, released: 0, "seed \(seed)")
         }
@@ -237,9 +233,7 @@ import Testing
         #expect(throws: LogError.dead) { try log.mark() }
         #expect(throws: LogError.dead) { try log.append([]) }
         for seed in 0..<20 as Range<UInt64> {
-            let disk = world.disk.copy()
-            disk.crash(seed: seed)
-            disk.restart()
+            let disk = world.disk.crashedCopy(seed: seed)
             let seen = try LogWorld(disk: disk).recover()
             Self.check(seen, synced: 2, appended: 3, released: 0, "seed \(seed)")
         }
@@ -264,8 +258,7 @@ import Testing
             disk.restart()
             let second = LogWorld(disk: disk)
             #expect(try second.recover().numbers == all)
-            disk.crash(seed: seed)
-            disk.restart()
+            disk.powerCycle(seed: seed)
             let third = LogWorld(disk: disk)
             #expect(try third.recover().numbers == all, "seed \(seed)")
         }
@@ -349,8 +342,7 @@ import Testing
             }
         }
         #expect(refused > 5)
-        disk.crash(seed: UInt64(seed))
-        disk.restart()
+        disk.powerCycle(seed: UInt64(seed))
         let again = LogWorld(disk: disk)
         let seen = try again.recover()
         #expect(seen.problems == [] && seen.numbers.last == world.next - 1, "seed \(seed)")
@@ -373,8 +365,7 @@ import Testing
             disk.clearFaults()
             try world.append(4)
         }
-        disk.crash(seed: UInt64(seed))
-        disk.restart()
+        disk.powerCycle(seed: UInt64(seed))
         let seen = try LogWorld(disk: disk).recover()
         #expect(seen.problems == [], "seed \(seed)")
         #expect(UInt64(seen.numbers.count) >= world.synced, "seed \(seed)")

@@ -109,8 +109,7 @@ struct CrashRun {
     private mutating func oneLife(_ plan: CrashPlan?) {
         disk.plan(plan)
         defer {
-            disk.crash(seed: generator.next())
-            disk.restart()
+            disk.powerCycle(seed: generator.next())
             totals.crashes += 1
         }
         let starts = known.map { group in

@@ -3,6 +3,7 @@ import RaftCore
 import RecordLog
 import Replication
 import Simulation
+import TestSupport
 import Testing
 
 /// What was erased leaves the log: in time whoever needs it, and not at once when somebody does.
@@ -126,9 +127,7 @@ struct ErasureTests {
 
     /// Files of a log that hold the text.
     private static func holders(_ disk: SimulatedFileSystem) -> [String] {
-        disk.paths.filter { path in
-            disk.contents(path).map { String(decoding: $0, as: UTF8.self).contains(text) } ?? false
-        }
+        disk.paths(holding: text.utf8)
     }
 
     private static func alone(_ disk: SimulatedFileSystem, applied: LogBase) throws -> TestNode {
@@ -213,8 +212,7 @@ struct ErasureTests {
         } else {
             node.replicator.release(applied: [(1, cut.index)], erased: [1])
             node.settle()
-            disk.crash(seed: 1)
-            disk.restart()
+            disk.powerCycle(seed: 1)
         }
         #expect(Self.holders(disk).count == 1)
         let again = try Self.alone(disk, applied: cut)

@@ -1,8 +1,8 @@
 import Bytes
-import Foundation
 import RaftCore
 import RecordLog
 import Simulation
+import TestSupport
 import Testing
 
 @testable import Replication
@@ -99,8 +99,7 @@ struct InstallTests {
                 let disk = SimulatedFileSystem(seed: 1)
                 disk.plan(CrashPlan(index: index, moment: moment, seed: UInt64(index)))
                 let life = try play(disk, staleTerm: staleTerm)
-                disk.crash(seed: UInt64(index) &+ 5)
-                disk.restart()
+                disk.powerCycle(seed: UInt64(index) &+ 5)
                 let comment: Comment = "operation \(index), \(moment)"
                 let node = try Self.node(disk, life.base)
                 let status = try #require(node.replicator.status(of: 1))
@@ -137,8 +136,7 @@ struct InstallTests {
         #expect(isInstalled)
         node.settle()
         #expect(node.replicator.status(of: 1)?.lastIndex == 30)
-        disk.crash(seed: 1)
-        disk.restart()
+        disk.powerCycle(seed: 1)
         let again = try Self.node(disk, LogBase(index: 20, term: 2))
         let status = try #require(again.replicator.status(of: 1))
         #expect(status.baseIndex == 20 && status.lastIndex == 30)

@@ -4,6 +4,7 @@ import RaftCore
 import RecordLog
 import Replication
 import Simulation
+import TestSupport
 import Testing
 
 /// What happens to old segments when cuts are installed.
@@ -53,8 +54,7 @@ struct ReleaseTests {
         #expect(node.segmentCount <= 14, "\(node.disk.paths)")
         let last = node.lastCommitted(1)
 
-        disk.crash(seed: 9)
-        disk.restart()
+        disk.powerCycle(seed: 9)
         var copies = 0
         var entries = 0
         _ = try SegmentLog.recover(
@@ -87,8 +87,7 @@ struct ReleaseTests {
         Self.busy(node, rounds: 40, alsoReleasing: false)
         #expect(node.segmentCount > 8)
         let last = node.lastCommitted(1)
-        disk.crash(seed: 4)
-        disk.restart()
+        disk.powerCycle(seed: 4)
         let again = try TestNode(
             disk,
             groups: [

@@ -4,6 +4,7 @@ import RecordLog
 import Replication
 import Simulation
 import Synchronization
+import TestSupport
 import Testing
 
 @Suite("Replicator")
@@ -61,8 +62,7 @@ struct ReplicatorTests {
         node.settle()
         for text in ["a", "b", "c"] { _ = node.propose(1, text) }
         node.settle()
-        disk.crash(seed: 3)
-        disk.restart()
+        disk.powerCycle(seed: 3)
         let starts = [
             GroupStart(group: 0, replica: 10),
             GroupStart(group: 1, replica: 11, appliedIndex: 3, appliedTerm: 1),

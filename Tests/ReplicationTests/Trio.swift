@@ -3,6 +3,7 @@ import RaftCore
 import RecordLog
 import Replication
 import Simulation
+import TestSupport
 import Testing
 
 /// Three replicators on three simulated disks; the test carries their messages, as bytes.
@@ -61,8 +62,7 @@ final class Trio {
     /// The power of one node fails; it is off until ``start(_:)``.
     func cutPower(_ place: Int, seed: UInt64) {
         nodes[place] = nil
-        disks[place].crash(seed: seed)
-        disks[place].restart()
+        disks[place].powerCycle(seed: seed)
     }
 
     var leader: Int? {

@@ -41,15 +41,7 @@ struct ErasureTests {
 
         /// The words that stand somewhere in the files.
         func readable() -> [String] {
-            secrets.map(\.word).filter { word in
-                files.paths.contains { path in
-                    files.contents(path).map { Self.holds($0, Array(word.utf8)) } ?? false
-                }
-            }
-        }
-
-        private static func holds(_ bytes: [UInt8], _ word: [UInt8]) -> Bool {
-            bytes.indices.contains { bytes[$0] == word[0] && bytes[$0...].starts(with: word) }
+            secrets.map(\.word).filter { !files.paths(holding: $0.utf8).isEmpty }
         }
 
         mutating func erase(_ numbers: some Sequence<Int>) throws {

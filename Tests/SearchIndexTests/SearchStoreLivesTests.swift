@@ -100,7 +100,7 @@ struct SearchStoreLivesTests {
             #expect(found == kept || found == script.model, "seed \(seed), life \(life)")
             script.model = found
             for kind in Self.kinds + Self.kinds {
-                let paths = files.paths.filter { $0.hasSuffix(kind) }
+                let paths = files.paths(ending: kind)
                 if paths.isEmpty { continue }
                 let path = paths[below(paths.count)]
                 let size = try #require(files.contents(path)?.count)

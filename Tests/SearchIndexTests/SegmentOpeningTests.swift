@@ -2,6 +2,7 @@ import Bytes
 import Platform
 import Simulation
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import SearchIndex
@@ -197,7 +198,7 @@ struct SegmentOpeningTests {
 
     /// Harms the fourth segment.
     private static func harm(_ harm: Harm, _ files: SimulatedFileSystem) throws {
-        let paths = files.paths.filter { $0.hasSuffix(SegmentFormat.ending) }
+        let paths = files.paths(ending: SegmentFormat.ending)
         let path = paths[3]
         switch harm {
         case .corruption: files.flipBit(path, offset: 200, bit: 3)
@@ -261,7 +262,7 @@ struct SegmentOpeningTests {
             nextFileID: store.nextFileID)
         try Self.commit((0..<6).flatMap(Self.messages), &anew)
         #expect(try anew.snapshot.search(SearchRequest(Self.word, limit: 100)).hits.count == 66)
-        #expect(old.isDisjoint(with: files.paths.filter { $0.hasSuffix(SegmentFormat.ending) }))
+        #expect(old.isDisjoint(with: files.paths(ending: SegmentFormat.ending)))
         let hasOld = anew.hasSegment(at: "/index/0000000000000004.segment")
         #expect(!hasOld)
     }

@@ -3,6 +3,7 @@ import LSMTree
 import Platform
 import RaftCore
 import Simulation
+import TestSupport
 import Testing
 
 @testable import ShardStore
@@ -39,7 +40,7 @@ import Testing
                 try node.settle()
             }
             #expect(node.numbers.cuts > 10, "seed \(seed), life \(life)")
-            let segments = disk.paths.filter { $0.hasSuffix(".log") }
+            let segments = disk.paths(ending: ".log")
             #expect(segments.count <= 8, "seed \(seed), life \(life): \(segments)")
             node.store.stop()
             node.store.close()

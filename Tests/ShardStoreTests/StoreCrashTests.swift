@@ -20,23 +20,15 @@ import Testing
         let count = whole.disk.operationCount
         #expect(count > 150 && whole.cuts > 3, "the script is long enough to mean something")
         #expect(whole.released > 1, "cuts let segments of the log go")
-        let step = isLong ? 1 : 19
-        var index = Int(seed) % step
-        var crashes = 0
-        defer { Trust.report(crashes, "simulated crashes") }
-        while index < count {
-            let all = CrashPlan.Moment.allCases
-            for moment in isLong ? all : [all[index % all.count]] {
-                var run = StoreRun(seed: seed)
-                let plan = CrashPlan(index: index, moment: moment, seed: UInt64(index) &+ seed)
-                try run.life(plan: plan)
-                run.powerOff(plan.seed)
-                try run.life(plan: nil)
-                #expect(run.problems == [], "seed \(seed), \(plan)")
-                crashes += 1
-            }
-            index += step
+        let plans = CrashPlan.sweep(count, from: Int(seed), step: 19) { $0 + Int(seed) }
+        for plan in plans {
+            var run = StoreRun(seed: seed)
+            try run.life(plan: plan)
+            run.disk.powerCycle(seed: plan.seed)
+            try run.life(plan: nil)
+            #expect(run.problems == [], "seed \(seed), \(plan)")
         }
+        Trust.report(plans.count, "simulated crashes")
     }
 
     @Test("lives on one disk, each ended by a power cut", arguments: 0..<(isLong ? 200 : 6))
@@ -49,7 +41,7 @@ import Testing
             let plan = CrashPlan(
                 index: run.disk.operationCount + ahead, moment: moment, seed: generator.next())
             try run.life(plan: plan)
-            run.powerOff(plan.seed)
+            run.disk.powerCycle(seed: plan.seed)
         }
         try run.life(plan: nil)
         #expect(run.problems == [], "seed \(seed)")
@@ -82,11 +74,6 @@ private struct StoreRun {
 
     var acknowledged: Int { decided.reduce(0) { $0 + $1.count } }
 
-    mutating func powerOff(_ seed: UInt64) {
-        disk.crash(seed: seed)
-        disk.restart()
-    }
-
     mutating func life(plan: CrashPlan?) throws {
         disk.plan(plan)
         let node: StoreNode
@@ -114,7 +101,7 @@ private struct StoreRun {
         take(node)
         noteHashes(node)
         cuts += node.numbers.cuts
-        let segments = disk.paths.filter { $0.hasSuffix(".log") }
+        let segments = disk.paths(ending: ".log")
             .compactMap { $0.split(separator: "/").last?.prefix(16) }
         released = segments.compactMap { UInt64($0, radix: 16) }.min() ?? 0
         if !disk.isDown {

@@ -1,9 +1,9 @@
 import Bytes
-import Foundation
 import Platform
 import RecordLog
 import Replication
 import Simulation
+import TestSupport
 import Testing
 
 @testable import ShardStore
@@ -17,10 +17,7 @@ import Testing
     /// Files of the log that hold the erased command.
     private static func holders(_ disk: SimulatedFileSystem) -> [String] {
         let needle = Array(Commands.payload(text).prefix(8))
-        return disk.paths.filter { path in
-            guard path.hasPrefix("data/log/"), let bytes = disk.contents(path) else { return false }
-            return Data(bytes).range(of: Data(needle)) != nil
-        }
+        return disk.paths(holding: needle).filter { $0.hasPrefix("data/log/") }
     }
 
     private static func node(_ disk: SimulatedFileSystem) throws -> StoreNode {
@@ -97,8 +94,7 @@ import Testing
             node.store.cut()
             node.scheduler.runUntilIdle()
             node.machine.kill()
-            disk.crash(seed: 4)
-            disk.restart()
+            disk.powerCycle(seed: 4)
         }
         #expect(Self.holders(disk).count == 1)
         let again = try Self.node(disk)

@@ -145,8 +145,7 @@ import Testing
             let disk = SimulatedFileSystem(seed: 4)
             disk.plan(CrashPlan(index: index, moment: moment, seed: UInt64(index)))
             let life = try play(disk)
-            disk.crash(seed: UInt64(index) &+ 1)
-            disk.restart()
+            disk.powerCycle(seed: UInt64(index) &+ 1)
             let comment: Comment = "operation \(index), \(moment)"
             let node = try Self.node(disk)
             defer { node.machine.kill() }

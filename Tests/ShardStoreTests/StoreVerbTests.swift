@@ -128,7 +128,7 @@ import Testing
         store.close()
         store = try Self.open(disk, scheduler)
         store.close()
-        let logs = disk.paths.filter { $0.hasSuffix(".log") }
+        let logs = disk.paths(ending: ".log")
         #expect(!logs.isEmpty)
         for path in logs {
             if isEmptied {

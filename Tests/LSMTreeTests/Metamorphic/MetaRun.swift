@@ -151,7 +151,7 @@ struct MetaRun {
         countWork()
         let listed = tree.statistics.keyspaces.flatMap(\.levels).reduce(0) { $0 + $1.tables }
         tree.close()
-        let names = fileSystem.paths.filter { $0.hasSuffix(TableName.ending) }
+        let names = fileSystem.paths(ending: TableName.ending)
         guard names.count == listed else {
             throw Failure(description: "\(listed) tables are listed, \(names.count) are there")
         }
