@@ -7,10 +7,15 @@ import Testing
 @testable import BlobStore
 
 @Suite struct BlobStoreTests {
+    private let disk = SimulatedFileSystem()
+    private let store: BlobStore
+
+    init() throws {
+        store = try BlobWorld.open(disk)
+    }
+
     @Test("Blobs of every length come back whole and in ranges, before and after a restart")
     func roundTrip() throws {
-        let disk = SimulatedFileSystem()
-        let store = try BlobWorld.open(disk)
         let lengths = [
             0, 1, 2, 65_535, 65_536, 65_537, 119_999, 120_000, 120_001, 131_072, 500_000,
         ]
@@ -41,8 +46,6 @@ import Testing
 
     @Test("A range is read without the pages around it")
     func rangeReads() throws {
-        let disk = SimulatedFileSystem()
-        let store = try BlobWorld.open(disk)
         let location = try BlobWorld.put(store, 1, count: 400_000)
         let path = store.files.path(location.volume)
         // Corruption in page 0 must not be met by a read of page 3.
@@ -57,8 +60,6 @@ import Testing
 
     @Test("The same bytes are kept once, short or long", arguments: [5000, 300_000])
     func shared(_ count: Int) throws {
-        let disk = SimulatedFileSystem()
-        let store = try BlobWorld.open(disk)
         let first = try BlobWorld.put(store, 1, count: count)
         let used = try disk.freeBytes("/")
         let second = try BlobWorld.put(store, 1, count: count)
@@ -69,8 +70,6 @@ import Testing
 
     @Test("Uploads abandoned, dropped, too long, or open at a crash leave nothing")
     func noLeak() throws {
-        let disk = SimulatedFileSystem()
-        let store = try BlobWorld.open(disk)
         func uploads() throws -> [String] {
             try disk.list("/blobs").filter { $0.hasSuffix(".upload") }
         }
@@ -102,8 +101,6 @@ import Testing
 
     @Test("Threads upload and read at once; equal blobs meet")
     func concurrent() throws {
-        let disk = SimulatedFileSystem()
-        let store = try BlobWorld.open(disk)
         let lanes = (0..<4).map { ThreadScheduler().lane("blobs \($0)") }
         let done = Latch(lanes.count)
         for (index, lane) in lanes.enumerated() {
@@ -133,8 +130,6 @@ import Testing
 
     @Test("A damaged blob counts as missing once met, and a new upload heals it")
     func heals() throws {
-        let disk = SimulatedFileSystem()
-        let store = try BlobWorld.open(disk)
         for (number, count) in [(1, 9000), (2, 300_000)] as [(UInt64, Int)] {
             let hash = BlobWorld.hash(number)
             let location = try BlobWorld.put(store, number, count: count)
@@ -158,8 +153,6 @@ import Testing
 
     @Test("A full disk refuses an upload and nothing else; the store goes on when space returns")
     func fullDisk() throws {
-        let disk = SimulatedFileSystem()
-        let store = try BlobWorld.open(disk)
         try BlobWorld.put(store, 1, count: 9000)
         for _ in 0..<5 {
             disk.inject(DiskFault([.write], .noSpace, .always))
@@ -179,8 +172,6 @@ import Testing
 
     @Test("Too many open files refuse what needs another one, and nothing else")
     func tooManyFiles() throws {
-        let disk = SimulatedFileSystem()
-        let store = try BlobWorld.open(disk)
         disk.inject(DiskFault([.create, .open], .tooManyFiles, .always))
         for count in [9_000, 400_000] {
             let refusal = #expect(throws: BlobError.self) {
@@ -205,8 +196,6 @@ import Testing
 
     @Test("A failed sync of the shared volume ends writing, not reading")
     func deadAfterSync() throws {
-        let disk = SimulatedFileSystem()
-        let store = try BlobWorld.open(disk)
         try BlobWorld.put(store, 1, count: 9000)
         disk.inject(DiskFault([.sync], .inputOutput, on: ".volume"))
         #expect(throws: BlobError.self) { try BlobWorld.put(store, 2, count: 9000) }
@@ -217,8 +206,6 @@ import Testing
 
     @Test("The bytes of a volume are those of the golden file")
     func golden() throws {
-        let disk = SimulatedFileSystem()
-        let store = try BlobWorld.open(disk)
         let writer = try store.begin()
         try writer.append([0x68, 0x69])
         let hash = try #require(BlobHash(Array(0..<32)))

@@ -25,13 +25,6 @@ enum BlobWorld {
         return hash
     }
 
-    /// Lengths around pages and around the limit of memory, from a number.
-    static func length(_ number: UInt64) -> Int {
-        var generator = SplitMix64(seed: number &+ 99)
-        let around = [0, 1, 700, 65_535, 65_536, 65_537, 100_000, 131_072, 200_000, 400_000]
-        return around[Int(generator.next() % UInt64(around.count))]
-    }
-
     static let options = BlobStoreOptions(
         volumeBytes: 300_000, sharedBytesMax: 120_000, blobBytesMax: 10 << 20, openFilesMax: 3)
 
@@ -46,9 +39,9 @@ enum BlobWorld {
     /// Uploads blob `number` in pieces.
     @discardableResult
     static func put(
-        _ store: BlobStore, _ number: UInt64, count: Int? = nil
+        _ store: BlobStore, _ number: UInt64, count: Int
     ) throws(BlobError) -> BlobLocation {
-        let bytes = bytes(number, count ?? length(number))
+        let bytes = bytes(number, count)
         let writer = try store.begin()
         var start = 0
         var step = 1000

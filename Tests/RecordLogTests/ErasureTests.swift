@@ -72,11 +72,16 @@ struct ErasureTests {
         return world
     }
 
-    @Test("A segment that nobody erased from is kept as it is: reuse costs one block")
-    func plain() throws {
-        let world = try Self.settled()
+    private static func withTextInOldSegment() throws -> World {
+        let world = try settled()
         _ = try world.writeText()
         try world.fill(1)
+        return world
+    }
+
+    @Test("A segment that nobody erased from is kept as it is: reuse costs one block")
+    func plain() throws {
+        let world = try Self.withTextInOldSegment()
         try world.release()
         #expect(world.holders.count == 1)
     }
@@ -115,9 +120,7 @@ struct ErasureTests {
 
     @Test("A segment that was released before the erasure, and goes after it, is wiped")
     func pendingRelease() throws {
-        let world = try Self.settled()
-        _ = try world.writeText()
-        try world.fill(1)
+        let world = try Self.withTextInOldSegment()
         world.log.release(before: world.log.end.segment)
         world.log.noteErasure()
         try world.log.mark()
@@ -127,9 +130,7 @@ struct ErasureTests {
 
     @Test("A spare file is wiped when something is erased that it may hold")
     func spare() throws {
-        let world = try Self.settled()
-        _ = try world.writeText()
-        try world.fill(1)
+        let world = try Self.withTextInOldSegment()
         try world.release()
         #expect(world.holders.count == 1)
         world.log.noteErasure()
@@ -139,9 +140,7 @@ struct ErasureTests {
 
     @Test("What stands behind the records of a reused file is wiped with it")
     func staleTail() throws {
-        let world = try Self.settled()
-        _ = try world.writeText()
-        try world.fill(1)
+        let world = try Self.withTextInOldSegment()
         try world.release()
         // The text's file waits to be the next segment, and gets no record so far back.
         try world.fill(1)
@@ -170,9 +169,7 @@ struct ErasureTests {
 
     @Test("A power cut before the wiping leaves it to the next start")
     func powerCut() throws {
-        let world = try Self.settled()
-        _ = try world.writeText()
-        try world.fill(1)
+        let world = try Self.withTextInOldSegment()
         world.log.noteErasure()
         world.log.release(before: world.log.end.segment)
         try world.log.mark()
@@ -186,9 +183,7 @@ struct ErasureTests {
         for moment in CrashPlan.Moment.allCases {
             var index = 0
             while true {
-                let world = try Self.settled()
-                _ = try world.writeText()
-                try world.fill(1)
+                let world = try Self.withTextInOldSegment()
                 try world.log.mark()
                 let kept = world.log.end.segment
                 world.log.noteErasure()

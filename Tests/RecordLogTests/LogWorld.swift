@@ -50,6 +50,16 @@ final class LogWorld {
         options = SegmentLogOptions(segmentBytes: segmentBytes, recycledMax: recycledMax)
     }
 
+    /// A world whose log is open.
+    static func started(
+        disk: SimulatedFileSystem = SimulatedFileSystem(), lane: (any Lane)? = nil,
+        segmentBytes: Int = 4096
+    ) throws -> LogWorld {
+        let world = LogWorld(disk: disk, lane: lane, segmentBytes: segmentBytes)
+        _ = try world.recover()
+        return world
+    }
+
     /// Starts the log; what it showed. The next record's number follows from it.
     func recover() throws(LogError) -> Seen {
         var seen = Seen()
@@ -127,6 +137,14 @@ final class LogWorld {
         synced = next
     }
 
+    /// Appends batches of `count` records and syncs each.
+    func commit(_ count: Int, times: Int = 1) throws(LogError) {
+        for _ in 0..<times {
+            try append(count)
+            try sync()
+        }
+    }
+
     /// Lets go of all segments but the last `count`.
     func release(keeping count: Int) {
         guard let log, log.segmentIDs.count > count else { return }
@@ -148,8 +166,7 @@ final class LogWorld {
             case 2: try append(1)
             case 4: log?.noteErasure(endsSegment: true)
             default:
-                try append(1 + Int(generator.next() % 6))
-                try sync()
+                try commit(1 + Int(generator.next() % 6))
             }
             if generator.next() % 3 != 0 { pump() }
         }

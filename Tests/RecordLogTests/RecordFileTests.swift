@@ -7,20 +7,18 @@ import Testing
 @testable import RecordLog
 
 @Suite struct RecordFileTests {
-    typealias Seen = (type: UInt8, payload: [UInt8])
-
     private static func read(
         _ disk: SimulatedFileSystem, _ path: String = "/m", id: UInt64 = 7
-    ) throws(LogError) -> ([Seen], RecordFileSummary) {
+    ) throws(LogError) -> ([LogRecord], RecordFileSummary) {
         let file: any File
         do {
             file = try disk.open(path, .read)
         } catch {
             throw .disk(error)
         }
-        var seen: [Seen] = []
+        var seen: [LogRecord] = []
         let summary = try RecordFileReader.readAll(file, id: id) { (_, type, payload) in
-            seen.append((type, [UInt8](payload)))
+            seen.append(LogRecord(type: type, payload: [UInt8](payload)))
         }
         return (seen, summary)
     }
@@ -50,19 +48,13 @@ import Testing
         }
     }
 
-    private static func isPrefix(_ seen: [Seen], _ records: [LogRecord]) -> Bool {
-        seen.count <= records.count
-            && zip(seen, records).allSatisfy { $0.type == $1.type && $0.payload == $1.payload }
-    }
-
     @Test("Records come back in order with their types, at their positions", arguments: [1, 2, 3])
     func roundTrip(_ seed: UInt64) throws {
         let disk = SimulatedFileSystem()
         let batches = Self.batches(seed, 50)
         let ends = try Self.write(disk, batches)
         let (seen, summary) = try Self.read(disk)
-        #expect(
-            seen.count == batches.joined().count && Self.isPrefix(seen, Array(batches.joined())))
+        #expect(seen == Array(batches.joined()))
         #expect(summary.end == ends.last && summary.cutBytes == 0 && summary.mark == ends[48])
     }
 
@@ -93,7 +85,7 @@ import Testing
             torn.setContents("/m", Array(bytes[..<length]))
             let (seen, summary) = try Self.read(torn)
             let whole = ends.count { $0 <= length }
-            #expect(seen.count == whole && Self.isPrefix(seen, records), "length \(length)")
+            #expect(seen.count == whole && records.starts(with: seen), "length \(length)")
             #expect(summary.cutBytes == UInt64(length) - summary.end)
         }
     }
@@ -114,7 +106,7 @@ import Testing
                 do {
                     let (seen, summary) = try Self.read(disk)
                     #expect(offset >= durable, "corruption at \(offset) bit \(bit) was not seen")
-                    #expect(Self.isPrefix(seen, records) && summary.end <= UInt64(offset))
+                    #expect(records.starts(with: seen) && summary.end <= UInt64(offset))
                     #expect(summary.end >= durable)
                 } catch {
                     guard case .corrupt(let file, let place, _, _) = error else { throw error }
@@ -148,7 +140,7 @@ import Testing
         disk.setContents("/m", bytes)
         do {
             let (seen, _) = try Self.read(disk)
-            #expect(Self.isPrefix(seen, Array(Self.batches(seed, 4).joined())), "seed \(seed)")
+            #expect(Self.batches(seed, 4).joined().starts(with: seen), "seed \(seed)")
         } catch {
             guard case .corrupt = error else { throw error }
         }
@@ -180,7 +172,7 @@ import Testing
                 } catch {}
                 disk.powerCycle(seed: seed)
                 let (seen, summary) = try Self.read(disk)
-                #expect(seen.count >= synced && Self.isPrefix(seen, records), "\(index) \(seed)")
+                #expect(seen.count >= synced && records.starts(with: seen), "\(index) \(seed)")
                 let resumed = try RecordFileWriter(
                     resuming: try disk.open("/m", .readWrite), id: 7, after: summary)
                 try resumed.append(type: 9, payload: [1, 2, 3])
@@ -188,7 +180,7 @@ import Testing
                 disk.powerCycle(seed: seed)
                 let (again, _) = try Self.read(disk)
                 #expect(again.count == seen.count + 1 && again.last?.payload == [1, 2, 3])
-                #expect(Self.isPrefix(Array(again.dropLast()), records))
+                #expect(records.starts(with: again.dropLast()))
             }
             if isDone { break }
         }

@@ -67,8 +67,7 @@ import Testing
             synced = second.next
             appended = second.next
             second.released = world.released
-            try second.append(5)
-            try second.sync()
+            try second.commit(5)
             synced = second.next
         } catch {
             guard case .disk = error else { throw error }
@@ -79,8 +78,7 @@ import Testing
         SegmentLogTests.check(
             try third.recover(), synced: synced, appended: appended, released: world.released,
             comment + ", again")
-        try third.append(3)
-        try third.sync()
+        try third.commit(3)
         let fourth = LogWorld(disk: disk)
         let seen = try fourth.recover()
         #expect(fourth.next == third.next && seen.problems.isEmpty, "\(comment)")
@@ -91,8 +89,7 @@ import Testing
         let disk = SimulatedFileSystem()
         var highest: UInt64 = 0
         for life in 0..<40 as Range<UInt64> {
-            let world = LogWorld(disk: disk)
-            _ = try world.recover()
+            let world = try LogWorld.started(disk: disk)
             let fresh = try #require(world.log?.end.segment)
             #expect(fresh > highest, "life \(life)")
             try world.script(seed: life, steps: 8)

@@ -21,17 +21,14 @@ import Testing
             world = LogWorld(disk: disk, segmentBytes: 4096, recycledMax: 1)
             _ = try world.recover()
             while world.log?.segmentIDs.max() ?? 0 < 5 {
-                try world.append(3)
-                try world.sync()
+                try world.commit(3)
                 world.release(keeping: 2)
             }
-            try world.append(2)
-            try world.sync()
+            try world.commit(2)
             try world.log?.mark()
             marked = world.next
             markEnd = Int(try #require(world.log).end.offset)
-            try world.append(2)
-            try world.sync()
+            try world.commit(2)
             paths = try #require(world.log).segmentIDs.map { "/log/" + SegmentName.name($0) }
         }
 

@@ -21,12 +21,8 @@ import Testing
     @Test(
         "Records come back in order after a clean stop, over many segments", arguments: [1, 2, 3])
     func roundTrip(_ seed: UInt64) throws {
-        let world = LogWorld(disk: SimulatedFileSystem())
-        _ = try world.recover()
-        for _ in 0..<40 {
-            try world.append(3)
-            try world.sync()
-        }
+        let world = try LogWorld.started()
+        try world.commit(3, times: 40)
         #expect((world.log?.segmentIDs.count ?? 0) > 5)
         world.log?.close()
         let again = LogWorld(disk: world.disk)
@@ -36,8 +32,7 @@ import Testing
 
     @Test("Positions from append and from recovery read the same records")
     func positions() throws {
-        let world = LogWorld(disk: SimulatedFileSystem())
-        _ = try world.recover()
+        let world = try LogWorld.started()
         let log = try #require(world.log)
         var expected: [(LogPosition, LogRecord)] = []
         for number in 0..<60 as Range<UInt64> {
@@ -56,10 +51,8 @@ import Testing
 
     @Test("A segment that is cut at every byte behind its last mark loses whole records only")
     func tornAtEveryByte() throws {
-        let world = LogWorld(disk: SimulatedFileSystem(), segmentBytes: 64 * 1024)
-        _ = try world.recover()
-        try world.append(5)
-        try world.sync()
+        let world = try LogWorld.started(segmentBytes: 64 * 1024)
+        try world.commit(5)
         let durable = Int(try #require(world.log).durable.offset)
         try world.append(8)
         let log = try #require(world.log)
@@ -76,15 +69,10 @@ import Testing
 
     @Test("Every flipped bit gives right records or an error that names file and place")
     func everyBit() throws {
-        let world = LogWorld(disk: SimulatedFileSystem())
-        _ = try world.recover()
-        for _ in 0..<4 {
-            try world.append(3)
-            try world.sync()
-        }
+        let world = try LogWorld.started()
+        try world.commit(3, times: 4)
         try world.log?.mark()
-        try world.append(2)
-        try world.sync()
+        try world.commit(2)
         let log = try #require(world.log)
         for segment in log.segments {
             let path = "/log/" + SegmentName.name(segment.id)
@@ -110,12 +98,8 @@ import Testing
 
     @Test("A missing or wiped segment in the middle is corruption")
     func missing() throws {
-        let world = LogWorld(disk: SimulatedFileSystem())
-        _ = try world.recover()
-        for _ in 0..<20 {
-            try world.append(3)
-            try world.sync()
-        }
+        let world = try LogWorld.started()
+        try world.commit(3, times: 20)
         let ids = try #require(world.log).segmentIDs
         for id in ids.dropLast() {
             let path = "/log/" + SegmentName.name(id)
@@ -140,12 +124,10 @@ import Testing
     @Test("Reused segments never show records of their former life", arguments: 1..<4)
     func reuse(_ seed: UInt64) throws {
         let scheduler = SimulatedScheduler(seed: seed)
-        let world = LogWorld(disk: SimulatedFileSystem(), lane: scheduler.lane("log files"))
-        _ = try world.recover()
+        let world = try LogWorld.started(lane: scheduler.lane("log files"))
         var ids: Set<UInt64> = []
         for step in 0..<60 {
-            try world.append(4)
-            try world.sync()
+            try world.commit(4)
             scheduler.runUntilIdle()
             ids.formUnion(try #require(world.log).segmentIDs)
             if step % 4 == 0 { world.release(keeping: 2) }
@@ -206,10 +188,8 @@ import Testing
     @Test("Batches that were never synced are never called corruption, whatever survives of them")
     func unsyncedIsNotCorrupt() throws {
         for seed in 0..<200 as Range<UInt64> {
-            let world = LogWorld(disk: SimulatedFileSystem(), segmentBytes: 64 * 1024)
-            _ = try world.recover()
-            try world.append(2)
-            try world.sync()
+            let world = try LogWorld.started(segmentBytes: 64 * 1024)
+            try world.commit(2)
             for _ in 0..<5 { try world.append(4) }
             world.disk.powerCycle(seed: seed)
             let seen = try LogWorld(disk: world.disk).recover()
@@ -219,14 +199,11 @@ import Testing
 
     @Test("A failed write or sync kills the log for good", arguments: [DiskOperation.write, .sync])
     func dead(_ operation: DiskOperation) throws {
-        let world = LogWorld(disk: SimulatedFileSystem())
-        _ = try world.recover()
-        try world.append(2)
-        try world.sync()
+        let world = try LogWorld.started()
+        try world.commit(2)
         world.disk.inject(DiskFault([operation], .inputOutput))
         #expect(throws: LogError.self) {
-            try world.append(1)
-            try world.sync()
+            try world.commit(1)
         }
         let log = try #require(world.log)
         #expect(throws: LogError.dead) { try log.sync() }
@@ -243,11 +220,9 @@ import Testing
     func recoveredIsDurable() throws {
         for seed in 0..<60 as Range<UInt64> {
             let disk = SimulatedFileSystem()
-            let world = LogWorld(disk: disk)
-            _ = try world.recover()
+            let world = try LogWorld.started(disk: disk)
             for _ in 0..<(1 + seed % 8) {
-                try world.append(3)
-                try world.sync()
+                try world.commit(3)
             }
             try world.append(4)
             let all = Array(0..<world.next)
@@ -267,18 +242,11 @@ import Testing
     @Test("While no next segment is ready, the log goes on in a larger one")
     func overrun() throws {
         let scheduler = SimulatedScheduler(seed: 1)
-        let world = LogWorld(disk: SimulatedFileSystem(), lane: scheduler.lane("log files"))
-        _ = try world.recover()
-        for _ in 0..<10 {
-            try world.append(4)
-            try world.sync()
-        }
+        let world = try LogWorld.started(lane: scheduler.lane("log files"))
+        try world.commit(4, times: 10)
         #expect(try #require(world.log).segmentIDs.count == 1)
         scheduler.runUntilIdle()
-        for _ in 0..<3 {
-            try world.append(4)
-            try world.sync()
-        }
+        try world.commit(4, times: 3)
         #expect(try #require(world.log).segmentIDs.count == 2)
         #expect(try LogWorld(disk: world.disk).recover().numbers == Array(0..<52))
     }
@@ -287,19 +255,16 @@ import Testing
     func fullDisk() throws {
         let scheduler = SimulatedScheduler(seed: 1)
         let disk = SimulatedFileSystem()
-        let world = LogWorld(disk: disk, lane: scheduler.lane("log files"))
-        _ = try world.recover()
+        let world = try LogWorld.started(disk: disk, lane: scheduler.lane("log files"))
         disk.inject(DiskFault([.preallocate], .noSpace, .always))
         for _ in 0..<10 {
-            try world.append(3)
-            try world.sync()
+            try world.commit(3)
             scheduler.runUntilIdle()
         }
         #expect(try #require(world.log).backgroundFailure?.reason == .noSpace)
         disk.clearFaults()
         for _ in 0..<10 {
-            try world.append(3)
-            try world.sync()
+            try world.commit(3)
             scheduler.runUntilIdle()
         }
         #expect(try #require(world.log).segmentIDs.count > 2)
@@ -312,8 +277,7 @@ import Testing
     func waitsForRoom(seed: Int) throws {
         var generator = SplitMix64(seed: UInt64(seed))
         let disk = SimulatedFileSystem(seed: UInt64(seed))
-        let world = LogWorld(disk: disk)
-        _ = try world.recover()
+        let world = try LogWorld.started(disk: disk)
         disk.inject(
             DiskFault(
                 [.create, .write, .preallocate, .rename], .noSpace, on: ".log", .chance(20_000)))
@@ -352,11 +316,9 @@ import Testing
     @Test("A crash while an append waits for room loses nothing that was synced", arguments: 0..<40)
     func crashWithoutRoom(seed: Int) throws {
         let disk = SimulatedFileSystem(seed: UInt64(seed))
-        let world = LogWorld(disk: disk)
-        _ = try world.recover()
+        let world = try LogWorld.started(disk: disk)
         for step in 0..<(4 + seed) {
-            try world.append(1 + step % 5)
-            try world.sync()
+            try world.commit(1 + step % 5)
         }
         disk.inject(DiskFault([.write], .noSpace, on: ".log", .always))
         for _ in 0..<3 { #expect(throws: LogError.self) { try world.append(4) } }
@@ -374,15 +336,10 @@ import Testing
     @Test("The log says what it takes on the disk")
     func space() throws {
         let disk = SimulatedFileSystem()
-        let world = LogWorld(disk: disk)
-        _ = try world.recover()
-        for _ in 0..<40 {
-            try world.append(3)
-            try world.sync()
-        }
+        let world = try LogWorld.started(disk: disk)
+        try world.commit(3, times: 40)
         world.release(keeping: 1)
-        try world.append(1)
-        try world.sync()
+        try world.commit(1)
         let log = try #require(world.log)
         let space = log.space
         #expect(space.recordBytes == log.byteCount && space.spareBytes == 2 * 4096)
@@ -395,10 +352,8 @@ import Testing
         disk.setContents("/log/LOCK", [1])
         disk.setContents("/log/0000000000000000.log", [1])
         disk.setContents("/log/000000000000001.log", [1])
-        let world = LogWorld(disk: disk)
-        _ = try world.recover()
-        try world.append(1)
-        try world.sync()
+        let world = try LogWorld.started(disk: disk)
+        try world.commit(1)
         #expect(disk.contents("/log/LOCK") == [1])
         #expect(disk.paths.count == 4)
     }
