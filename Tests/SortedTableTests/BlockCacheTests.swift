@@ -7,29 +7,23 @@ import Testing
 @Suite("The block cache")
 struct BlockCacheTests {
     /// A table of so many rows of 100-byte values, about 30 a block.
-    private func table(rows: Int, fileID: UInt64, to file: MemoryFile) throws {
+    private func table(rows: Int, fileID: UInt64) throws -> MemoryFile {
         var model = ModelTable(options: TableOptions(keyspace: 1, blockBytes: 4096))
         for number in 0..<rows {
-            var key = OrderedKey()
-            key.append(UInt64(number))
-            model.rows.append(
-                ModelRow(
-                    key: InternalKey.make(userKey: key.bytes, sequence: 1, kind: .put),
-                    value: [UInt8](repeating: UInt8(truncatingIfNeeded: number), count: 100)))
+            model.add(
+                numberKey(number), at: 1, .put,
+                [UInt8](repeating: UInt8(truncatingIfNeeded: number), count: 100))
         }
-        _ = try model.write(fileID: fileID, to: file)
+        return try model.file(fileID: fileID)
     }
 
     private func get(_ reader: TableReader, _ number: Int) throws -> ModelRow? {
-        var key = OrderedKey()
-        key.append(UInt64(number))
-        return try reader.row(key.bytes, at: 9)
+        try reader.row(numberKey(number), at: 9)
     }
 
     @Test("reads a block from the disk once while it has room")
     func keepsBlocks() throws {
-        let file = MemoryFile()
-        try table(rows: 3000, fileID: 1, to: file)
+        let file = try table(rows: 3000, fileID: 1)
         let cache = BlockCache(budgetBytes: 8 << 20)
         let reader = try TableReader.open(file: file, fileID: 1, cache: cache)
         _ = try reader.allRows()
@@ -43,10 +37,8 @@ struct BlockCacheTests {
 
     @Test("keeps its budget, and what was looked up twice survives a scan")
     func resistsScans() throws {
-        let hotFile = MemoryFile()
-        let coldFile = MemoryFile()
-        try table(rows: 1000, fileID: 1, to: hotFile)
-        try table(rows: 12_000, fileID: 2, to: coldFile)
+        let hotFile = try table(rows: 1000, fileID: 1)
+        let coldFile = try table(rows: 12_000, fileID: 2)
         let cache = BlockCache(budgetBytes: 600_000, shardsMax: 1)
         let hot = try TableReader.open(file: hotFile, fileID: 1, cache: cache)
         let cold = try TableReader.open(file: coldFile, fileID: 2, cache: cache)
@@ -64,8 +56,7 @@ struct BlockCacheTests {
 
     @Test("keeps the hottest blocks though all blocks of a segment are hot")
     func keepsHottest() throws {
-        let file = MemoryFile()
-        try table(rows: 12_000, fileID: 1, to: file)
+        let file = try table(rows: 12_000, fileID: 1)
         let cache = BlockCache(budgetBytes: 700_000, shardsMax: 1)
         let reader = try TableReader.open(file: file, fileID: 1, cache: cache)
         // Block number n is asked for n times more rarely than the first.
@@ -89,8 +80,7 @@ struct BlockCacheTests {
 
     @Test("forgets the blocks of a removed file, and gives fixed bytes back")
     func forgetsFiles() throws {
-        let file = MemoryFile()
-        try table(rows: 2000, fileID: 1, to: file)
+        let file = try table(rows: 2000, fileID: 1)
         let cache = BlockCache(budgetBytes: 4 << 20)
         do {
             let reader = try TableReader.open(file: file, fileID: 1, cache: cache)
@@ -107,15 +97,12 @@ struct BlockCacheTests {
 
     @Test("does not evict what an iterator stands in, and its bytes stay right")
     func pinsBlocks() throws {
-        let file = MemoryFile()
-        try table(rows: 3000, fileID: 1, to: file)
+        let file = try table(rows: 3000, fileID: 1)
         let cache = BlockCache(budgetBytes: 60_000, shardsMax: 1)
         let reader = try TableReader.open(file: file, fileID: 1, cache: cache)
         let iterators = (0..<4).map { _ in reader.makeIterator() }
         for (place, iterator) in iterators.enumerated() {
-            var key = OrderedKey()
-            key.append(UInt64(place * 500))
-            try iterator.seek(InternalKey.makeSeek(userKey: key.bytes))
+            try iterator.seek(InternalKey.makeSeek(userKey: numberKey(place * 500)))
         }
         _ = try reader.allRows()
         for (place, iterator) in iterators.enumerated() {
@@ -129,8 +116,7 @@ struct BlockCacheTests {
         let budget = 400_000 * shards
         let cache = BlockCache(budgetBytes: budget, shardsMax: shards)
         let readers = try (1...3).map { id in
-            let file = MemoryFile()
-            try table(rows: 4000, fileID: UInt64(id), to: file)
+            let file = try table(rows: 4000, fileID: UInt64(id))
             return try TableReader.open(file: file, fileID: UInt64(id), cache: cache)
         }
         let outcomes = await withTaskGroup(of: (wrong: Int, peak: Int).self) { group in
@@ -154,9 +140,7 @@ private func hammer(
     for step in 0..<1500 {
         let number = Int(random.next() % 4000)
         let reader = readers[Int(random.next() % 3)]
-        var key = OrderedKey()
-        key.append(UInt64(number))
-        let row = try? reader.row(key.bytes, at: 9)
+        let row = try? reader.row(numberKey(number), at: 9)
         if row?.value.first != UInt8(truncatingIfNeeded: number) { wrong += 1 }
         if step % 50 == 0 {
             let now = cache.statistics

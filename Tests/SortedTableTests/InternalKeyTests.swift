@@ -66,14 +66,9 @@ struct InternalKeyTests {
         var maker = TableMaker(seed: 5)
         var model = ModelTable(options: TableOptions(keyspace: 1))
         for number in 0..<8_000 {
-            var key = OrderedKey()
-            key.append(UInt64(number) * 2)
-            model.rows.append(
-                ModelRow(
-                    key: InternalKey.make(userKey: key.bytes, sequence: 1, kind: .put), value: []))
+            model.add(numberKey(number * 2), at: 1, .put, [])
         }
-        let file = MemoryFile()
-        _ = try model.write(to: file)
+        let file = try model.file()
         let cache = BlockCache(budgetBytes: 64 << 20)
         let reader = try TableReader.open(file: file, fileID: 7, cache: cache)
         _ = try reader.allRows()
@@ -81,9 +76,7 @@ struct InternalKeyTests {
         let before = cache.statistics.hits
         var found = 0
         for _ in 0..<5_000 {
-            var key = OrderedKey()
-            key.append(UInt64(maker.below(8_000)) * 2 + 1)
-            if try reader.row(key.bytes, at: 9) != nil { found += 1 }
+            if try reader.row(numberKey(maker.below(8_000) * 2 + 1), at: 9) != nil { found += 1 }
         }
         let passed = (Int(cache.statistics.hits - before) - 5_000) / 2
         #expect(found == 0)

@@ -28,18 +28,24 @@ struct ModelTable {
         rows.first { $0.userKey == userKey && $0.sequence <= sequence }
     }
 
+    mutating func add(_ key: [UInt8], at sequence: UInt64, _ kind: RowKind, _ value: [UInt8]) {
+        let key = InternalKey.make(userKey: key, sequence: sequence, kind: kind)
+        rows.append(ModelRow(key: key, value: value))
+    }
+
     /// Writes the table into a new file.
-    func write(fileID: UInt64 = 7, to file: MemoryFile) throws(TableError) -> TableSummary {
+    func file(fileID: UInt64 = 7) throws -> MemoryFile {
+        let file = MemoryFile()
+        _ = try write(fileID: fileID, to: file)
+        return file
+    }
+
+    func write(fileID: UInt64 = 7, to file: MemoryFile) throws -> TableSummary {
         var writer = TableWriter(file: file, fileID: fileID, options: options)
         for row in rows {
-            let result = row.key.withUnsafeBytes { key in
-                row.value.withUnsafeBytes { value in
-                    Result { () throws(TableError) in
-                        try writer.add(internalKey: key, value: value)
-                    }
-                }
+            try row.key.withUnsafeBytes { key in
+                try row.value.withUnsafeBytes { try writer.add(internalKey: key, value: $0) }
             }
-            try result.get()
         }
         for tombstone in tombstones { writer.add(tombstone) }
         return try writer.finish()
@@ -104,10 +110,7 @@ struct TableMaker {
                 var value = kind == .delete ? [] : bytes(below(pick([1, 20, 120])))
                 if isText { value = value.map { $0 & 3 } }
                 if below(200) == 0 { value = [UInt8](repeating: 5, count: 70_000) }
-                table.rows.append(
-                    ModelRow(
-                        key: InternalKey.make(userKey: userKey, sequence: sequence, kind: kind),
-                        value: value))
+                table.add(userKey, at: sequence, kind, value)
             }
         }
         table.rows.sort { InternalKey.compare($0.key, $1.key) < 0 }
@@ -143,23 +146,23 @@ extension TableReader {
         try prefix.withUnsafeBytes { try mayContain(prefix: $0) }
     }
 
-    /// All rows, forward.
-    func allRows() throws -> [ModelRow] {
-        let iterator = makeIterator()
-        var rows: [ModelRow] = []
-        try iterator.seekToFirst()
-        while let row = iterator.row {
-            rows.append(row)
-            try iterator.next()
-        }
-        return rows
-    }
+    func allRows() throws -> [ModelRow] { try makeIterator().allRows() }
 }
 
 extension TableIterator {
     /// A copy of the row it stands on.
     var row: ModelRow? {
         isValid ? ModelRow(key: [UInt8](key), value: [UInt8](value)) : nil
+    }
+
+    func allRows(isBackward: Bool = false) throws -> [ModelRow] {
+        var rows: [ModelRow] = []
+        try isBackward ? seekToLast() : seekToFirst()
+        while let row {
+            rows.append(row)
+            try isBackward ? previous() : next()
+        }
+        return rows
     }
 
     func seek(_ key: [UInt8]) throws {
@@ -170,3 +173,12 @@ extension TableIterator {
         try key.withUnsafeBytes { try seekForPrevious(internalKey: $0) }
     }
 }
+
+extension MemoryFile {
+    func reader(fileID: UInt64 = 7, cacheBytes: Int = 0) throws(TableError) -> TableReader {
+        try TableReader.open(file: self, fileID: fileID, cache: BlockCache(budgetBytes: cacheBytes))
+    }
+}
+
+/// A key that sorts as its number does.
+func numberKey(_ number: Int) -> [UInt8] { withUnsafeBytes(of: number.bigEndian) { [UInt8]($0) } }

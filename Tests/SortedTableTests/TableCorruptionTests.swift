@@ -11,8 +11,7 @@ struct TableCorruptionTests {
     private func readAll(
         _ file: MemoryFile, _ model: ModelTable, fileID: UInt64 = 7, withGets: Bool = true
     ) throws(TableError) {
-        let reader = try TableReader.open(
-            file: file, fileID: fileID, cache: BlockCache(budgetBytes: 0))
+        let reader = try file.reader(fileID: fileID)
         do {
             let rows = try reader.allRows()
             #expect(rows == model.rows, "wrong rows")
@@ -43,11 +42,9 @@ struct TableCorruptionTests {
             key.append(UInt64(number / 4))
             key.append(UInt64(1))
             key.append(UInt64(number))
-            model.rows.append(
-                ModelRow(
-                    key: InternalKey.make(
-                        userKey: key.bytes, sequence: UInt64(number), kind: .put),
-                    value: maker.bytes(4) + [UInt8](repeating: 0x20, count: 12)))
+            model.add(
+                key.bytes, at: UInt64(number), .put,
+                maker.bytes(4) + [UInt8](repeating: 0x20, count: 12))
         }
         model.tombstones = [RangeTombstone(lower: [1], upper: [2], sequence: 9)]
         return model
@@ -85,8 +82,7 @@ struct TableCorruptionTests {
     @Test("is refused at every length that is not its own", arguments: [false, true])
     func refusesTruncation(compressed: Bool) throws {
         let model = small(compressed: compressed)
-        let file = MemoryFile()
-        _ = try model.write(to: file)
+        let file = try model.file()
         let good = file.bytes
         for length in 0..<good.count {
             file.bytes = [UInt8](good.prefix(length))
@@ -99,12 +95,9 @@ struct TableCorruptionTests {
     @Test("is refused when two of its blocks change places")
     func detectsSwappedBlocks() throws {
         let model = small(compressed: false)
-        let file = MemoryFile()
-        _ = try model.write(to: file)
+        let file = try model.file()
         let good = file.bytes
-        let blocks = try TableReader.open(
-            file: file, fileID: 7, cache: BlockCache(budgetBytes: 0)
-        ).layout().blocks
+        let blocks = try file.reader().layout().blocks
         var pairs = 0
         for (left, first) in blocks.enumerated() {
             for second in blocks[(left + 1)...] where second.handle.bytes == first.handle.bytes {
@@ -127,15 +120,11 @@ struct TableCorruptionTests {
     @Test("is refused under another file's id, and when another file's block stands in it")
     func detectsSwappedFiles() throws {
         let model = small(compressed: false)
-        let file = MemoryFile()
-        let other = MemoryFile()
-        _ = try model.write(fileID: 7, to: file)
-        _ = try model.write(fileID: 8, to: other)
+        let file = try model.file()
+        let other = try model.file(fileID: 8)
         #expect(throws: TableError.self) { try readAll(file, model, fileID: 8) }
         #expect(file.bytes.count == other.bytes.count)
-        let blocks = try TableReader.open(
-            file: file, fileID: 7, cache: BlockCache(budgetBytes: 0)
-        ).layout().blocks
+        let blocks = try file.reader().layout().blocks
         let good = file.bytes
         for block in blocks {
             let range =
@@ -152,12 +141,9 @@ struct TableCorruptionTests {
         // Every block is damaged and sealed again, so the parsers behind the checksums are met.
         var maker = TableMaker(seed: seed)
         let model = small(compressed: seed % 2 == 0, columns: seed % 3 != 0)
-        let file = MemoryFile()
-        _ = try model.write(to: file)
+        let file = try model.file()
         let good = file.bytes
-        let blocks = try TableReader.open(
-            file: file, fileID: 7, cache: BlockCache(budgetBytes: 0)
-        ).layout().blocks
+        let blocks = try file.reader().layout().blocks
         for block in blocks {
             var bytes = good
             let start = Int(block.handle.offset)
@@ -176,8 +162,7 @@ struct TableCorruptionTests {
     /// Reads everything and accepts every answer: only a trap fails.
     private func touchAll(_ file: MemoryFile, _ model: ModelTable) {
         do {
-            let reader = try TableReader.open(
-                file: file, fileID: 7, cache: BlockCache(budgetBytes: 0))
+            let reader = try file.reader()
             _ = try? reader.verify()
             _ = try? reader.layout()
             _ = try? reader.allRows()

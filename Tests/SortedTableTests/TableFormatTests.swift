@@ -20,10 +20,7 @@ struct TableFormatTests {
             key.append(conversation)
             key.append(number)
             let kind: RowKind = value == nil ? .delete : .put
-            model.rows.append(
-                ModelRow(
-                    key: InternalKey.make(userKey: key.bytes, sequence: sequence, kind: kind),
-                    value: Array((value ?? "").utf8)))
+            model.add(key.bytes, at: sequence, kind, Array((value ?? "").utf8))
         }
         add(0xC0FF_EE00_0000_0001, 1, 100, "hello")
         add(0xC0FF_EE00_0000_0001, 2, 104, "hi, edited")
@@ -38,26 +35,20 @@ struct TableFormatTests {
 
     @Test("is that of the golden file, and its dump explains it")
     func golden() throws {
-        let file = MemoryFile()
-        _ = try example().write(fileID: 0x2A, to: file)
-        try Golden.check("000000000000002a.sst", file.bytes)
-        let reader = try TableReader.open(
-            file: file, fileID: 0x2A, cache: BlockCache(budgetBytes: 0))
-        var text = ""
-        try TableDump.write(reader) { text += $0 + "\n" }
-        try Golden.check("000000000000002a.txt", Array(text.utf8))
+        try checkGolden(example(), fileID: 0x2A)
     }
 
     @Test("has columns as in the golden file, between rows for a key that stands twice")
     func goldenColumns() throws {
-        let file = MemoryFile()
-        _ = try example(columns: true).write(fileID: 0x2B, to: file)
-        try Golden.check("000000000000002b.sst", file.bytes)
-        let reader = try TableReader.open(
-            file: file, fileID: 0x2B, cache: BlockCache(budgetBytes: 0))
-        var text = ""
-        try TableDump.write(reader) { text += $0 + "\n" }
-        try Golden.check("000000000000002b.txt", Array(text.utf8))
+        try checkGolden(example(columns: true), fileID: 0x2B)
+    }
+
+    private func checkGolden(_ model: ModelTable, fileID: UInt64) throws {
+        let file = try model.file(fileID: fileID)
+        try Golden.check(TableName.make(fileID), file.bytes)
+        var lines: [String] = []
+        try TableDump.write(file.reader(fileID: fileID)) { lines.append($0) }
+        try Golden.check(Hex.encode(word: fileID) + ".txt", lines: lines)
     }
 
     @Test("has a digest that says 256 KiB pieces in a chain")

@@ -43,8 +43,7 @@ struct TableReaderTests {
     func walksLikeModel(seed: UInt64) throws {
         var maker = TableMaker(seed: seed)
         let model = maker.table(rows: maker.pick([1, 2, 16, 33, 200]))
-        let file = MemoryFile()
-        _ = try model.write(to: file)
+        let file = try model.file()
         let cache = BlockCache(budgetBytes: maker.pick([0, 5000, 1 << 20]))
         let iterator = try TableReader.open(file: file, fileID: 7, cache: cache).makeIterator()
         var place: Int?
@@ -100,16 +99,9 @@ struct TableReaderTests {
     func reversesForwardWalk(seed: UInt64) throws {
         var maker = TableMaker(seed: seed)
         let model = maker.table(rows: 250)
-        let file = MemoryFile()
-        _ = try model.write(to: file)
-        let cache = BlockCache(budgetBytes: 1 << 20)
-        let iterator = try TableReader.open(file: file, fileID: 7, cache: cache).makeIterator()
-        var rows: [ModelRow] = []
-        try iterator.seekToLast()
-        while let row = iterator.row {
-            rows.append(row)
-            try iterator.previous()
-        }
+        let file = try model.file()
+        let iterator = try file.reader(cacheBytes: 1 << 20).makeIterator()
+        let rows = try iterator.allRows(isBackward: true)
         #expect(rows.reversed() == model.rows, "seed \(seed)")
     }
 
@@ -122,10 +114,8 @@ struct TableReaderTests {
         let length = maker.pick([1, 2, 5, 18])
         model.options.filterPrefixLength = length
         model.options.filterBitsPerKey = 10
-        let file = MemoryFile()
-        _ = try model.write(to: file)
-        let cache = BlockCache(budgetBytes: 1 << 20)
-        let reader = try TableReader.open(file: file, fileID: 7, cache: cache)
+        let file = try model.file()
+        let reader = try file.reader(cacheBytes: 1 << 20)
         for row in model.rows where row.userKey.count >= length {
             let prefix = [UInt8](row.userKey.prefix(length))
             #expect(try reader.mayContain(prefix: prefix), "seed \(seed), \(Hex.encode(prefix))")
@@ -152,18 +142,13 @@ struct TableReaderTests {
                 key = OrderedKey()
                 key.append(conversation)
                 key.append(number)
-                model.rows.append(
-                    ModelRow(
-                        key: InternalKey.make(userKey: key.bytes, sequence: number, kind: .put),
-                        value: maker.bytes(20 + maker.below(100))))
+                model.add(key.bytes, at: number, .put, maker.bytes(20 + maker.below(100)))
             }
             ends.append(model.rows[model.rows.count - 1].key)
         }
-        let file = MemoryFile()
-        _ = try model.write(to: file)
+        let file = try model.file()
         // Nothing is kept, so that each block entered is a read.
-        let reader = try TableReader.open(
-            file: file, fileID: 7, cache: BlockCache(budgetBytes: 0))
+        let reader = try file.reader()
         _ = try reader.verify()
         let rowBytesMax = 120 + 24 + 16
         for end in ends {
@@ -196,8 +181,7 @@ struct TableReaderTests {
             model.tombstones = tombstones
             let file = MemoryFile()
             let summary = try model.write(to: file)
-            let reader = try TableReader.open(
-                file: file, fileID: 7, cache: BlockCache(budgetBytes: 1 << 20))
+            let reader = try file.reader(cacheBytes: 1 << 20)
             let iterator = reader.makeIterator()
             try iterator.seekToFirst()
             #expect(!iterator.isValid)
@@ -220,15 +204,11 @@ struct TableReaderTests {
         func put(_ key: UInt8, _ sequence: UInt64, expiry: UInt64) {
             var value = ByteWriter()
             value.write(fixed: expiry)
-            model.rows.append(
-                ModelRow(
-                    key: InternalKey.make(userKey: [key], sequence: sequence, kind: .put),
-                    value: value.bytes))
+            model.add([key], at: sequence, .put, value.bytes)
         }
         put(1, 40, expiry: 700)
         put(2, 41, expiry: 300)
-        model.rows.append(
-            ModelRow(key: InternalKey.make(userKey: [3], sequence: 12, kind: .delete), value: []))
+        model.add([3], at: 12, .delete, [])
         let properties = try model.write(to: MemoryFile()).properties
         #expect(properties.rows == 3 && properties.deletes == 1 && properties.keyspace == 9)
         #expect(properties.minExpiry == 300 && properties.maxExpiry == 700)
@@ -252,9 +232,8 @@ struct TableReaderTests {
         #expect(throws: TableError.disk(DiskError(.inputOutput, "fdatasync", "memory"))) {
             try model.write(to: failing)
         }
-        let file = MemoryFile()
-        _ = try model.write(to: file)
-        let reader = try TableReader.open(file: file, fileID: 7, cache: BlockCache(budgetBytes: 0))
+        let file = try model.file()
+        let reader = try file.reader()
         file.fail(reads: true)
         #expect(throws: TableError.disk(DiskError(.inputOutput, "pread", "memory"))) {
             try reader.allRows()
@@ -277,14 +256,10 @@ struct TableReaderTests {
             let kind: RowKind = isDead && maker.below(3) == 0 ? .delete : .put
             let expiry: UInt64 = isDead ? 1 + UInt64(maker.below(50)) : maker.pick([0, 51, 90])
             let value = kind == .put ? withUnsafeBytes(of: expiry.littleEndian) { [UInt8]($0) } : []
-            model.rows.append(
-                ModelRow(
-                    key: InternalKey.make(userKey: key.bytes, sequence: number, kind: kind),
-                    value: value))
+            model.add(key.bytes, at: number, kind, value)
         }
-        let file = MemoryFile()
-        _ = try model.write(to: file)
-        let reader = try TableReader.open(file: file, fileID: 7, cache: BlockCache(budgetBytes: 0))
+        let file = try model.file()
+        let reader = try file.reader()
         try reader.verify()
         let blocks = try reader.layout().blocks.filter { [.data, .columns].contains($0.role) }
         let shown = blocks.map { block in
@@ -298,22 +273,12 @@ struct TableReaderTests {
 
         let iterator = TableIterator(reader, expiryHorizon: 50)
         let before = file.reads
-        var forward: [ModelRow] = []
-        try iterator.seekToFirst()
-        while let row = iterator.row {
-            forward.append(row)
-            try iterator.next()
-        }
+        let forward = try iterator.allRows()
         #expect(forward == expected, "seed \(seed)")
         let read = indexes + shown.count { !$0.isEmpty }
         #expect(file.reads - before == read, "seed \(seed)")
 
-        var backward: [ModelRow] = []
-        try iterator.seekToLast()
-        while let row = iterator.row {
-            backward.append(row)
-            try iterator.previous()
-        }
+        let backward = try iterator.allRows(isBackward: true)
         #expect(backward.reversed() == expected, "seed \(seed)")
 
         for row in model.rows {
