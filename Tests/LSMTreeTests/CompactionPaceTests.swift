@@ -15,7 +15,7 @@ import Testing
         let scheduler = SimulatedScheduler(seed: 1)
         let failures = Recorded<TreeError>()
         let tree: Tree
-        var model = Model(3)
+        var model = TreeModel(3)
         private var cuts = 0
 
         init(_ change: (inout TreeOptions) -> Void = { _ in }) throws {
@@ -175,8 +175,8 @@ import Testing
         let scheduler = SimulatedScheduler(seed: UInt64(seed))
         let failures = Recorded<TreeError>()
         let tree = try Harness.open(files, options, scheduler, failures: failures)
-        var model = Model(3)
-        var snapshots: [(Snapshot, Model)] = []
+        var model = TreeModel(3)
+        var snapshots: [(Snapshot, TreeModel)] = []
         for step in 0..<400 {
             let batch = Harness.batch(&generator)
             tree.apply(batch)

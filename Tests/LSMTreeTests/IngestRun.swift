@@ -6,9 +6,9 @@ import TestSupport
 
 @testable import LSMTree
 
-extension Model {
+extension TreeModel {
     /// Replaces everything in `ranges` by the rows of `other`, which lie there.
-    mutating func replace(_ ranges: [KeyRange], with other: Model) {
+    mutating func replace(_ ranges: [KeyRange], with other: TreeModel) {
         for place in rows.indices {
             rows[place] = rows[place].filter { row in !ranges.contains { $0.holds(row.key) } }
             rows[place].merge(other.rows[place]) { _, new in new }
@@ -53,8 +53,8 @@ extension Harness {
     }
 
     /// Random rows in `ranges`; in one of four none.
-    static func rows(in ranges: [KeyRange], _ generator: inout SplitMix64) -> Model {
-        var model = Model(3)
+    static func rows(in ranges: [KeyRange], _ generator: inout SplitMix64) -> TreeModel {
+        var model = TreeModel(3)
         if generator.next() % 4 == 0 { return model }
         for _ in 0..<(generator.next() % 200) {
             let place = Int(generator.next() % 3)
@@ -70,7 +70,7 @@ extension Harness {
 struct OpenIngest {
     let ingest: TreeIngest
     let ranges: [KeyRange]
-    let rows: Model
+    let rows: TreeModel
     /// What is still to be added.
     var chunks: [(keyspace: Keyspace, packed: [UInt8])]
     var isSealed = false
@@ -80,7 +80,7 @@ struct OpenIngest {
 struct IngestRun {
     enum Change {
         case batch(WriteBatch)
-        case ingest(state: Int, ranges: [KeyRange], rows: Model)
+        case ingest(state: Int, ranges: [KeyRange], rows: TreeModel)
     }
 
     let seed: UInt64
@@ -96,9 +96,9 @@ struct IngestRun {
     var installs = 0
     var ingestErrors: [TreeError] = []
     /// What a cut with this number would make durable.
-    var cutModels: [Model] = []
+    var cutModels: [TreeModel] = []
     /// Everything before the oldest install that is still under way.
-    private var base = Model(3)
+    private var base = TreeModel(3)
     private var changes: [Change] = []
 
     init(seed: UInt64, _ fileSystem: SimulatedFileSystem, small: Bool = false) throws {
@@ -123,7 +123,7 @@ struct IngestRun {
     // MARK: Model
 
     /// What a reader must see now: an ingest as a whole once it is announced, and not before.
-    mutating func visible() -> Model {
+    mutating func visible() -> TreeModel {
         let announced = Set(installed.all)
         while let first = changes.first {
             if case .ingest(let state, _, _) = first, !announced.contains(Harness.state(state)) {
@@ -143,11 +143,11 @@ struct IngestRun {
     }
 
     /// What there is when everything under way is installed.
-    private var complete: Model {
+    private var complete: TreeModel {
         changes.reduce(into: base) { Self.apply($1, &$0) }
     }
 
-    private static func apply(_ change: Change, _ model: inout Model) {
+    private static func apply(_ change: Change, _ model: inout TreeModel) {
         switch change {
         case .batch(let batch): model.apply(batch)
         case .ingest(_, let ranges, let rows): model.replace(ranges, with: rows)
@@ -251,6 +251,6 @@ struct IngestRun {
         tree = try Harness.open(fileSystem, options, machine, failures: failures)
         installed = Recorded<[UInt8]>()
         changes = []
-        base = tree.installedState.map { cutModels[Harness.number($0)] } ?? Model(3)
+        base = tree.installedState.map { cutModels[Harness.number($0)] } ?? TreeModel(3)
     }
 }

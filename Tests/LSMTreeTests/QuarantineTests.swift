@@ -16,7 +16,7 @@ import Testing
         let (failures, damages) = (Recorded<TreeError>(), Recorded<TreeError>())
         let options: TreeOptions
         var tree: Tree
-        var model = Model(3)
+        var model = TreeModel(3)
         private var flips: [String: Int] = [:]
 
         init(_ options: TreeOptions) throws {

@@ -56,7 +56,7 @@ import Testing
             }
             #expect(error.reason == .exists)
         }
-        #expect(try run.difference(run.openCopy("/data/copy"), Model(3)) == nil)
+        #expect(try run.difference(run.openCopy("/data/copy"), TreeModel(3)) == nil)
         let late = run.checkpoint("/data/late")
         run.tree?.close()
         #expect(late.last == nil || (try? late.last?.get()) == nil)
@@ -116,8 +116,8 @@ private final class VerbRun {
     var generator: SplitMix64
     var options: TreeOptions
     var tree: Tree?
-    var model = Model(3)
-    var cutModels: [Model] = []
+    var model = TreeModel(3)
+    var cutModels: [TreeModel] = []
 
     init(seed: UInt64) {
         self.seed = seed
@@ -166,7 +166,7 @@ private final class VerbRun {
         return box
     }
 
-    func difference(_ tree: Tree?, _ model: Model) throws -> String? {
+    func difference(_ tree: Tree?, _ model: TreeModel) throws -> String? {
         guard let tree else { return "no tree" }
         return try Harness.difference(tree.snapshot(), model)
     }
@@ -206,7 +206,7 @@ private final class VerbRun {
             }
             let copy = try openCopy(directory)
             let cut = copy.installedState.map { Harness.number($0) }
-            let expected = cut.map { cutModels[$0] } ?? Model(3)
+            let expected = cut.map { cutModels[$0] } ?? TreeModel(3)
             #expect(try difference(copy, expected) == nil, "\(comment): \(directory)")
             copy.close()
         }
@@ -214,7 +214,7 @@ private final class VerbRun {
         let cut = own.installedState.map { Harness.number($0) }
         let last = installed.all.last.map { Harness.number($0) }
         #expect((cut ?? -1) >= (last ?? -1), "\(comment)")
-        #expect(try difference(own, cut.map { cutModels[$0] } ?? Model(3)) == nil, "\(comment)")
+        #expect(try difference(own, cut.map { cutModels[$0] } ?? TreeModel(3)) == nil, "\(comment)")
         own.close()
         #expect(failures.all.allSatisfy { if case .disk = $0 { true } else { false } })
     }

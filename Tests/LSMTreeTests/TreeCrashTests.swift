@@ -74,7 +74,7 @@ import Testing
         var generator = SplitMix64(seed: 5)
         let options = Harness.options(&generator)
         let tree = try Harness.open(fileSystem, options, scheduler, failures: failures)
-        var model = Model(3)
+        var model = TreeModel(3)
         for _ in 0..<50 {
             let batch = Harness.batch(&generator)
             tree.apply(batch)
@@ -101,7 +101,7 @@ import Testing
         let scheduler = SimulatedScheduler(seed: 3)
         var generator = SplitMix64(seed: 9)
         let options = Harness.options(&generator)
-        var model = Model(3)
+        var model = TreeModel(3)
         var tree = try Harness.open(fileSystem, options, scheduler)
         for _ in 0..<30 {
             let batch = Harness.batch(&generator)
@@ -159,7 +159,7 @@ private struct CrashScript {
 
     struct Outcome {
         var operations: Int
-        var cutModels: [Model]
+        var cutModels: [TreeModel]
         var openError: TreeError?
     }
 
@@ -186,7 +186,7 @@ private struct CrashScript {
             outcome.openError = error
             return outcome
         }
-        var model = Model(3)
+        var model = TreeModel(3)
         for _ in 0..<110 where !fileSystem.isDown {
             let batch = Harness.batch(&generator)
             tree.apply(batch)
@@ -227,7 +227,7 @@ private struct CrashScript {
         let cut = tree.installedState.map { Harness.number($0) }
         let announced = installed.all.last.map { Harness.number($0) }
         #expect((cut ?? -1) >= (announced ?? -1), "\(comment)")
-        var model = cut.map { outcome.cutModels[$0] } ?? Model(3)
+        var model = cut.map { outcome.cutModels[$0] } ?? TreeModel(3)
         let difference = try Harness.difference(tree.snapshot(), model)
         #expect(difference == nil, "\(comment)")
         // It must also go on from there.

@@ -6,31 +6,7 @@ import TestSupport
 
 @testable import LSMTree
 
-/// The tree's dumb twin: a dictionary per keyspace, sorted when asked.
-struct Model: Equatable {
-    var rows: [[[UInt8]: [UInt8]]]
-
-    init(_ keyspaceCount: Int) {
-        rows = Array(repeating: [:], count: keyspaceCount)
-    }
-
-    mutating func apply(_ batch: WriteBatch) {
-        batch.forEach { row in
-            let place = Int(row.keyspace.rawValue) - 1
-            let key = [UInt8](row.key)
-            let value = [UInt8](row.value)
-            switch row.kind {
-            case .put: rows[place][key] = value
-            case .delete: rows[place][key] = nil
-            case .rangeDelete:
-                rows[place] = rows[place].filter { other in
-                    other.key.lexicographicallyPrecedes(key)
-                        || !other.key.lexicographicallyPrecedes(value)
-                }
-            }
-        }
-    }
-
+extension TreeModel {
     /// Live rows of `lower ..< upper`, ascending; expired ones are absent.
     func sorted(
         _ place: Int, lower: [UInt8] = [], upper: [UInt8]? = nil, horizon: UInt64 = 0
@@ -200,7 +176,7 @@ enum Harness {
 
     /// Nil when the snapshot holds exactly the model's rows; otherwise what differs.
     static func difference(
-        _ snapshot: Snapshot, _ model: Model, horizon: UInt64 = 0
+        _ snapshot: Snapshot, _ model: TreeModel, horizon: UInt64 = 0
     ) throws -> String? {
         for (place, options) in keyspaces.enumerated() {
             let expected = model.sorted(place, horizon: horizon)

@@ -87,7 +87,7 @@ private struct Script {
     struct Outcome {
         var operations = 0
         var installs = 0
-        var cutModels: [Model] = []
+        var cutModels: [TreeModel] = []
         var announced: Int?
         var isErrorReported = false
     }
@@ -121,7 +121,7 @@ private struct Script {
         }
         let cut = run.tree.installedState.map { Harness.number($0) }
         #expect((cut ?? -1) >= (outcome.announced ?? -1), "\(comment)")
-        let model = cut.map { outcome.cutModels[$0] } ?? Model(3)
+        let model = cut.map { outcome.cutModels[$0] } ?? TreeModel(3)
         let difference = try Harness.difference(run.tree.snapshot(), model)
         #expect(difference == nil, "\(comment)")
         // Nothing of an ingest that was under way is left.

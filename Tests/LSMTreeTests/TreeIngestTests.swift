@@ -16,7 +16,7 @@ import Testing
         let fileSystem = SimulatedFileSystem(seed: UInt64(seed))
         var run = try IngestRun(
             seed: UInt64(seed), fileSystem, small: seed % 2 == 0)
-        var snapshots: [(Snapshot, Model)] = []
+        var snapshots: [(Snapshot, TreeModel)] = []
         for index in 0..<400 {
             run.step()
             let model = run.visible()
@@ -45,7 +45,7 @@ import Testing
     }
 
     /// Point reads stop at the first hit, so they depend on the order of the tables.
-    private func checkGets(_ run: IngestRun, _ model: Model, _ comment: String) throws {
+    private func checkGets(_ run: IngestRun, _ model: TreeModel, _ comment: String) throws {
         let snapshot = run.tree.snapshot()
         var generator = run.generator
         for _ in 0..<8 {
@@ -56,7 +56,7 @@ import Testing
         }
     }
 
-    private func check(_ snapshots: inout [(Snapshot, Model)], _ seed: Int) throws {
+    private func check(_ snapshots: inout [(Snapshot, TreeModel)], _ seed: Int) throws {
         for (snapshot, then) in snapshots {
             let difference = try Harness.difference(snapshot, then)
             #expect(difference == nil, "seed \(seed), old snapshot")
@@ -87,7 +87,7 @@ import Testing
         let joined = RangeTombstoneSet(
             ranges.map { RangeTombstone(lower: $0.lower, upper: $0.upper, sequence: 1) })
         var expected = target.model
-        expected.replace(ranges, with: Model(3))
+        expected.replace(ranges, with: TreeModel(3))
         for (place, options) in Harness.keyspaces.enumerated() {
             for range in joined.newestTombstones {
                 let exported = try export(
@@ -111,12 +111,12 @@ import Testing
 
     private func filled(
         _ generator: inout SplitMix64
-    ) throws -> (tree: Tree, scheduler: SimulatedScheduler, model: Model) {
+    ) throws -> (tree: Tree, scheduler: SimulatedScheduler, model: TreeModel) {
         let scheduler = SimulatedScheduler(seed: generator.next())
         let options = Harness.options(&generator)
         let tree = try Harness.open(
             SimulatedFileSystem(seed: generator.next()), options, scheduler)
-        var model = Model(3)
+        var model = TreeModel(3)
         for _ in 0..<120 {
             let batch = Harness.batch(&generator)
             tree.apply(batch)
@@ -171,7 +171,7 @@ import Testing
         while !tree.canCut { scheduler.step() }
         tree.install(ingest, state: [2], memtableState: [1]) { _ in }
         scheduler.runUntilIdle()
-        expected.replace(ranges, with: Model(3))
+        expected.replace(ranges, with: TreeModel(3))
         #expect(expected.rows.contains { !$0.isEmpty })
         #expect(expected != model)
         #expect(try Harness.difference(tree.snapshot(), expected) == nil)
@@ -262,7 +262,7 @@ import Testing
         try ingest.seal()
         tree.install(ingest, state: [1], memtableState: [0]) { _ in }
         scheduler.runUntilIdle()
-        var model = Model(3)
+        var model = TreeModel(3)
         for key in [[10], [12], [12, 0], [13], [39, 255]] as [[UInt8]] {
             model.rows[1][key] = [7, 7]
         }
@@ -301,7 +301,7 @@ import Testing
             _ = try isRefused(ingest, Harness.messages, noise)
         }
         #expect(!fileSystem.paths.contains { $0.hasSuffix(".sst") }, "nothing is left of them")
-        #expect(try Harness.difference(tree.snapshot(), Model(3)) == nil)
+        #expect(try Harness.difference(tree.snapshot(), TreeModel(3)) == nil)
     }
 
     @Test("a full disk ends the ingest and leaves the tree as it was")
@@ -324,7 +324,7 @@ import Testing
         try again.seal()
         tree.install(again, state: [1], memtableState: [0]) { _ in }
         scheduler.runUntilIdle()
-        var model = Model(3)
+        var model = TreeModel(3)
         model.rows[1][[11]] = [7, 7]
         #expect(try Harness.difference(tree.snapshot(), model) == nil)
     }

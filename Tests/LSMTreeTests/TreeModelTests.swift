@@ -25,9 +25,9 @@ private struct ModelRun {
     let failures = Recorded<TreeError>()
     let seed: UInt64
     var tree: Tree
-    var model = Model(3)
-    var cutModels: [Model] = []
-    var snapshots: [(Snapshot, Model)] = []
+    var model = TreeModel(3)
+    var cutModels: [TreeModel] = []
+    var snapshots: [(Snapshot, TreeModel)] = []
     var horizon: UInt64 = 0
 
     init(seed: UInt64) throws {
@@ -163,7 +163,7 @@ private struct ModelRun {
         snapshots = []
         tree = try Harness.open(fileSystem, options, scheduler, failures: failures)
         tree.expiryHorizon = horizon
-        model = tree.installedState.map { cutModels[Harness.number($0)] } ?? Model(3)
+        model = tree.installedState.map { cutModels[Harness.number($0)] } ?? TreeModel(3)
         try checkScans()
     }
 

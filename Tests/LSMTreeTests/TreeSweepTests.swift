@@ -141,7 +141,7 @@ struct SweptTree {
     let lastRecord: Int
     let newestCut: Int
     private let options: TreeOptions
-    private let models: [Model]
+    private let models: [TreeModel]
 
     init(seed: UInt64) throws {
         disk = SimulatedFileSystem(seed: seed)
@@ -153,7 +153,7 @@ struct SweptTree {
         let scheduler = SimulatedScheduler(seed: seed)
         let tree = try Harness.open(disk, options, scheduler)
         var generator = SplitMix64(seed: seed)
-        var (model, models) = (Model(3), [Model(3)])
+        var (model, models) = (TreeModel(3), [TreeModel(3)])
         var former: [String: [UInt8]] = [:]
         for number in 1...5 {
             for _ in 0..<5 {
@@ -231,7 +231,7 @@ struct SweptTree {
         return .refused
     }
 
-    private func read(_ snapshot: Snapshot, _ model: Model, _ comment: String) throws {
+    private func read(_ snapshot: Snapshot, _ model: TreeModel, _ comment: String) throws {
         for (place, keyspace) in Harness.keyspaces.enumerated() {
             let expected = model.sorted(place)
             for row in expected {

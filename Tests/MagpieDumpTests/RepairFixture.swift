@@ -7,6 +7,7 @@ import RaftCore
 import RecordLog
 import ShardStore
 import Simulation
+import TestSupport
 import Testing
 
 @testable import MagpieDump
@@ -134,13 +135,7 @@ struct RepairFixture {
     private static func read(_ tree: Tree) throws -> Rows {
         var rows: Rows = [:]
         for keyspace in keyspaces {
-            rows[keyspace.rawValue] = [:]
-            let iterator = try tree.snapshot().makeIterator(keyspace)
-            try iterator.seekToFirst()
-            while iterator.isValid {
-                rows[keyspace.rawValue]?[[UInt8](iterator.key)] = [UInt8](iterator.value)
-                try iterator.next()
-            }
+            rows[keyspace.rawValue] = try tree.snapshot().dictionary(keyspace)
         }
         return rows
     }

@@ -137,8 +137,8 @@ private struct StoreRun {
     }
 
     /// The model after the entries of each shard up to an index.
-    private func model(_ upTo: (ShardID) -> LogIndex) -> StoreModel {
-        var model = StoreModel()
+    private func model(_ upTo: (ShardID) -> LogIndex) -> TreeModel {
+        var model = TreeModel(2)
         for (place, shard) in StoreNode.shards.enumerated() {
             for index in entries[place].keys.sorted() where index <= upTo(shard.shard) {
                 for number in entries[place][index] ?? [] {
@@ -152,7 +152,7 @@ private struct StoreRun {
     /// Before any replay: the tree is at exactly the positions of its cut.
     private mutating func checkCut(_ node: StoreNode) throws {
         let expected = model { node.store.position(of: $0)?.index ?? 0 }
-        if try StoreModel.read(node.store.tree) != expected {
+        if try TreeModel.read(node.store.tree) != expected {
             problems.append("the tree is not what its cut says")
         }
         noteHashes(node)
@@ -168,7 +168,7 @@ private struct StoreRun {
             if !missing.isEmpty { problems.append("shard \(shard.shard): hole at \(missing)") }
         }
         let expected = model { _ in .max }
-        if try StoreModel.read(node.store.tree) != expected {
+        if try TreeModel.read(node.store.tree) != expected {
             problems.append("the recovered rows are not those of the entries")
         }
         noteHashes(node)

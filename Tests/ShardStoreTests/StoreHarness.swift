@@ -56,39 +56,11 @@ enum Commands {
     }
 }
 
-/// All rows of both keyspaces, as the dumb twin keeps them.
-struct StoreModel: Equatable {
-    var rows: [[[UInt8]: [UInt8]]] = [[:], [:]]
-
-    mutating func apply(_ batch: WriteBatch) {
-        batch.forEach { row in
-            let place = Int(row.keyspace.rawValue) - 1
-            let key = [UInt8](row.key)
-            let value = [UInt8](row.value)
-            switch row.kind {
-            case .put: rows[place][key] = value
-            case .delete: rows[place][key] = nil
-            case .rangeDelete:
-                rows[place] = rows[place].filter {
-                    $0.key.lexicographicallyPrecedes(key)
-                        || !$0.key.lexicographicallyPrecedes(value)
-                }
-            }
-        }
-    }
-
+extension TreeModel {
     /// What a tree holds.
-    static func read(_ tree: Tree) throws -> StoreModel {
-        var model = StoreModel()
-        let snapshot = tree.snapshot()
-        for (place, keyspace) in [Commands.first, Commands.second].enumerated() {
-            let iterator = try snapshot.makeIterator(keyspace)
-            try iterator.seekToFirst()
-            while iterator.isValid {
-                model.rows[place][[UInt8](iterator.key)] = [UInt8](iterator.value)
-                try iterator.next()
-            }
-        }
+    static func read(_ tree: Tree) throws -> TreeModel {
+        var model = TreeModel(2)
+        model.rows = try [Commands.first, Commands.second].map(tree.snapshot().dictionary)
         return model
     }
 }

@@ -23,8 +23,8 @@ import Testing
         shard: shard, replica: 98, index: 40, term: 3, hash: 0xABCD, configuration: configuration)
 
     /// The rows of the snapshot.
-    private static var snapshotRows: StoreModel {
-        var model = StoreModel()
+    private static var snapshotRows: TreeModel {
+        var model = TreeModel(2)
         for number in 500..<520 as Range<UInt64> {
             model.apply(Commands.batch(number, shard: shard))
         }
@@ -32,8 +32,8 @@ import Testing
     }
 
     /// The rows of shard 1 after its log's entries up to an index, or after the snapshot.
-    private static func rows(at index: LogIndex) -> StoreModel {
-        var model = index < snapshot.index ? StoreModel() : snapshotRows
+    private static func rows(at index: LogIndex) -> TreeModel {
+        var model = index < snapshot.index ? TreeModel(2) : snapshotRows
         let first = index < snapshot.index ? 1 : snapshot.index + 1
         for entry in first..<max(first, index + 1) {
             model.apply(Commands.batch(100 + entry, shard: shard))
@@ -126,8 +126,8 @@ import Testing
         return life
     }
 
-    private func rows(_ node: StoreNode) throws -> StoreModel {
-        var model = try StoreModel.read(node.store.tree)
+    private func rows(_ node: StoreNode) throws -> TreeModel {
+        var model = try TreeModel.read(node.store.tree)
         for place in model.rows.indices {
             model.rows[place] = model.rows[place].filter { $0.key.first == UInt8(Self.shard) }
         }
@@ -198,7 +198,7 @@ import Testing
         node.store.cut()
         try node.settle()
         let positions = StoreNode.shards.map { node.store.position(of: $0.shard) }
-        let rows = try StoreModel.read(node.store.tree)
+        let rows = try TreeModel.read(node.store.tree)
         node.machine.kill()
         disk.kill()
         disk.restart()
@@ -217,7 +217,7 @@ import Testing
             disk, seed: 2, tiny: false, shards: fresh, hasPeers: true,
             isOwn: { (11...13).contains($0) })
         defer { again.machine.kill() }
-        #expect(try StoreModel.read(again.store.tree) == rows)
+        #expect(try TreeModel.read(again.store.tree) == rows)
         for (place, shard) in fresh.enumerated() {
             let position = try #require(again.store.position(of: shard.shard))
             #expect(position.replica == shard.replica)
@@ -230,9 +230,9 @@ import Testing
     }
 }
 
-extension StoreModel {
+extension TreeModel {
     /// The model after further entries of a shard.
-    fileprivate func with(_ entries: ClosedRange<UInt64>, _ shard: ShardID) -> StoreModel {
+    fileprivate func with(_ entries: ClosedRange<UInt64>, _ shard: ShardID) -> TreeModel {
         var model = self
         for entry in entries { model.apply(Commands.batch(100 + entry, shard: shard)) }
         return model

@@ -90,7 +90,7 @@ import Testing
             number += 1
             try node.settle()
         }
-        let expected = try StoreModel.read(node.store.tree)
+        let expected = try TreeModel.read(node.store.tree)
         let positions = StoreNode.shards.compactMap { node.store.position(of: $0.shard) }
         let box = Recorded<Result<Checkpoint, TreeError>>()
         node.store.checkpoint(to: "/data/copy") { box.add($0) }
@@ -105,8 +105,8 @@ import Testing
         let copy = try Self.open(
             disk, node.scheduler, directory: "/data/copy", isCheckpoint: true)
         #expect(StoreNode.shards.compactMap { copy.position(of: $0.shard) } == positions)
-        #expect(try StoreModel.read(copy.tree) == expected)
-        #expect(try StoreModel.read(node.store.tree) != expected)
+        #expect(try TreeModel.read(copy.tree) == expected)
+        #expect(try TreeModel.read(node.store.tree) != expected)
         let position = try #require(copy.position(of: 0))
         copy.apply(
             shard: 0, index: position.index + 1, term: position.term, payloadBytes: 8,

@@ -1,4 +1,5 @@
 import Bytes
+import TestSupport
 
 @testable import LSMTree
 
@@ -6,17 +7,17 @@ import Bytes
 struct MetaModel {
     private struct Cursor {
         let place: MetaOperation.Place
-        let model: Model
+        let model: TreeModel
         var key: [UInt8]?
     }
 
     private struct Ingest {
         let ranges: [KeyRange]
-        let rows: Model
+        let rows: TreeModel
     }
 
-    private var model = Model(3)
-    private var snapshots: [Model?] = Array(repeating: nil, count: MetaOperation.slots)
+    private var model = TreeModel(3)
+    private var snapshots: [TreeModel?] = Array(repeating: nil, count: MetaOperation.slots)
     private var cursors: [Cursor?] = Array(repeating: nil, count: MetaOperation.slots)
     private var ingests: [Ingest?] = Array(repeating: nil, count: MetaOperation.slots)
     private var horizon: UInt64 = 0
@@ -75,12 +76,12 @@ struct MetaModel {
         }
     }
 
-    private func seen(_ view: Int?) -> Model? {
+    private func seen(_ view: Int?) -> TreeModel? {
         guard let view else { return model }
         return snapshots[view]
     }
 
-    private func rows(_ model: Model, _ place: MetaOperation.Place) -> [Row] {
+    private func rows(_ model: TreeModel, _ place: MetaOperation.Place) -> [Row] {
         model.sorted(
             place.keyspace, lower: place.lower, upper: place.upper, horizon: horizon)
     }

@@ -1,6 +1,7 @@
 import Bytes
 import Platform
 import Simulation
+import TestSupport
 
 @testable import LSMTree
 
@@ -30,7 +31,7 @@ enum MetaOperation {
     case dropSnapshot(Int)
     case openCursor(Int, Place)
     case moveCursor(Int, [Move])
-    case openIngest(Int, ranges: [KeyRange], rows: Model, chunkBytes: Int)
+    case openIngest(Int, ranges: [KeyRange], rows: TreeModel, chunkBytes: Int)
     case installIngest(Int)
     case abandonIngest(Int)
     case cut

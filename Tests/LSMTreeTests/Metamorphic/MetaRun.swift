@@ -51,13 +51,13 @@ struct MetaRun {
 
     private enum Change {
         case batch(WriteBatch)
-        case ingest([KeyRange], Model, chunkBytes: Int)
+        case ingest([KeyRange], TreeModel, chunkBytes: Int)
     }
 
     private struct OpenIngest {
         let ingest: TreeIngest
         let ranges: [KeyRange]
-        let rows: Model
+        let rows: TreeModel
         let chunkBytes: Int
     }
 
@@ -270,7 +270,7 @@ struct MetaRun {
     }
 
     private func fill(
-        _ ranges: [KeyRange], _ rows: Model, chunkBytes: Int
+        _ ranges: [KeyRange], _ rows: TreeModel, chunkBytes: Int
     ) throws -> OpenIngest {
         let ingest = try tree.beginIngest(ranges: ranges)
         for (place, keyspace) in Harness.keyspaces.enumerated() {
