@@ -10,61 +10,27 @@ import Testing
 /// Who has right of way among flush and compactions, and how fast they go.
 @Suite struct CompactionPaceTests {
     /// A tree whose merges are long rows of slices.
-    private final class Stage {
-        let files = SimulatedFileSystem(seed: 1)
-        let scheduler = SimulatedScheduler(seed: 1)
-        let failures = Recorded<TreeError>()
-        let tree: Tree
-        var model = TreeModel(3)
-        private var cuts = 0
-
-        init(_ change: (inout TreeOptions) -> Void = { _ in }) throws {
-            var options = TreeOptions(keyspaces: Harness.keyspaces)
-            options.memtableBytes = 1 << 20
-            options.sliceBytes = 200
-            options.blockBytes = 256
-            options.levelZeroTables = 3
-            options.levelBaseBytes = 1 << 20
-            change(&options)
-            tree = try Harness.open(files, options, scheduler, failures: failures)
-        }
-
-        /// Rows of one keyspace, and the cut that takes them to level 0.
-        func write(_ keyspace: Keyspace, rows: Int, first: UInt8 = 0) {
-            var batch = WriteBatch()
-            for row in 0..<rows {
-                let key = [first, UInt8(row >> 8), UInt8(row & 255)]
-                batch.put(keyspace, key: key, value: [UInt8](repeating: UInt8(cuts), count: 30))
-            }
-            tree.apply(batch)
-            model.apply(batch)
-            cuts += 1
-            tree.cut(state: Harness.state(cuts)) { _ in }
-        }
-
-        func level(_ place: Int, _ level: Int) -> TreeStatistics.Level {
-            tree.statistics.keyspaces[place].levels[level]
-        }
-
-        func check() throws {
-            #expect(failures.all == [])
-            #expect(try Harness.difference(tree.snapshot(), model) == nil)
-        }
+    private func makeStage(_ change: (inout TreeOptions) -> Void) throws -> TreeStage {
+        var options = Harness.manualOptions
+        options.sliceBytes = 200
+        options.levelZeroTables = 3
+        options.levelBaseBytes = 1 << 20
+        change(&options)
+        return try TreeStage(seed: 1, options)
     }
 
     /// Three levels deep: level 5 over its target, so that a deep merge is due by size.
-    private func deepStage(_ change: (inout TreeOptions) -> Void = { _ in }) throws -> Stage {
-        let stage = try Stage { options in
+    private func deepStage(_ change: (inout TreeOptions) -> Void = { _ in }) throws -> TreeStage {
+        try makeStage { options in
             options.levelBaseBytes = 4000
             options.levelFanOut = 2
             options.tableBytes = 60_000
             change(&options)
         }
-        return stage
     }
 
     /// Steps until a merge from a level below 0 has done a slice.
-    private func runToDeepMerge(_ stage: Stage) -> Bool {
+    private func runToDeepMerge(_ stage: TreeStage) -> Bool {
         for _ in 0..<20_000 {
             if let run = stage.tree.compactor.runs.last, run.plan.isDeep, run.plan.work == .merge {
                 for _ in 0..<4 { stage.scheduler.step() }
@@ -76,7 +42,7 @@ import Testing
     }
 
     /// Overlapping rows until level 5 must give some to level 6.
-    private func fillUntilDeep(_ stage: Stage) -> Bool {
+    private func fillUntilDeep(_ stage: TreeStage) -> Bool {
         for round in 0..<40 {
             stage.write(Harness.messages, rows: 150, first: UInt8(round % 4))
             if runToDeepMerge(stage) { return true }
@@ -134,7 +100,7 @@ import Testing
     @Test("compaction rests between slices while little is due, and not when much is")
     func pace() throws {
         func restless(_ cuts: Int) throws -> Bool {
-            let stage = try Stage { options in
+            let stage = try makeStage { options in
                 options.memtableBytes = 2000
                 options.frozenMemtablesMax = 100
                 options.compactionBytesPerSecond = 1000
@@ -205,5 +171,27 @@ import Testing
             #expect(difference == nil, "seed \(seed)")
         }
         #expect(failures.all == [], "seed \(seed)")
+    }
+}
+
+extension TreeStage {
+    /// Rows of one keyspace, and the cut that takes them to level 0.
+    fileprivate func write(_ keyspace: Keyspace, rows: Int, first: UInt8 = 0) {
+        var batch = WriteBatch()
+        for row in 0..<rows {
+            let key = [first, UInt8(row >> 8), UInt8(row & 255)]
+            batch.put(keyspace, key: key, value: [UInt8](repeating: UInt8(cuts), count: 30))
+        }
+        write(batch)
+        cut(Harness.state(cuts + 1))
+    }
+
+    fileprivate func level(_ place: Int, _ level: Int) -> TreeStatistics.Level {
+        tree.statistics.keyspaces[place].levels[level]
+    }
+
+    fileprivate func check() throws {
+        #expect(failures.all == [])
+        #expect(try difference() == nil)
     }
 }

@@ -7,32 +7,17 @@ import Testing
 @testable import LSMTree
 
 /// Which bytes of the tables are said to be garbage.
-@Suite struct GarbageTests {
-    private final class Stage {
-        let files = SimulatedFileSystem(seed: 2)
-        let scheduler = SimulatedScheduler(seed: 2)
-        let tree: Tree
+@Suite final class GarbageTests {
+    private let stage: TreeStage
 
-        init() throws {
-            tree = try Harness.open(files, Harness.manualOptions, scheduler)
-        }
+    init() throws {
+        stage = try TreeStage(seed: 2, Harness.manualOptions)
+    }
 
-        func cut(_ fill: (inout WriteBatch) -> Void) {
-            var batch = WriteBatch()
-            fill(&batch)
-            tree.apply(batch)
-            tree.cut(state: []) { _ in }
-            scheduler.runUntilIdle()
-        }
+    deinit { stage.tree.close() }
 
-        func sink(_ keyspace: Keyspace) {
-            tree.requestCompaction(keyspace)
-            scheduler.runUntilIdle()
-        }
-
-        func level(_ place: Int, _ level: Int) -> TreeGarbage.Level {
-            tree.garbage.keyspaces[place].levels[level]
-        }
+    private func level(_ place: Int, _ level: Int) -> TreeGarbage.Level {
+        stage.tree.garbage.keyspaces[place].levels[level]
     }
 
     private func key(_ row: Int) -> [UInt8] { [1, UInt8(row >> 8), UInt8(row & 255)] }
@@ -47,11 +32,9 @@ import Testing
 
     @Test("rows that were written once are no garbage")
     func none() throws {
-        let stage = try Stage()
-        defer { stage.tree.close() }
-        stage.cut { fill(&$0, rows: 0..<300) }
+        stage.flush { fill(&$0, rows: 0..<300) }
         stage.sink(Harness.heads)
-        stage.cut { fill(&$0, rows: 400..<500) }
+        stage.flush { fill(&$0, rows: 400..<500) }
         let garbage = stage.tree.garbage
         for level in garbage.keyspaces[1].levels {
             #expect(level == TreeGarbage.Level(bytes: level.bytes))
@@ -64,69 +47,61 @@ import Testing
 
     @Test("deletes and rewritten rows are counted on the level where the hidden rows lie")
     func shadows() throws {
-        let stage = try Stage()
-        defer { stage.tree.close() }
-        stage.cut { fill(&$0, rows: 0..<400) }
+        stage.flush { fill(&$0, rows: 0..<400) }
         stage.sink(Harness.heads)
-        stage.cut { batch in
+        stage.flush { batch in
             for row in stride(from: 0, to: 400, by: 4) {
                 batch.delete(Harness.heads, key: key(row))
                 fill(&batch, rows: row + 1..<row + 3)
             }
         }
-        let bottom = stage.level(1, TreeOptions.levelCount - 1)
+        let bottom = level(1, TreeOptions.levelCount - 1)
         #expect(bottom.bytes > 0)
         // A quarter and a half of the rows.
         #expect(abs(Int(bottom.deletedBytes) - Int(bottom.bytes) / 4) <= 1)
         #expect(abs(Int(bottom.overwrittenBytesMax) - Int(bottom.bytes) / 2) <= 1)
         #expect(bottom.coveredBytes == 0)
-        let top = stage.level(1, 0)
+        let top = level(1, 0)
         #expect(top.tombstoneBytes > 0 && top.deletedBytes == 0)
         stage.sink(Harness.heads)
-        #expect(stage.level(1, TreeOptions.levelCount - 1).deletedBytes == 0)
-        stage.cut { fill(&$0, rows: 0..<150, seed: 2) }
-        let again = stage.level(1, TreeOptions.levelCount - 1)
+        #expect(level(1, TreeOptions.levelCount - 1).deletedBytes == 0)
+        stage.flush { fill(&$0, rows: 0..<150, seed: 2) }
+        let again = level(1, TreeOptions.levelCount - 1)
         // 150 of 300 rows may be written again; which of them nobody knows without reading.
         #expect(abs(Int(again.overwrittenBytesMax) - Int(again.bytes) / 2) <= 1)
     }
 
     @Test("a table under a range tombstone counts whole, one that it cuts counts in part")
     func covered() throws {
-        let stage = try Stage()
-        defer { stage.tree.close() }
-        stage.cut { fill(&$0, rows: 0..<4_000) }
+        stage.flush { fill(&$0, rows: 0..<4_000) }
         stage.sink(Harness.heads)
-        stage.cut { $0.deleteRange(Harness.heads, from: key(1_000), to: key(3_000)) }
-        let part = stage.level(1, TreeOptions.levelCount - 1)
+        stage.flush { $0.deleteRange(Harness.heads, from: key(1_000), to: key(3_000)) }
+        let part = level(1, TreeOptions.levelCount - 1)
         #expect(part.bytes > 0)
         let half = Double(part.coveredBytes) / Double(part.bytes)
         #expect(half > 0.3 && half < 0.7, "\(half) of the table")
-        #expect(stage.level(1, 0).tombstoneBytes > 0)
+        #expect(level(1, 0).tombstoneBytes > 0)
     }
 
     @Test("expired rows are counted by the part of a table's time that is over")
     func expired() throws {
-        let stage = try Stage()
-        defer { stage.tree.close() }
-        stage.cut { batch in
+        stage.flush { batch in
             for row in 0..<200 {
                 let expiry = withUnsafeBytes(of: UInt64(1_000 + row).littleEndian) { [UInt8]($0) }
                 batch.put(Harness.dedup, key: key(row), value: expiry)
             }
         }
-        #expect(stage.level(2, 0).expiredBytes == 0)
+        #expect(level(2, 0).expiredBytes == 0)
         stage.tree.expiryHorizon = 1_050
-        let level = stage.level(2, 0)
+        let level = level(2, 0)
         let share = Double(level.expiredBytes) / Double(level.bytes)
         #expect(share > 0.2 && share < 0.3, "\(share) of the table")
     }
 
     @Test("files that a snapshot holds are counted until it goes")
     func obsolete() throws {
-        let stage = try Stage()
-        defer { stage.tree.close() }
-        stage.cut { fill(&$0, rows: 0..<100) }
-        stage.cut { fill(&$0, rows: 0..<100, seed: 2) }
+        stage.flush { fill(&$0, rows: 0..<100) }
+        stage.flush { fill(&$0, rows: 0..<100, seed: 2) }
         let bytes = stage.tree.statistics.keyspaces[1].levels[0].bytes
         var snapshot: Snapshot? = stage.tree.snapshot()
         stage.sink(Harness.heads)
@@ -134,7 +109,7 @@ import Testing
         #expect(try snapshot?.get(Harness.heads, key: key(3)) != nil)
         snapshot = nil
         // The view before goes with the next change of the tables, if it was still looked at.
-        stage.cut { fill(&$0, rows: 0..<1) }
+        stage.flush { fill(&$0, rows: 0..<1) }
         stage.scheduler.advance(by: .seconds(1))
         #expect(stage.tree.garbage.obsolete == ObsoleteFiles())
     }

@@ -35,12 +35,6 @@ extension KeyRange {
     func holds(_ key: [UInt8]) -> Bool {
         !key.lexicographicallyPrecedes(lower) && key.lexicographicallyPrecedes(upper)
     }
-
-    func overlaps(_ otherLower: [UInt8], _ otherUpper: [UInt8]) -> Bool {
-        lower.lexicographicallyPrecedes(upper) && otherLower.lexicographicallyPrecedes(otherUpper)
-            && lower.lexicographicallyPrecedes(otherUpper)
-            && otherLower.lexicographicallyPrecedes(upper)
-    }
 }
 
 extension Harness {
@@ -107,15 +101,8 @@ struct IngestRun {
         generator = SplitMix64(seed: seed)
         scheduler = SimulatedScheduler(seed: seed)
         machine = scheduler.group()
-        var options = Harness.options(&generator)
-        if small {
-            options.memtableBytes = 600
-            options.frozenMemtablesMax = 3
-            options.levelZeroTables = 2
-            options.tableBytes = 500
-            options.levelBaseBytes = 1000
-            options.manifestBytes = 1500
-        }
+        var options = small ? Harness.smallOptions(&generator) : Harness.options(&generator)
+        if small { options.frozenMemtablesMax = 3 }
         self.options = options
         tree = try Harness.open(fileSystem, options, machine, failures: failures)
     }

@@ -10,36 +10,13 @@ import Testing
 /// What went wrong in the trees of other engines, so that it does not here: each test is named
 /// after it, and the thread stands above it.
 @Suite struct OthersHistoryTests {
-    /// A tree on a simulated disk.
-    private struct Stage {
-        let files: SimulatedFileSystem
-        let scheduler = SimulatedScheduler(seed: 5)
-        let failures = Recorded<TreeError>()
-        let installed = Recorded<[UInt8]>()
-        let tree: Tree
-
-        init(_ files: SimulatedFileSystem, _ change: (inout TreeOptions) -> Void = { _ in }) throws
-        {
-            self.files = files
-            var options = TreeOptions(keyspaces: Harness.keyspaces)
-            options.levelZeroTables = 2
-            change(&options)
-            tree = try Harness.open(files, options, scheduler, failures: failures)
-        }
-
-        func put(_ key: UInt8, _ value: UInt8) {
-            var batch = WriteBatch()
-            batch.put(Harness.heads, key: [key], value: [value])
-            tree.apply(batch)
-        }
-
-        func cut(_ number: Int) {
-            tree.cut(state: Harness.state(number)) { [installed] in installed.add($0) }
-        }
-
-        func get(_ key: UInt8) throws -> [UInt8]? {
-            try tree.snapshot().get(Harness.heads, key: [key])
-        }
+    private func open(
+        _ files: SimulatedFileSystem, _ change: (inout TreeOptions) -> Void = { _ in }
+    ) throws -> TreeStage {
+        var options = TreeOptions(keyspaces: Harness.keyspaces)
+        options.levelZeroTables = 2
+        change(&options)
+        return try TreeStage(seed: 5, options, on: files)
     }
 
     // https://github.com/google/leveldb/issues/333: after a power cut the manifest named a table of
@@ -47,15 +24,14 @@ import Testing
     @Test("a table of no bytes in the manifest is refused by name, and no power cut makes one")
     func zeroLengthTableInManifest() throws {
         let files = SimulatedFileSystem()
-        let stage = try Stage(files)
+        let stage = try open(files)
         stage.put(1, 1)
         let before = files.operationCount
-        stage.cut(1)
-        stage.scheduler.runUntilIdle()
+        stage.flush(Harness.state(1))
         let path = "/" + (try #require(files.paths.first { $0.hasSuffix(".sst") }))
         let empty = files.copy()
         empty.setContents(path, [])
-        let error = #expect(throws: TreeError.self) { try Stage(empty) }
+        let error = #expect(throws: TreeError.self) { try open(empty) }
         guard case .corrupt(path, _, _, _) = error else {
             Issue.record("\(String(describing: error))")
             return
@@ -64,14 +40,13 @@ import Testing
         for index in before..<files.operationCount {
             for seed in 0..<10 as Range<UInt64> {
                 let files = SimulatedFileSystem()
-                let stage = try Stage(files)
+                let stage = try open(files)
                 stage.put(1, 1)
                 files.plan(CrashPlan(index: index, moment: .after, seed: seed))
-                stage.cut(1)
-                stage.scheduler.runUntilIdle()
+                stage.flush(Harness.state(1))
                 let isAnnounced = !stage.installed.all.isEmpty
                 files.powerCycle(seed: seed)
-                let again = try Stage(files)
+                let again = try open(files)
                 let isThere = again.tree.installedState != nil
                 #expect(isThere || !isAnnounced, "operation \(index), seed \(seed)")
                 #expect(try again.get(1) == (isThere ? [1] : nil))
@@ -85,13 +60,13 @@ import Testing
     func missingDirectorySync() throws {
         for seed in 0..<16 as Range<UInt64> {
             let files = SimulatedFileSystem()
-            let stage = try Stage(files)
+            let stage = try open(files)
             for number in 1...3 {
                 stage.put(UInt8(number), 9)
-                stage.cut(number)
+                stage.cut(Harness.state(number))
                 while stage.installed.all.count < number { stage.scheduler.step() }
                 let copy = files.crashedCopy(seed: seed)
-                let again = try Stage(copy)
+                let again = try open(copy)
                 #expect(again.tree.installedState == Harness.state(number), "seed \(seed)")
                 #expect(try again.get(UInt8(number)) == [9], "seed \(seed)")
             }
@@ -103,7 +78,7 @@ import Testing
     // it.
     @Test("ingests into an idle tree are compacted although nobody writes")
     func indefiniteStallAfterIngest() throws {
-        let stage = try Stage(SimulatedFileSystem())
+        let stage = try open(SimulatedFileSystem())
         for number in 0..<12 {
             let range = KeyRange(lower: [UInt8(number)], upper: [UInt8(number), 0xFF])
             let ingest = try stage.tree.beginIngest(ranges: [range])
@@ -131,7 +106,7 @@ import Testing
     @Test("many range deletes from one start do not fill memory behind the memtable's back")
     func fragmenterBlowUp() throws {
         let limit = 64 << 10
-        let stage = try Stage(SimulatedFileSystem()) { $0.memtableBytes = limit }
+        let stage = try open(SimulatedFileSystem()) { $0.memtableBytes = limit }
         var set = RangeTombstoneSet(keepsHistory: true)
         var count: UInt64 = 0
         while !stage.tree.shouldCut {
@@ -145,8 +120,7 @@ import Testing
         let kept = set.fragments.reduce(0) { $0 + $1.sequences.count }
         #expect(count > 50, "a memtable holds some")
         #expect(kept * MemoryLayout<SequenceNumber>.size <= limit, "\(count) range deletes")
-        stage.cut(1)
-        stage.scheduler.runUntilIdle()
+        stage.flush(Harness.state(1))
         #expect(stage.failures.all == [] && stage.tree.isQuiet)
     }
 
@@ -172,12 +146,12 @@ import Testing
     @Test("a flush that failed is repeated before any younger one", arguments: 0..<6)
     func failedFlushRetriedOutOfOrder(failing: Int) throws {
         let files = SimulatedFileSystem()
-        let stage = try Stage(files) { $0.frozenMemtablesMax = 3 }
+        let stage = try open(files) { $0.frozenMemtablesMax = 3 }
         files.inject(DiskFault([.create], .noSpace, on: ".sst", .after(failing % 3)))
         for number in 1...3 {
             stage.put(1, UInt8(number))
             stage.put(UInt8(10 + number), UInt8(number))
-            stage.cut(number)
+            stage.cut(Harness.state(number))
         }
         for _ in 0..<20 { stage.scheduler.step() }
         #expect(stage.installed.all.count < 3, "a flush failed")
@@ -191,7 +165,7 @@ import Testing
             }
             if announced == 0 { continue }
             let copy = files.crashedCopy(seed: UInt64(failing))
-            let again = try Stage(copy)
+            let again = try open(copy)
             let state = try #require(again.tree.installedState.map(Harness.number))
             #expect(state >= announced)
             #expect(try again.get(1) == [UInt8(state)], "a prefix of the cuts")
@@ -199,5 +173,17 @@ import Testing
         }
         #expect(announced == 3 && stage.failures.all == [])
         #expect(try stage.get(1) == [3])
+    }
+}
+
+extension TreeStage {
+    fileprivate func put(_ key: UInt8, _ value: UInt8) {
+        var batch = WriteBatch()
+        batch.put(Harness.heads, key: [key], value: [value])
+        write(batch)
+    }
+
+    fileprivate func get(_ key: UInt8) throws -> [UInt8]? {
+        try tree.snapshot().get(Harness.heads, key: [key])
     }
 }

@@ -9,52 +9,22 @@ import Testing
 
 /// Damaged tables: who hears of them, who may still read, and what compaction does.
 @Suite struct QuarantineTests {
-    /// A tree that is written, damaged and mended, beside its model.
-    private final class Stage {
-        let files = SimulatedFileSystem(seed: 8)
-        var scheduler = SimulatedScheduler(seed: 8)
-        let (failures, damages) = (Recorded<TreeError>(), Recorded<TreeError>())
-        let options: TreeOptions
-        var tree: Tree
-        var model = TreeModel(3)
-        private var flips: [String: Int] = [:]
+    /// Flips a bit of a table's first block, or flips it back.
+    private func flip(_ path: String, _ stage: TreeStage) {
+        stage.files.flipBit(path, offset: 0, bit: 3)
+    }
 
-        init(_ options: TreeOptions) throws {
-            self.options = options
-            tree = try Harness.open(
-                files, options, scheduler, failures: failures, damages: damages)
-        }
-
-        func write(_ batch: WriteBatch) {
-            tree.apply(batch)
-            model.apply(batch)
-        }
-
-        var tables: [String] { files.paths(ending: ".sst") }
-
-        /// Flips a bit of a table's first block, if it has none yet.
-        func damage(_ path: String) {
-            if flips.updateValue(0, forKey: path) == nil {
-                files.flipBit(path, offset: 0, bit: 3)
-            }
-        }
-
-        /// Flips all bits back and opens the tree anew.
-        func mend() throws {
-            tree.close()
-            for path in flips.keys where files.contents(path) != nil {
-                files.flipBit(path, offset: 0, bit: 3)
-            }
-            flips = [:]
-            scheduler = SimulatedScheduler(seed: 9)
-            tree = try Harness.open(files, options, scheduler, failures: failures)
-        }
+    /// Flips the bits back and opens the tree anew; what then differs from the model.
+    private func mend(_ paths: Set<String>, _ stage: TreeStage) throws -> String? {
+        stage.tree.close()
+        for path in paths where stage.files.contents(path) != nil { flip(path, stage) }
+        let mended = try TreeStage(seed: 9, stage.tree.options, on: stage.files)
+        defer { mended.tree.close() }
+        return try Harness.difference(mended.tree.snapshot(), stage.model)
     }
 
     private var quietOptions: TreeOptions {
-        var options = TreeOptions(keyspaces: Harness.keyspaces)
-        options.memtableBytes = 1 << 20
-        options.blockBytes = 256
+        var options = Harness.manualOptions
         options.levelZeroTables = 3
         options.levelBaseBytes = 1 << 20
         return options
@@ -73,15 +43,14 @@ import Testing
     /// Damage is met by a read: the table is in quarantine as a whole.
     @Test("a read that meets a bad block fails with its place, and so does every read of the table")
     func read() throws {
-        let stage = try Stage(quietOptions)
+        let stage = try TreeStage(seed: 8, quietOptions)
         defer { stage.tree.close() }
         for first in [1, 5] as [UInt8] {
             stage.write(batch(first))
-            stage.tree.cut(state: [first]) { _ in }
-            stage.scheduler.runUntilIdle()
+            stage.flush([first])
         }
         let path = try #require(stage.tables.first)
-        stage.damage(path)
+        flip(path, stage)
         let bad = try #require(
             #expect(throws: TreeError.self) {
                 try stage.tree.snapshot().get(Harness.heads, key: [1, 0])
@@ -115,17 +84,16 @@ import Testing
 
     @Test("a merge that meets a bad block gives the table up, does not come back, and works on")
     func merge() throws {
-        let stage = try Stage(quietOptions)
+        let stage = try TreeStage(seed: 8, quietOptions)
         defer { stage.tree.close() }
         stage.write(batch(1))
-        stage.tree.cut(state: [1]) { _ in }
-        stage.scheduler.runUntilIdle()
-        stage.damage(try #require(stage.tables.first))
+        stage.flush([1])
+        let path = try #require(stage.tables.first)
+        flip(path, stage)
         for number in 2..<20 as Range<UInt8> {
             stage.write(batch(1, rows: 30))
             stage.write(batch(number))
-            stage.tree.cut(state: [number]) { _ in }
-            stage.scheduler.runUntilIdle()
+            stage.flush([number])
         }
         #expect(stage.failures.all == [] && stage.damages.all.count == 1)
         #expect(stage.tree.isQuiet)
@@ -143,18 +111,16 @@ import Testing
         #expect(throws: TreeError.self) {
             try stage.tree.snapshot().get(Harness.heads, key: [1, 40])
         }
-        try stage.mend()
-        #expect(try Harness.difference(stage.tree.snapshot(), stage.model) == nil)
+        #expect(try mend([path], stage) == nil)
     }
 
     @Test("a table in quarantine goes unread when a range delete covers it")
     func covered() throws {
-        let stage = try Stage(quietOptions)
+        let stage = try TreeStage(seed: 8, quietOptions)
         defer { stage.tree.close() }
         stage.write(batch(1))
-        stage.tree.cut(state: [1]) { _ in }
-        stage.scheduler.runUntilIdle()
-        stage.damage(try #require(stage.tables.first))
+        stage.flush([1])
+        flip(try #require(stage.tables.first), stage)
         #expect(throws: TreeError.self) {
             try stage.tree.snapshot().get(Harness.heads, key: [1, 0])
         }
@@ -162,10 +128,9 @@ import Testing
         var delete = WriteBatch()
         delete.deleteRange(Harness.heads, from: [0], to: [9])
         stage.write(delete)
-        stage.tree.cut(state: [2]) { _ in }
-        stage.scheduler.runUntilIdle()
+        stage.flush([2])
         #expect(stage.tree.statistics.quarantined.isEmpty && stage.tree.isQuiet)
-        #expect(try Harness.difference(stage.tree.snapshot(), stage.model) == nil)
+        #expect(try stage.difference() == nil)
     }
 
     /// Rows are written, tables damaged, compaction goes on; at the end the disk is mended, and
@@ -176,15 +141,16 @@ import Testing
         var options = Harness.options(&generator)
         options.scrubBytesPerSecond = generator.next() % 2 == 0 ? 0 : 1 << 20
         options.scrubIntervalMs = 0
-        let stage = try Stage(options)
+        let stage = try TreeStage(seed: 8, options)
         defer { stage.tree.close() }
+        var damaged: Set<String> = []
         var refused = 0
         for step in 0..<(isLong ? 400 : 120) {
             for _ in 0..<5 { stage.write(Harness.batch(&generator)) }
             if stage.tree.canCut { stage.tree.cut(state: Harness.state(step)) { _ in } }
             if generator.next() % 12 == 0, let path = stage.tables.randomElement(using: &generator)
             {
-                stage.damage(path)
+                if damaged.insert(path).inserted { flip(path, stage) }
             }
             if generator.next() % 20 == 0 { stage.tree.requestCompaction(Harness.heads) }
             stage.tree.scrub(nowMs: UInt64(step) * 1_000)
@@ -192,19 +158,18 @@ import Testing
             for place in 0..<3 { refused += try compare(stage, place, &generator) }
         }
         #expect(stage.failures.all == [], "seed \(seed)")
-        try stage.mend()
-        #expect(try Harness.difference(stage.tree.snapshot(), stage.model) == nil, "seed \(seed)")
+        #expect(try mend(damaged, stage) == nil, "seed \(seed)")
         Trust.report(refused, "reads refused by a quarantine")
     }
 
-    private func settles(_ stage: Stage) -> Bool {
+    private func settles(_ stage: TreeStage) -> Bool {
         for _ in 0..<50_000 where !stage.scheduler.step() { return true }
         return false
     }
 
     /// Looks some keys up: each is as in the model, or refused because of a damaged table over it.
     private func compare(
-        _ stage: Stage, _ place: Int, _ generator: inout SplitMix64
+        _ stage: TreeStage, _ place: Int, _ generator: inout SplitMix64
     ) throws -> Int {
         let keyspace = Harness.keyspaces[place].keyspace
         var refused = 0

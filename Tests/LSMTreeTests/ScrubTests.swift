@@ -9,6 +9,8 @@ import Testing
 
 /// Rereading tables in the background.
 @Suite struct ScrubTests {
+    private let scheduler = SimulatedScheduler(seed: 1)
+
     /// A tree with one table per keyspace in level 0 and no work to do.
     private struct Stage {
         var files: SimulatedFileSystem
@@ -118,7 +120,6 @@ import Testing
     @Test("a round over sound tables reads every byte of them and is written down")
     func round() throws {
         let stage = try Stage()
-        let scheduler = SimulatedScheduler(seed: 1)
         let tree = try Harness.open(stage.files, stage.options, scheduler)
         defer { tree.close() }
         tree.scrub(nowMs: 77_000)
@@ -135,7 +136,6 @@ import Testing
     @Test("the next round waits for its time; a clock that was set back brings it early")
     func interval() throws {
         let stage = try Stage { $0.scrubIntervalMs = 60_000 }
-        let scheduler = SimulatedScheduler(seed: 1)
         let tree = try Harness.open(stage.files, stage.options, scheduler)
         defer { tree.close() }
         let calls = [(1_000, 1), (31_000, 1), (61_000, 2), (62_000, 2), (500, 2), (1_500, 3)]
@@ -149,7 +149,6 @@ import Testing
     @Test("it keeps to its rate and goes on where it was")
     func rate() throws {
         let stage = try Stage(rows: 2_000) { $0.scrubBytesPerSecond = 3_000 }
-        let scheduler = SimulatedScheduler(seed: 1)
         let tree = try Harness.open(stage.files, stage.options, scheduler)
         defer { tree.close() }
         var largest: UInt64 = 0
@@ -176,7 +175,6 @@ import Testing
             options.levelZeroTables = 3
             options.compactionBytesPerSecond = 200
         }
-        let scheduler = SimulatedScheduler(seed: 1)
         let tree = try Harness.open(stage.files, stage.options, scheduler)
         defer { tree.close() }
         scheduler.runUntilIdle()
@@ -204,7 +202,6 @@ import Testing
     @Test("it gives way for ten seconds at most: a store that is always busy is checked too")
     func overdue() throws {
         let stage = try Stage(rows: 2_000) { $0.scrubBytesPerSecond = 3_000 }
-        let scheduler = SimulatedScheduler(seed: 1)
         let tree = try Harness.open(stage.files, stage.options, scheduler)
         defer { tree.close() }
         scheduler.runUntilIdle()
@@ -233,7 +230,6 @@ import Testing
     func replaced() throws {
         // A piece takes all that one second brings.
         let stage = try Stage(rows: 2_000) { $0.scrubBytesPerSecond = 100_000 }
-        let scheduler = SimulatedScheduler(seed: 1)
         let tree = try Harness.open(stage.files, stage.options, scheduler)
         defer { tree.close() }
         tree.scrub(nowMs: 1_000)
@@ -253,7 +249,6 @@ import Testing
     @Test("a table that the disk does not give is counted, and is not in quarantine")
     func unread() throws {
         let stage = try Stage()
-        let scheduler = SimulatedScheduler(seed: 1)
         let tree = try Harness.open(stage.files, stage.options, scheduler)
         defer { tree.close() }
         stage.files.inject(DiskFault([.read], .inputOutput, on: ".sst", .once))

@@ -105,7 +105,6 @@ import Testing
 
 /// A tree with merges in slices, and checkpoints of it.
 private final class VerbRun {
-    let seed: UInt64
     let files: SimulatedFileSystem
     let scheduler: SimulatedScheduler
     let machine: SimulatedMachine
@@ -120,24 +119,16 @@ private final class VerbRun {
     var cutModels: [TreeModel] = []
 
     init(seed: UInt64) {
-        self.seed = seed
         files = SimulatedFileSystem(seed: seed)
         scheduler = SimulatedScheduler(seed: seed)
         machine = scheduler.group()
         generator = SplitMix64(seed: seed &* 31 &+ 3)
-        options = Harness.options(&generator)
-        options.memtableBytes = 600
-        options.levelZeroTables = 2
-        options.tableBytes = 500
-        options.levelBaseBytes = 1000
-        options.manifestBytes = 1500
+        options = Harness.smallOptions(&generator)
         options.sliceBytes = 100
     }
 
     func open() throws {
-        tree = try Tree.open(
-            fileSystem: files, directory: Harness.directory, options: options, scheduler: machine,
-            onFailure: { [failures] in failures.add($0) })
+        tree = try Harness.open(files, options, machine, failures: failures)
     }
 
     func openCopy(_ directory: String) throws -> Tree {

@@ -68,49 +68,32 @@ import Testing
     func shortage(
         operation: DiskOperation, reason: DiskError.Reason, shortage: DiskError.Shortage
     ) throws {
-        let fileSystem = SimulatedFileSystem(seed: 1)
-        let scheduler = SimulatedScheduler(seed: 1)
-        let failures = Recorded<TreeError>()
         var generator = SplitMix64(seed: 5)
-        let options = Harness.options(&generator)
-        let tree = try Harness.open(fileSystem, options, scheduler, failures: failures)
-        var model = TreeModel(3)
-        for _ in 0..<50 {
-            let batch = Harness.batch(&generator)
-            tree.apply(batch)
-            model.apply(batch)
-        }
-        let installed = Recorded<[UInt8]>()
-        fileSystem.inject(DiskFault([operation], reason, on: ".sst", .always))
-        tree.cut(state: [7]) { installed.add($0) }
-        scheduler.advance(by: .seconds(5))
-        #expect(installed.all.isEmpty)
-        #expect(tree.statistics.shortage == shortage)
-        #expect(try Harness.difference(tree.snapshot(), model) == nil)
-        fileSystem.clearFaults()
-        scheduler.advance(by: .seconds(5))
-        #expect(installed.all == [[7]])
-        #expect(tree.statistics.shortage == nil)
-        #expect(failures.all == [])
-        #expect(try Harness.difference(tree.snapshot(), model) == nil)
+        let stage = try TreeStage(seed: 1, Harness.options(&generator))
+        for _ in 0..<50 { stage.write(Harness.batch(&generator)) }
+        stage.files.inject(DiskFault([operation], reason, on: ".sst", .always))
+        stage.cut([7])
+        stage.scheduler.advance(by: .seconds(5))
+        #expect(stage.installed.all.isEmpty)
+        #expect(stage.tree.statistics.shortage == shortage)
+        #expect(try stage.difference() == nil)
+        stage.files.clearFaults()
+        stage.scheduler.advance(by: .seconds(5))
+        #expect(stage.installed.all == [[7]])
+        #expect(stage.tree.statistics.shortage == nil)
+        #expect(stage.failures.all == [])
+        #expect(try stage.difference() == nil)
     }
 
     @Test("corruption in a table is reported by reads, never served")
     func corruption() throws {
-        let fileSystem = SimulatedFileSystem(seed: 3)
-        let scheduler = SimulatedScheduler(seed: 3)
         var generator = SplitMix64(seed: 9)
         let options = Harness.options(&generator)
-        var model = TreeModel(3)
-        var tree = try Harness.open(fileSystem, options, scheduler)
-        for _ in 0..<30 {
-            let batch = Harness.batch(&generator)
-            tree.apply(batch)
-            model.apply(batch)
-        }
-        tree.cut(state: [1]) { _ in }
-        scheduler.runUntilIdle()
-        tree.close()
+        let stage = try TreeStage(seed: 3, options)
+        for _ in 0..<30 { stage.write(Harness.batch(&generator)) }
+        stage.flush([1])
+        stage.tree.close()
+        let (fileSystem, model) = (stage.files, stage.model)
         let tables = fileSystem.paths(ending: ".sst")
         #expect(!tables.isEmpty)
         var refused = 0
@@ -120,7 +103,7 @@ import Testing
                 let copy = fileSystem.copy()
                 copy.flipBit(path, offset: offset, bit: offset & 7)
                 do {
-                    tree = try Harness.open(copy, options, SimulatedScheduler(seed: 1))
+                    let tree = try Harness.open(copy, options, SimulatedScheduler(seed: 1))
                     // A flip in a filter may stay unseen by a scan, but it changes no answer.
                     #expect(try Harness.difference(tree.snapshot(), model) == nil)
                 } catch let error as TreeError {
@@ -169,19 +152,12 @@ private struct CrashScript {
         let scheduler = SimulatedScheduler(seed: seed)
         let machine = scheduler.group()
         defer { machine.kill() }
-        var options = Harness.options(&generator)
-        options.memtableBytes = 600
-        options.levelZeroTables = 2
-        options.tableBytes = 500
-        options.levelBaseBytes = 1000
-        options.manifestBytes = 1500
+        let options = Harness.smallOptions(&generator)
         fileSystem.plan(plan)
         var outcome = Outcome(operations: 0, cutModels: [])
         let tree: Tree
         do {
-            tree = try Tree.open(
-                fileSystem: fileSystem, directory: Harness.directory, options: options,
-                scheduler: machine, onFailure: { [failures] in failures.add($0) })
+            tree = try Harness.open(fileSystem, options, machine, failures: failures)
         } catch {
             outcome.openError = error
             return outcome
@@ -247,89 +223,63 @@ private struct CrashScript {
 
     /// Fails one operation; true when the tree reported it.
     func checkError(at index: Int, _ reason: DiskError.Reason) throws -> Bool {
-        let seen = FaultTrigger(fileSystem: fileSystem, index: index, reason: reason)
-        fileSystem.onOperation { event in seen.look(event) }
-        let outcome = try run(plan: nil)
-        fileSystem.onOperation(nil)
-        fileSystem.clearFaults()
-        let comment = "seed \(seed), error at \(index) (\(seen.operation?.rawValue ?? "-"))"
+        let (outcome, struck) = try fileSystem.failing(at: index, reason) { try run(plan: nil) }
+        let comment = "seed \(seed), error at \(index) (\(struck?.rawValue ?? "-"))"
         #expect(failures.all.count <= 1, "\(comment)")
         let isReported = outcome.openError != nil || !failures.all.isEmpty
         // A removal that fails leaves an orphan, which the next open removes; all else surfaces.
-        if seen.operation != nil, seen.operation != .unlink {
+        if struck != nil, struck != .unlink {
             #expect(isReported, "\(comment)")
         }
-        // The process ends; with the page cache kept, then with the power gone as well.
-        fileSystem.kill()
-        fileSystem.restart()
         try checkContent(outcome, comment)
         return isReported
     }
-}
 
-extension CrashScript {
     /// Has no descriptor for one operation; false when that one needs none, or comes while the tree
     /// is opened.
-    fileprivate func checkNoDescriptor(at index: Int) throws -> Bool {
-        let seen = FaultTrigger(
-            fileSystem: fileSystem, index: index, reason: .tooManyFiles, only: .create)
-        fileSystem.onOperation { event in seen.look(event) }
-        let outcome = try run(plan: nil)
-        fileSystem.onOperation(nil)
-        if seen.operation == nil || outcome.openError != nil { return false }
+    func checkNoDescriptor(at index: Int) throws -> Bool {
+        let (outcome, struck) = try fileSystem.failing(at: index, .tooManyFiles, only: .create) {
+            try run(plan: nil)
+        }
+        if struck == nil || outcome.openError != nil { return false }
         let comment = "seed \(seed), no descriptor at \(index)"
         #expect(failures.all.isEmpty, "\(comment)")
         #expect(installed.all.count == outcome.cutModels.count, "\(comment)")
-        fileSystem.kill()
-        fileSystem.restart()
         try checkContent(outcome, comment)
         return true
     }
 
     /// Has no room for one operation; true when it was waited out.
-    fileprivate func checkNoSpace(at index: Int) throws -> Bool {
-        let seen = FaultTrigger(fileSystem: fileSystem, index: index, reason: .noSpace)
-        fileSystem.onOperation { event in seen.look(event) }
-        let outcome = try run(plan: nil)
-        fileSystem.onOperation(nil)
-        fileSystem.clearFaults()
-        let comment = "seed \(seed), no room at \(index) (\(seen.operation?.rawValue ?? "-"))"
-        let isSync = seen.operation == .sync || seen.operation == .syncDirectory
+    func checkNoSpace(at index: Int) throws -> Bool {
+        let (outcome, struck) = try fileSystem.failing(at: index, .noSpace) { try run(plan: nil) }
+        let comment = "seed \(seed), no room at \(index) (\(struck?.rawValue ?? "-"))"
+        let isSync = struck == .sync || struck == .syncDirectory
         if outcome.openError == nil {
             #expect(failures.all.isEmpty == !isSync, "\(comment)")
             if !isSync { #expect(installed.all.count == outcome.cutModels.count, "\(comment)") }
         }
-        fileSystem.kill()
-        fileSystem.restart()
         try checkContent(outcome, comment)
         return outcome.openError == nil && !isSync
     }
 }
 
-/// Injects a fault for exactly one operation, from the hook that sees it coming.
-final class FaultTrigger: Sendable {
-    private let fileSystem: SimulatedFileSystem
-    private let index: Int
-    private let reason: DiskError.Reason
-    private let only: DiskOperation?
-    private let hit = Recorded<DiskOperation>()
-
-    init(
-        fileSystem: SimulatedFileSystem, index: Int, reason: DiskError.Reason,
-        only: DiskOperation? = nil
-    ) {
-        self.only = only
-        self.fileSystem = fileSystem
-        self.index = index
-        self.reason = reason
-    }
-
-    var operation: DiskOperation? { hit.last }
-
-    func look(_ event: DiskEvent) {
-        guard event.index == index, event.operation.isChange else { return }
-        if let only, event.operation != only { return }
-        hit.add(event.operation)
-        fileSystem.inject(DiskFault([event.operation], reason, on: event.path, .once))
+extension SimulatedFileSystem {
+    /// Runs `body` while the change at `index` fails, then ends the process and restarts with the
+    /// page cache kept. `struck` is nil when there was no such change, or none of the kind `only`.
+    func failing<Outcome>(
+        at index: Int, _ reason: DiskError.Reason, only: DiskOperation? = nil,
+        _ body: () throws -> Outcome
+    ) rethrows -> (outcome: Outcome, struck: DiskOperation?) {
+        let struck = Recorded<DiskOperation>()
+        onOperation { [self] event in
+            guard event.index == index, event.operation.isChange else { return }
+            if let only, event.operation != only { return }
+            struck.add(event.operation)
+            inject(DiskFault([event.operation], reason, on: event.path, .once))
+        }
+        let outcome = try body()
+        kill()
+        restart()
+        return (outcome, struck.last)
     }
 }

@@ -27,32 +27,19 @@ import Testing
         "no table holds what was erased after a merge to the bottom", arguments: Way.allCases,
         [0, 1])
     func tables(way: Way, level: Int) throws {
-        let files = SimulatedFileSystem(seed: 5)
-        let scheduler = SimulatedScheduler(seed: 5)
-        let tree = try Harness.open(files, Harness.manualOptions, scheduler)
-        defer { tree.close() }
-        func cut(_ fill: (inout WriteBatch) -> Void) {
-            var batch = WriteBatch()
-            fill(&batch)
-            tree.apply(batch)
-            tree.cut(state: []) { _ in }
-            scheduler.runUntilIdle()
-        }
-        func sink() {
-            for keyspace in [Harness.heads, Harness.messages] { tree.requestCompaction(keyspace) }
-            scheduler.runUntilIdle()
-        }
+        let stage = try TreeStage(seed: 5, Harness.manualOptions)
+        defer { stage.tree.close() }
         let keyspaces = [Harness.heads, Harness.messages]
-        cut { batch in
+        stage.flush { batch in
             for keyspace in keyspaces {
                 for row in 0..<300 { batch.put(keyspace, key: Self.key(row), value: [1, 2, 3]) }
                 batch.put(keyspace, key: Self.key(150), value: Self.text)
             }
         }
         // In level 0 as the cut leaves it, or at the bottom.
-        if level > 0 { sink() }
-        #expect(Self.holders(files).count == keyspaces.count)
-        cut { batch in
+        if level > 0 { stage.sink(Harness.heads, Harness.messages) }
+        #expect(Self.holders(stage.files).count == keyspaces.count)
+        stage.flush { batch in
             for keyspace in keyspaces {
                 switch way {
                 case .overwritten: batch.put(keyspace, key: Self.key(150), value: [])
@@ -62,9 +49,9 @@ import Testing
                 }
             }
         }
-        sink()
-        #expect(Self.holders(files).isEmpty)
-        let left = try tree.snapshot().get(Harness.heads, key: Self.key(150))
+        stage.sink(Harness.heads, Harness.messages)
+        #expect(Self.holders(stage.files).isEmpty)
+        let left = try stage.tree.snapshot().get(Harness.heads, key: Self.key(150))
         #expect(left == (way == .overwritten ? [] : nil))
     }
 }

@@ -65,10 +65,21 @@ enum Harness {
         return options
     }
 
+    /// Random options with which a hundred batches bring cuts, merges and a new manifest.
+    static func smallOptions(_ generator: inout SplitMix64) -> TreeOptions {
+        var options = options(&generator)
+        options.memtableBytes = 600
+        options.levelZeroTables = 2
+        options.tableBytes = 500
+        options.levelBaseBytes = 1000
+        options.manifestBytes = 1500
+        return options
+    }
+
     static func open(
         _ fileSystem: SimulatedFileSystem, _ options: TreeOptions, _ scheduler: any Scheduler,
         failures: Recorded<TreeError> = Recorded(), damages: Recorded<TreeError> = Recorded()
-    ) throws -> Tree {
+    ) throws(TreeError) -> Tree {
         try Tree.open(
             fileSystem: fileSystem, directory: directory, options: options, scheduler: scheduler,
             onFailure: { failures.add($0) }, onDamage: { damages.add($0) })
@@ -144,34 +155,31 @@ enum Harness {
         return options
     }
 
-    /// All rows as an iterator gives them, forward.
+    /// All rows as an iterator gives them, ascending whichever way it walks.
     static func rows(
         _ snapshot: Snapshot, _ keyspace: Keyspace, lower: [UInt8] = [], upper: [UInt8]? = nil,
-        horizon: UInt64 = 0
+        horizon: UInt64 = 0, isBackward: Bool = false
     ) throws -> [Row] {
         let iterator = try snapshot.makeIterator(keyspace, lower: lower, upper: upper)
         var rows: [Row] = []
-        try iterator.seekToFirst()
+        try isBackward ? iterator.seekToLast() : iterator.seekToFirst()
         while iterator.isValid {
             rows.append(Row(key: [UInt8](iterator.key), value: [UInt8](iterator.value)))
-            try iterator.next()
+            try isBackward ? iterator.previous() : iterator.next()
         }
+        if isBackward { rows.reverse() }
         return rows.filter { !(keyspace == dedup && $0.isExpired(horizon)) }
     }
 
-    /// The same, collected backward.
-    static func rowsBackward(
-        _ snapshot: Snapshot, _ keyspace: Keyspace, lower: [UInt8] = [], upper: [UInt8]? = nil,
-        horizon: UInt64 = 0
-    ) throws -> [Row] {
-        let iterator = try snapshot.makeIterator(keyspace, lower: lower, upper: upper)
-        var rows: [Row] = []
-        try iterator.seekToLast()
-        while iterator.isValid {
-            rows.append(Row(key: [UInt8](iterator.key), value: [UInt8](iterator.value)))
-            try iterator.previous()
+    static func unpack(_ packed: [UInt8]) throws -> [Row] {
+        try packed.withUnsafeBytes { raw in
+            var rows: [Row] = []
+            var reader = PackedRowReader(raw)
+            while let row = try reader.next() {
+                rows.append(Row(key: [UInt8](row.key), value: [UInt8](row.value)))
+            }
+            return rows
         }
-        return rows.reversed().filter { !(keyspace == dedup && $0.isExpired(horizon)) }
     }
 
     /// Nil when the snapshot holds exactly the model's rows; otherwise what differs.

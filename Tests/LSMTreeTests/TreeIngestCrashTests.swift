@@ -57,18 +57,13 @@ import Testing
         let count = try Script(seed: 5).run(plan: nil).operations
         for index in Swift.stride(from: 0, to: count, by: Self.stride) {
             let script = Script(seed: 5)
-            let trigger = FaultTrigger(
-                fileSystem: script.fileSystem, index: index, reason: .inputOutput)
-            script.fileSystem.onOperation { trigger.look($0) }
-            let outcome = try script.run(plan: nil)
-            script.fileSystem.onOperation(nil)
-            script.fileSystem.clearFaults()
-            let comment = "error at \(index) (\(trigger.operation?.rawValue ?? "-"))"
-            if let operation = trigger.operation, operation != .unlink {
+            let (outcome, struck) = try script.fileSystem.failing(at: index, .inputOutput) {
+                try script.run(plan: nil)
+            }
+            let comment = "error at \(index) (\(struck?.rawValue ?? "-"))"
+            if let struck, struck != .unlink {
                 #expect(outcome.isErrorReported, "\(comment)")
             }
-            script.fileSystem.kill()
-            script.fileSystem.restart()
             try script.check(outcome, comment)
         }
     }

@@ -109,22 +109,17 @@ import Testing
         #expect(difference == nil, "seed \(seed)")
     }
 
-    private func filled(
-        _ generator: inout SplitMix64
-    ) throws -> (tree: Tree, scheduler: SimulatedScheduler, model: TreeModel) {
-        let scheduler = SimulatedScheduler(seed: generator.next())
+    private func filled(_ generator: inout SplitMix64) throws -> TreeStage {
+        let seed = generator.next()
         let options = Harness.options(&generator)
-        let tree = try Harness.open(
-            SimulatedFileSystem(seed: generator.next()), options, scheduler)
-        var model = TreeModel(3)
+        let disk = SimulatedFileSystem(seed: generator.next())
+        let stage = try TreeStage(seed: seed, options, on: disk)
         for _ in 0..<120 {
-            let batch = Harness.batch(&generator)
-            tree.apply(batch)
-            model.apply(batch)
-            if tree.shouldCut, tree.canCut { tree.cut(state: [1]) { _ in } }
-            scheduler.step()
+            stage.write(Harness.batch(&generator))
+            if stage.tree.shouldCut, stage.tree.canCut { stage.cut([1]) }
+            stage.scheduler.step()
         }
-        return (tree, scheduler, model)
+        return stage
     }
 
     /// All rows of a range, chunk by chunk.
@@ -137,7 +132,7 @@ import Testing
         while true {
             let chunk = try snapshot.rows(
                 keyspace, from: lower, to: range.upper, bytesMax: bytesMax)
-            let own = try unpack(chunk.packed)
+            let own = try Harness.unpack(chunk.packed)
             #expect(own.count == chunk.count)
             #expect(own.last?.key == chunk.lastKey)
             #expect(chunk.count <= 1 || chunk.packed.count <= bytesMax)
@@ -149,21 +144,11 @@ import Testing
         }
     }
 
-    private func unpack(_ packed: [UInt8]) throws -> [Row] {
-        try packed.withUnsafeBytes { raw in
-            var rows: [Row] = []
-            var reader = PackedRowReader(raw)
-            while let row = try reader.next() {
-                rows.append(Row(key: [UInt8](row.key), value: [UInt8](row.value)))
-            }
-            return rows
-        }
-    }
-
     @Test("an ingest without rows drops its ranges in every keyspace")
     func drop() throws {
         var generator = SplitMix64(seed: 3)
-        let (tree, scheduler, model) = try filled(&generator)
+        let stage = try filled(&generator)
+        let (tree, scheduler, model) = (stage.tree, stage.scheduler, stage.model)
         var expected = model
         let ranges = [KeyRange(lower: [], upper: [21]), KeyRange(lower: [21, 21], upper: [42])]
         let ingest = try tree.beginIngest(ranges: ranges)

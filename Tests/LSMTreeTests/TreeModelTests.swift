@@ -142,7 +142,8 @@ private struct ModelRun {
         for (place, options) in Harness.keyspaces.enumerated() {
             let expected = model.sorted(place, horizon: horizon)
             let forward = try Harness.rows(snapshot, options.keyspace, horizon: horizon)
-            let backward = try Harness.rowsBackward(snapshot, options.keyspace, horizon: horizon)
+            let backward = try Harness.rows(
+                snapshot, options.keyspace, horizon: horizon, isBackward: true)
             #expect(forward == expected, "seed \(seed), \(options.name)")
             #expect(backward == expected, "seed \(seed), \(options.name)")
         }

@@ -239,7 +239,7 @@ struct SweptTree {
                 #expect(found == row.value, "\(comment)")
             }
             let forward = try Harness.rows(snapshot, keyspace.keyspace)
-            let backward = try Harness.rowsBackward(snapshot, keyspace.keyspace)
+            let backward = try Harness.rows(snapshot, keyspace.keyspace, isBackward: true)
             #expect(forward == expected && backward == expected, "\(comment)")
         }
     }

@@ -13,12 +13,9 @@ struct MetaCounts {
     var reads = 0
     var cuts: UInt64 = 0
     var merges: UInt64 = 0
-    var ingests = 0
     var crashes = 0
-    var restarts = 0
     /// Changes that a start took from the owner's log again.
     var replayed = 0
-    var verifiedTables = 0
 
     func report() {
         Trust.report(optionSets, "option sets")
@@ -33,11 +30,8 @@ struct MetaCounts {
         reads += other.reads
         cuts += other.cuts
         merges += other.merges
-        ingests += other.ingests
         crashes += other.crashes
-        restarts += other.restarts
         replayed += other.replayed
-        verifiedTables += other.verifiedTables
     }
 }
 
@@ -161,7 +155,6 @@ struct MetaRun {
                 file: try fileSystem.open(path, .read), fileID: TableName.fileID(name) ?? 0,
                 cache: BlockCache(budgetBytes: 0))
             try reader.verify()
-            counts.verifiedTables += 1
         }
     }
 
@@ -220,12 +213,7 @@ struct MetaRun {
             let chunk = try seen.rows(
                 Harness.keyspaces[place.keyspace].keyspace, from: from,
                 to: place.upper ?? [UInt8](repeating: 0xFF, count: 8), bytesMax: bytesMax)
-            try chunk.packed.withUnsafeBytes { raw in
-                var reader = PackedRowReader(raw)
-                while let row = try reader.next() {
-                    rows.append(Row(key: [UInt8](row.key), value: [UInt8](row.value)))
-                }
-            }
+            rows += try Harness.unpack(chunk.packed)
             lower = chunk.next
         }
         let isExpiring = place.keyspace == Harness.expiringPlace
@@ -285,7 +273,6 @@ struct MetaRun {
 
     private mutating func install(_ open: OpenIngest, position: Int) throws {
         guard try waitUntilReady() else { return }
-        counts.ingests += 1
         let state = Harness.state(position)
         tree.install(
             open.ingest, state: state, memtableState: Harness.state(position - 1)
@@ -315,7 +302,6 @@ struct MetaRun {
         countWork()
         tree.close(isFlushing: isFlushing)
         machine.kill()
-        counts.restarts += 1
         try start(again: nil, seed: 0)
     }
 
