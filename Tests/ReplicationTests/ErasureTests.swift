@@ -9,19 +9,14 @@ import Testing
 /// What was erased leaves the log: in time whoever needs it, and not at once when somebody does.
 @Suite("Erasures and the log")
 struct ErasureTests {
-    private static func options(
-        _ seed: UInt64, erasureTicks: UInt64, _ adjust: @escaping (inout ReplicatorOptions) -> Void
-    ) -> Trio {
+    private let disk = SimulatedFileSystem()
+
+    private static func trio(_ seed: UInt64, erasureTicks: UInt64, pinned: UInt64 = 1_000) -> Trio {
         Trio(seed: seed) {
-            $0.pinnedSegmentsMax = 1_000
+            $0.pinnedSegmentsMax = pinned
             $0.releaseTicks = 2
             $0.erasureTicksMax = erasureTicks
-            adjust(&$0)
         }
-    }
-
-    private static func trio(_ seed: UInt64, erasureTicks: UInt64) -> Trio {
-        options(seed, erasureTicks: erasureTicks) { _ in }
     }
 
     // MARK: Peers
@@ -29,7 +24,6 @@ struct ErasureTests {
     @Test("A member catches up by one snapshot although every cut meanwhile holds an erasure")
     func fetching() throws {
         let trio = Self.trio(3, erasureTicks: 400)
-        trio.startAll()
         let leader = try #require(trio.elect())
         let behind = (leader + 1) % 3
         let node = try #require(trio.nodes[behind])
@@ -65,7 +59,6 @@ struct ErasureTests {
     @Test("A member that was away for a moment needs no snapshot, and then what was erased goes")
     func brief() throws {
         let trio = Self.trio(4, erasureTicks: 400)
-        trio.startAll()
         let leader = try #require(trio.elect())
         let behind = (leader + 1) % 3
         let node = try #require(trio.nodes[behind])
@@ -85,7 +78,6 @@ struct ErasureTests {
     @Test("An erasure waits for nobody beyond its time, and takes along nothing newer")
     func overdue() throws {
         let trio = Self.trio(5, erasureTicks: 60)
-        trio.startAll()
         let leader = try #require(trio.elect())
         let behind = (leader + 1) % 3
         trio.cutOff = [behind]
@@ -109,8 +101,7 @@ struct ErasureTests {
 
     @Test("A member that holds back too many segments is given up before an erasure's time is over")
     func farBack() throws {
-        let trio = Self.options(6, erasureTicks: 100_000) { $0.pinnedSegmentsMax = 2 }
-        trio.startAll()
+        let trio = Self.trio(6, erasureTicks: 100_000, pinned: 2)
         let leader = try #require(trio.elect())
         trio.cutOff = [(leader + 1) % 3]
         let filler = String(repeating: "z", count: 200)
@@ -161,7 +152,6 @@ struct ErasureTests {
 
     @Test("Text and erasure in the segment being written: it is wiped although nothing follows")
     func quiet() throws {
-        let disk = SimulatedFileSystem()
         let node = try Self.alone(disk, applied: LogBase(index: 0, term: 0))
         Self.fill(node, 40, isCut: false)
         _ = node.propose(1, Self.text)
@@ -175,7 +165,6 @@ struct ErasureTests {
 
     @Test("Text and erasure in a segment that holds later entries: a later cut frees and wipes it")
     func sameSegment() throws {
-        let disk = SimulatedFileSystem()
         let node = try Self.alone(disk, applied: LogBase(index: 0, term: 0))
         Self.fill(node, 40, isCut: false)
         _ = node.propose(1, Self.text)
@@ -198,7 +187,6 @@ struct ErasureTests {
         "The log of an erased text is wiped after a restart, whether the stop was graceful or not",
         arguments: [true, false])
     func restart(isGraceful: Bool) throws {
-        let disk = SimulatedFileSystem()
         let node = try Self.alone(disk, applied: LogBase(index: 0, term: 0))
         Self.fill(node, 8, isCut: false)
         _ = node.propose(1, Self.text)
@@ -226,7 +214,6 @@ struct ErasureTests {
 
     @Test("A start lets go of what an earlier run did not: no cut needs to follow")
     func start() throws {
-        let disk = SimulatedFileSystem()
         let node = try Self.alone(disk, applied: LogBase(index: 0, term: 0))
         Self.fill(node, 8, isCut: false)
         _ = node.propose(1, Self.text)
@@ -241,7 +228,6 @@ struct ErasureTests {
 
     @Test("A follower whose snapshot brings the erasure wipes what its log held")
     func snapshot() throws {
-        let disk = SimulatedFileSystem()
         let configuration = Configuration(voters: [21, 22, 23])
         let start = GroupStart(group: 1, replica: 21, configuration: configuration)
         // A restart counts all that it finds: here nothing is found.

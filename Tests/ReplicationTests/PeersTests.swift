@@ -15,7 +15,6 @@ struct PeersTests {
     @Test("What is proposed is decided on all three, in one order")
     func replicate() throws {
         let trio = Trio(seed: 1)
-        trio.startAll()
         trio.elect()
         for number in 0..<30 { #expect(trio.propose(Self.text(number))) }
         #expect(trio.problems == [])
@@ -28,7 +27,6 @@ struct PeersTests {
     @Test("A leader's power cut loses nothing that was decided", arguments: 0..<6 as Range<UInt64>)
     func leaderCrash(seed: UInt64) throws {
         let trio = Trio(seed: seed)
-        trio.startAll()
         for round in 0..<5 {
             let leader = try #require(trio.elect(), "seed \(seed)")
             for number in 0..<8 { trio.propose(Self.text(round * 100 + number)) }
@@ -54,7 +52,6 @@ struct PeersTests {
             $0.raft.cacheBytesMax = 0
             $0.pinnedSegmentsMax = 1_000
         }
-        trio.startAll()
         let leader = try #require(trio.elect())
         let behind = (leader + 1) % 3
         trio.cutOff = [behind]
@@ -78,7 +75,6 @@ struct PeersTests {
             $0.pinnedSegmentsMax = 1_000
             $0.releaseTicks = 2
         }
-        trio.startAll()
         let leader = try #require(trio.elect())
         let behind = (leader + 1) % 3
         for number in 0..<10 { trio.propose(Self.text(number)) }
@@ -108,7 +104,6 @@ struct PeersTests {
             $0.pinnedSegmentsMax = 2
             $0.releaseTicks = 2
         }
-        trio.startAll()
         let leader = try #require(trio.elect())
         let behind = (leader + 1) % 3
         trio.cutOff = [behind]
@@ -146,7 +141,6 @@ struct PeersTests {
     @Test("Stops and messages for others are dropped")
     func strangers() throws {
         let trio = Trio(seed: 6)
-        trio.startAll()
         let leader = try #require(trio.elect())
         let node = try #require(trio.nodes[leader])
         let before = node.replicator.status(of: Trio.group)

@@ -37,7 +37,6 @@ struct RandomPeersTests {
             $0.releaseTicks = 3
         }
         var random = SplitMix64(seed: seed)
-        trio.startAll()
         trio.elect()
         for _ in 0..<100 where trio.problems.isEmpty { step(trio, &random, &totals) }
         heal(trio, &random, &totals)

@@ -10,6 +10,8 @@ import Testing
 /// What happens to old segments when cuts are installed.
 @Suite("Log release")
 struct ReleaseTests {
+    private let disk = SimulatedFileSystem()
+
     private static let groups = [
         GroupStart(group: 1, replica: 11), GroupStart(group: 2, replica: 12),
     ]
@@ -31,7 +33,7 @@ struct ReleaseTests {
 
     @Test("Segments below what every group has applied go")
     func segmentsBelowWhatEveryGroupHasAppliedGo() throws {
-        let node = try TestNode(SimulatedFileSystem(), groups: Self.groups, segmentBytes: 4096)
+        let node = try TestNode(disk, groups: Self.groups, segmentBytes: 4096)
         node.settle()
         _ = node.propose(2, "idle since")
         node.settle()
@@ -41,7 +43,6 @@ struct ReleaseTests {
 
     @Test("Live entries of an idle group are copied forward, and its vote is restated")
     func liveEntriesOfAnIdleGroupAreCopiedForwardAndItsVoteIsRestated() throws {
-        let disk = SimulatedFileSystem()
         let node = try TestNode(disk, groups: Self.groups, segmentBytes: 4096)
         node.settle()
         node.replicator.release(applied: [(2, node.lastCommitted(2))])
@@ -78,7 +79,6 @@ struct ReleaseTests {
 
     @Test("An entry that nobody can copy keeps its segment")
     func anEntryThatNobodyCanCopyKeepsItsSegment() throws {
-        let disk = SimulatedFileSystem()
         let node = try TestNode(disk, groups: Self.groups, segmentBytes: 4096)
         node.settle()
         // Applied in memory, so its payload is gone; but no cut holds it yet.

@@ -9,14 +9,23 @@ import Testing
 
 @Suite("Replicator")
 struct ReplicatorTests {
+    private let disk = SimulatedFileSystem()
+
     private static let three = [
         GroupStart(group: 0, replica: 10), GroupStart(group: 1, replica: 11),
         GroupStart(group: 2, replica: 12),
     ]
 
+    /// A node that leads all its groups.
+    private func settled(_ groups: [GroupStart] = three) throws -> TestNode {
+        let node = try TestNode(disk, groups: groups)
+        node.settle()
+        return node
+    }
+
     @Test("Groups of one lead at once and commit in order")
     func groupsOfOneLeadAtOnceAndCommitInOrder() throws {
-        let node = try TestNode(SimulatedFileSystem(), groups: Self.three)
+        let node = try TestNode(disk, groups: Self.three)
         #expect(node.propose(1, "early") == nil, "the vote is not on disk yet")
         node.settle()
         for group: GroupID in 0..<3 {
@@ -35,9 +44,7 @@ struct ReplicatorTests {
 
     @Test("All groups share one write and one sync a turn, and the next turn gathers meanwhile")
     func allGroupsShareOneWriteAndOneSyncATurnAndTheNextTurnGathersMeanwhile() throws {
-        let disk = SimulatedFileSystem()
-        let node = try TestNode(disk, groups: Self.three)
-        node.settle()
+        let node = try settled()
         let counts = Mutex<[DiskOperation: Int]>([:])
         disk.onOperation { event in counts.withLock { $0[event.operation, default: 0] += 1 } }
         for group: GroupID in 0..<3 { _ = node.propose(group, "first") }
@@ -57,9 +64,7 @@ struct ReplicatorTests {
 
     @Test("A restart replays strictly above what is applied, in a later term")
     func aRestartReplaysStrictlyAboveWhatIsAppliedInALaterTerm() throws {
-        let disk = SimulatedFileSystem()
-        let node = try TestNode(disk, groups: Self.three)
-        node.settle()
+        let node = try settled()
         for text in ["a", "b", "c"] { _ = node.propose(1, text) }
         node.settle()
         disk.powerCycle(seed: 3)
@@ -68,8 +73,7 @@ struct ReplicatorTests {
             GroupStart(group: 1, replica: 11, appliedIndex: 3, appliedTerm: 1),
             GroupStart(group: 2, replica: 12),
         ]
-        let again = try TestNode(disk, groups: starts)
-        again.settle()
+        let again = try settled(starts)
         #expect(again.texts(1) == ["c"])
         #expect(again.committed.first { $0.group == 1 }?.entry.index == 4)
         #expect(again.replicator.status(of: 1)?.term == 2)
@@ -78,16 +82,14 @@ struct ReplicatorTests {
 
     @Test("A later placement of a group does not see the entries of an earlier one")
     func aLaterPlacementOfAGroupDoesNotSeeTheEntriesOfAnEarlierOne() throws {
-        let disk = SimulatedFileSystem()
-        let node = try TestNode(disk, groups: Self.three)
-        node.settle()
+        let node = try settled()
         _ = node.propose(1, "old")
         node.settle()
         disk.kill()
         disk.restart()
-        let again = try TestNode(
-            disk, groups: [GroupStart(group: 1, replica: 99), GroupStart(group: 2, replica: 12)])
-        again.settle()
+        let again = try settled([
+            GroupStart(group: 1, replica: 99), GroupStart(group: 2, replica: 12),
+        ])
         #expect(again.texts(1).isEmpty && again.lastCommitted(1) == 1)
         #expect(again.replicator.status(of: 1)?.term == 1)
         #expect(again.replicator.status(of: 2)?.term == 2)
@@ -95,22 +97,19 @@ struct ReplicatorTests {
 
     @Test("A tree that is ahead of the log beats the log")
     func aTreeThatIsAheadOfTheLogBeatsTheLog() throws {
-        let disk = SimulatedFileSystem()
-        let node = try TestNode(disk, groups: Self.three)
-        node.settle()
-        disk.kill()
+        let node = try settled()
+        withExtendedLifetime(node) { disk.kill() }
         disk.restart()
-        let again = try TestNode(
-            disk,
-            groups: [GroupStart(group: 1, replica: 11, appliedIndex: 40, appliedTerm: 7)])
-        again.settle()
+        let again = try settled([
+            GroupStart(group: 1, replica: 11, appliedIndex: 40, appliedTerm: 7)
+        ])
         #expect(again.committed.map(\.entry.index) == [41])
         #expect(again.committed.first?.entry.term == 8)
     }
 
     @Test("Proposals are refused with a reason")
     func proposalsAreRefusedWithAReason() throws {
-        let node = try TestNode(SimulatedFileSystem(), groups: Self.three) { options in
+        let node = try TestNode(disk, groups: Self.three) { options in
             options.raft.entryBytesMax = 50
             options.raft.unappliedBytesMax = 150
         }
@@ -139,9 +138,7 @@ struct ReplicatorTests {
         "A failed write or sync is told once, and nothing is accepted after it",
         arguments: [DiskOperation.write, .sync])
     func aFailedWriteOrSyncIsToldOnceAndNothingIsAcceptedAfterIt(operation: DiskOperation) throws {
-        let disk = SimulatedFileSystem()
-        let node = try TestNode(disk, groups: Self.three)
-        node.settle()
+        let node = try settled()
         _ = node.propose(0, "safe")
         node.settle()
         disk.inject(DiskFault([operation], .inputOutput))
@@ -159,9 +156,7 @@ struct ReplicatorTests {
 
     @Test("A log without room is waited for: nothing is lost, nothing is told before its time")
     func noRoom() throws {
-        let disk = SimulatedFileSystem()
-        let node = try TestNode(disk, groups: Self.three)
-        node.settle()
+        let node = try settled()
         disk.inject(DiskFault([.write], .noSpace, on: ".log", .always))
         _ = node.propose(0, "early")
         node.settle()
@@ -179,9 +174,7 @@ struct ReplicatorTests {
 
     @Test("A quiet log gets one durable mark")
     func aQuietLogGetsOneDurableMark() throws {
-        let disk = SimulatedFileSystem()
-        let node = try TestNode(disk, groups: Self.three)
-        node.settle()
+        let node = try settled()
         _ = node.propose(0, "a")
         node.settle()
         let before = disk.operationCount
@@ -208,7 +201,7 @@ struct ReplicatorTests {
 
     @Test("More is committed than fits one turn of its owner")
     func moreIsCommittedThanFitsOneTurnOfItsOwner() throws {
-        let node = try TestNode(SimulatedFileSystem(), groups: Self.three) { options in
+        let node = try TestNode(disk, groups: Self.three) { options in
             options.raft.committedBytesMax = 100
             options.turnBytesMax = 200
         }
@@ -220,7 +213,7 @@ struct ReplicatorTests {
 
     @Test("A busy group does not keep the others from the log")
     func aBusyGroupDoesNotKeepTheOthersFromTheLog() throws {
-        let node = try TestNode(SimulatedFileSystem(), groups: Self.three) { options in
+        let node = try TestNode(disk, groups: Self.three) { options in
             options.turnBytesMax = 200
         }
         node.settle()

@@ -32,6 +32,7 @@ final class Trio {
         self.adjust = adjust
         disks = (0..<3).map { SimulatedFileSystem(seed: seed &* 3 &+ $0) }
         cuts = Array(repeating: LogBase(index: 0, term: 0), count: 3)
+        for place in 0..<3 { start(place) }
     }
 
     /// Starts a node on what its disk has; false when it could not.
@@ -56,8 +57,6 @@ final class Trio {
             return false
         }
     }
-
-    func startAll() { for place in 0..<3 { start(place) } }
 
     /// The power of one node fails; it is off until ``start(_:)``.
     func cutPower(_ place: Int, seed: UInt64) {

@@ -114,6 +114,20 @@ struct ForwardingTests {
             }
         }
 
+        /// Node 2 forwards commands; the answer of node 1.
+        func forward(
+            _ commands: [[UInt8]], request: UInt64 = 1, window: UInt64 = 1,
+            shard: ShardID = Bench.shard, epoch: UInt64 = 1
+        ) -> PeerFrame? {
+            wire.frames.take()
+            let frame = PeerFrame.propose(
+                .init(
+                    request: request, window: window, shard: shard, epoch: epoch, commands: commands
+                ))
+            receive(frame, from: 2)
+            return wire.frames.take().first?.frame
+        }
+
         func refuse(_ request: UInt64, from node: NodeNumber) {
             receive(.proposed(request: request, .notLeader), from: node)
         }
@@ -161,13 +175,7 @@ struct ForwardingTests {
         let bench = try Bench(votes: [1])
         #expect(bench.store.replicator.isLeading(Bench.shard))
         func outcome(request: UInt64, window: UInt64, epoch: UInt64) -> PeerFrame? {
-            _ = bench.wire.frames.take()
-            bench.receive(
-                .propose(
-                    .init(
-                        request: request, window: window, shard: Bench.shard, epoch: epoch,
-                        commands: [Self.command])), from: 2)
-            return bench.wire.frames.take().first?.frame
+            bench.forward([Self.command], request: request, window: window, epoch: epoch)
         }
         #expect(outcome(request: 1, window: 1, epoch: 0) == .proposed(request: 1, .notLeader))
         #expect(outcome(request: 2, window: 1, epoch: 1) == .proposed(request: 2, .notLeader))
@@ -182,16 +190,8 @@ struct ForwardingTests {
     func unreadable() throws {
         let bench = try Bench(votes: [1])
         func outcome(_ request: UInt64, _ commands: [[UInt8]]) -> PeerFrame.ForwardOutcome? {
-            _ = bench.wire.frames.take()
-            bench.receive(
-                .propose(
-                    .init(
-                        request: request, window: request, shard: Bench.shard, epoch: 1,
-                        commands: commands)), from: 2)
-            guard case .proposed(request, let outcome) = bench.wire.frames.take().first?.frame
-            else {
-                return nil
-            }
+            let answer = bench.forward(commands, request: request, window: request)
+            guard case .proposed(request, let outcome) = answer else { return nil }
             return outcome
         }
         let accepted = outcome(1, [Self.command])
@@ -213,11 +213,7 @@ struct ForwardingTests {
     func foreignShards() throws {
         let bench = try Bench(votes: [1])
         for shard in [2, 49_151, 70_000, UInt32.max] as [GroupID] {
-            bench.receive(
-                .propose(
-                    .init(
-                        request: 1, window: 1, shard: shard, epoch: 1, commands: [Self.command])),
-                from: 2)
+            _ = bench.forward([Self.command], shard: shard)
         }
         #expect(bench.loop?.forwarding.refused.isEmpty == true)
     }
@@ -230,13 +226,7 @@ struct ForwardingTests {
             [Proposal(shard: Bench.shard, command: [1], answer: { _ in })], deadline: 1_000)
         let isParked = loop.forwarding.park(waiting, of: Bench.shard)
         #expect(isParked)
-        _ = bench.wire.frames.take()
-        bench.receive(
-            .propose(
-                .init(
-                    request: 1, window: 1, shard: Bench.shard, epoch: 1, commands: [Self.command])),
-            from: 2)
-        guard case .proposed(request: 1, .accepted)? = bench.wire.frames.take().first?.frame else {
+        guard case .proposed(request: 1, .accepted)? = bench.forward([Self.command]) else {
             Issue.record("the other node's batch is refused")
             return
         }

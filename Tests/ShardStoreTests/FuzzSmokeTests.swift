@@ -12,23 +12,13 @@ import Testing
         arguments: FuzzTarget.allCases)
     func smoke(target: FuzzTarget) {
         let seeds = target.seeds
-        var (accepted, refused) = (0, 0)
-        for seed in seeds { count(target.run(seed), &accepted, &refused) }
-        #expect(accepted > 0, "a seed of \(target) is sound")
+        var outcomes = seeds.map(target.run)
+        #expect(outcomes.contains(.accepted), "a seed of \(target) is sound")
         var mutator = FuzzMutator(seed: UInt64(target.rawValue))
         for _ in 0..<(isLong ? 100_000 : 500) {
-            count(target.run(mutator.next(seeds)), &accepted, &refused)
+            outcomes.append(target.run(mutator.next(seeds)))
         }
-        #expect(refused > 0, "\(target) refuses something")
-        Trust.report(accepted + refused, "parser inputs")
-    }
-
-    private func count(
-        _ outcome: FuzzTarget.Outcome, _ accepted: inout Int, _ refused: inout Int
-    ) {
-        switch outcome {
-        case .accepted: accepted += 1
-        case .refused: refused += 1
-        }
+        #expect(outcomes.contains(.refused), "\(target) refuses something")
+        Trust.report(outcomes.count, "parser inputs")
     }
 }

@@ -33,12 +33,9 @@ import Testing
 
     /// The rows of shard 1 after its log's entries up to an index, or after the snapshot.
     private static func rows(at index: LogIndex) -> TreeModel {
-        var model = index < snapshot.index ? TreeModel(2) : snapshotRows
+        let base = index < snapshot.index ? TreeModel(2) : snapshotRows
         let first = index < snapshot.index ? 1 : snapshot.index + 1
-        for entry in first..<max(first, index + 1) {
-            model.apply(Commands.batch(100 + entry, shard: shard))
-        }
-        return model
+        return base.with(first..<max(first, index + 1), shard)
     }
 
     private static func node(_ disk: SimulatedFileSystem) throws -> StoreNode {
@@ -105,23 +102,17 @@ import Testing
         defer { node.machine.kill() }
         try node.settle()
         for number in 1...6 as ClosedRange<UInt64> { _ = node.propose(0, number) }
-        try node.receive(
-            Self.shard, Self.append(after: 0, 0, 12, term: 1, commit: 6))
-        try node.settle()
+        try node.receive(Self.shard, Self.append(after: 0, 0, 12, term: 1, commit: 6))
         node.store.cut()
         try node.settle()
-        try node.receive(
-            Self.shard, Self.append(after: 12, 1, 3, term: 1, commit: 9))
-        try node.settle()
+        try node.receive(Self.shard, Self.append(after: 12, 1, 3, term: 1, commit: 9))
         life.applied = node.store.position(of: Self.shard)?.index ?? 0
         guard !disk.isDown, let ingest = try? Self.ingest(node.store) else { return life }
         #expect(Self.install(ingest, node) == true)
         #expect(node.store.position(of: Self.shard)?.index == 40)
         life.isInstalled = node.numbers.replaced == [Self.shard]
         guard life.isInstalled, !disk.isDown else { return life }
-        try node.receive(
-            Self.shard, Self.append(after: 40, 3, 5, term: 3, commit: 43))
-        try node.settle()
+        try node.receive(Self.shard, Self.append(after: 40, 3, 5, term: 3, commit: 43))
         life.applied = node.store.position(of: Self.shard)?.index ?? 0
         return life
     }
@@ -174,9 +165,7 @@ import Testing
         let disk = SimulatedFileSystem(seed: 5)
         let node = try Self.node(disk)
         defer { node.machine.kill() }
-        try node.receive(
-            Self.shard, Self.append(after: 0, 0, 45, term: 1, commit: 45))
-        try node.settle()
+        try node.receive(Self.shard, Self.append(after: 0, 0, 45, term: 1, commit: 45))
         #expect(node.store.position(of: Self.shard)?.index == 45)
         let before = try rows(node)
         let ingest = try Self.ingest(node.store)
@@ -232,7 +221,7 @@ import Testing
 
 extension TreeModel {
     /// The model after further entries of a shard.
-    fileprivate func with(_ entries: ClosedRange<UInt64>, _ shard: ShardID) -> TreeModel {
+    fileprivate func with(_ entries: some Sequence<UInt64>, _ shard: ShardID) -> TreeModel {
         var model = self
         for entry in entries { model.apply(Commands.batch(100 + entry, shard: shard)) }
         return model
