@@ -16,8 +16,7 @@ struct ErasureTests {
 
         init(seed: UInt64) throws {
             let files = SimulatedFileSystem(seed: seed)
-            var store = try SearchStore.open(
-                files: files, directory: "/index", tokens: Segments.tokens)
+            var store = try files.openIndex()
             var maker = MessageMaker(seed: seed)
             for commit in 0..<6 {
                 var builder = SegmentBuilder(memoryMax: 1 << 20)
@@ -58,8 +57,7 @@ struct ErasureTests {
         #expect(all.count == 5 && world.readable() == all, "seed \(seed)")
         try world.erase(0..<4)
         #expect(world.readable() == all, "seed \(seed): they are dead, not gone")
-        let planned = world.store.planFullMerge()
-        let plan = try #require(planned)
+        let plan = try world.store.requireFullMerge()
         try world.store.install(try plan.run())
         #expect(world.readable() == [all[4]], "seed \(seed)")
     }
@@ -96,8 +94,7 @@ struct ErasureTests {
     func duringMerge(seed: UInt64) throws {
         var world = try World(seed: seed)
         let all = world.secrets.map(\.word)
-        let planned = world.store.planFullMerge()
-        let plan = try #require(planned)
+        let plan = try world.store.requireFullMerge()
         try world.erase([1, 2])
         let horizon = world.store.generation
         let duringMerge = world.store.planPurge(diedUntil: horizon)
@@ -116,8 +113,7 @@ struct ErasureTests {
     func afterOpening() throws {
         var world = try World(seed: 5)
         try world.erase([0])
-        world.store = try SearchStore.open(
-            files: world.files, directory: "/index", tokens: Segments.tokens)
+        world.store = try world.files.openIndex()
         let planned = world.store.planPurge(diedUntil: 0)
         let plan = try #require(planned)
         try world.store.install(try plan.run())
@@ -131,8 +127,7 @@ struct ErasureTests {
         var world = try World(seed: 6)
         try world.erase([0, 1])
         let before = world.files.paths
-        let planned = world.store.planFullMerge()
-        let plan = try #require(planned)
+        let plan = try world.store.requireFullMerge()
         world.files.inject(DiskFault([.write, .sync], .noSpace, .after(Int(seed) % 3)))
         var failed = false
         do { _ = try plan.run() } catch { failed = true }
@@ -140,8 +135,7 @@ struct ErasureTests {
         world.store.abandonMerge()
         if failed { #expect(world.files.paths == before, "fault after \(seed % 3)") }
         #expect(failed || seed % 3 > 0)
-        let plannedAgain = world.store.planFullMerge()
-        let again = try #require(plannedAgain)
+        let again = try world.store.requireFullMerge()
         try world.store.install(try again.run())
         #expect(world.readable() == Array(world.secrets.map(\.word).dropFirst(2)))
     }

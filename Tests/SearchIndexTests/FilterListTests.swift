@@ -18,9 +18,7 @@ struct FilterListTests {
         init(seed: UInt64) throws {
             var maker = MessageMaker(seed: seed)
             var model: [DocumentKey: Message] = [:]
-            var store = try SearchStore.open(
-                files: SimulatedFileSystem(seed: seed), directory: "/index",
-                tokens: Segments.tokens)
+            var store = try SimulatedFileSystem(seed: seed).openIndex()
             for commit in 0..<(1 + maker.below(3)) {
                 var builder = SegmentBuilder(memoryMax: 1 << 20)
                 for _ in 0..<(300 + maker.below(300)) {
@@ -183,9 +181,7 @@ struct FilterListTests {
                 words: number % 2 == 1 ? ["ok"] : ["ok", "then", "all", "of", "it", "now"])
         }.sorted { $0.key < $1.key }
         let reader = try Segments.reader(messages)
-        let snapshot = SearchSnapshot([
-            .init(reader: reader, dead: DeadDocuments(documents: reader.documentCount))
-        ])
+        let snapshot = reader.snapshot
         let expected = messages.filter { $0.document.sender == sender }
             .sorted(by: BruteForce.isNewer).map(\.document)
         let request = SearchRequest(

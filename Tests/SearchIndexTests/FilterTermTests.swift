@@ -72,9 +72,7 @@ struct FilterTermTests {
         _ = try builder.write(to: file, fileID: 7, tokens: Segments.tokens)
         #expect(try file.bytes == Segments.bytes(messages))
         let reader = try Segments.open(file.bytes)
-        let snapshot = SearchSnapshot([
-            .init(reader: reader, dead: DeadDocuments(documents: reader.documentCount))
-        ])
+        let snapshot = reader.snapshot
         for word in forged {
             for order in [SearchOrder.newest, .relevance] {
                 for expression: SearchExpression in [

@@ -19,6 +19,11 @@ struct Message: Equatable {
 }
 
 extension SegmentBuilder {
+    init(_ messages: [Message]) {
+        self.init(memoryMax: 1 << 20)
+        for message in messages { put(message) }
+    }
+
     /// Adds a message, its words at positions 0, 1, 2…
     mutating func put(_ message: Message) {
         put(message.document) { give in
@@ -100,8 +105,7 @@ enum Segments {
     static let tokens = TokenVersion(tokenizer: 1, unicode: 0x0F_0000)
 
     static func bytes(_ messages: [Message], fileID: UInt64 = 7) throws -> [UInt8] {
-        var builder = SegmentBuilder(memoryMax: 1 << 20)
-        for message in messages { builder.put(message) }
+        let builder = SegmentBuilder(messages)
         let file = MemoryFile()
         _ = try builder.write(to: file, fileID: fileID, tokens: tokens)
         return file.bytes
@@ -123,6 +127,11 @@ enum Segments {
 }
 
 extension SegmentReader {
+    /// An index of this segment alone, with no dead document.
+    var snapshot: SearchSnapshot {
+        SearchSnapshot([.init(reader: self, dead: DeadDocuments(documents: documentCount))])
+    }
+
     /// All documents with their words, read back through the lists.
     func messages() throws -> [Message] {
         var words = [[UInt32: String]](repeating: [:], count: documentCount)

@@ -158,9 +158,7 @@ struct QueryParserTests {
             "\u{201D}", ":", "link", "é", "🦜", "\u{0}", "\n", "(", ")", "*", "\\", "aa",
         ]
         let reader = try Segments.reader(maker.messages(50))
-        let snapshot = SearchSnapshot([
-            .init(reader: reader, dead: DeadDocuments(documents: reader.documentCount))
-        ])
+        let snapshot = reader.snapshot
         for _ in 0..<100 {
             let text = (0..<maker.below(80)).map { _ in pieces[maker.below(pieces.count)] }.joined()
             let node = QueryParser.parse(text)

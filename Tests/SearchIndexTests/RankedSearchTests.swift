@@ -142,9 +142,7 @@ struct RankedSearchTests {
             return message
         }
         let reader = try Segments.reader(messages)
-        let snapshot = SearchSnapshot([
-            .init(reader: reader, dead: DeadDocuments(documents: reader.documentCount))
-        ])
+        let snapshot = reader.snapshot
         for expression in [
             SearchExpression.word(word), .prefix(word),
             .all([.word(word), .word(Array("b".utf8))]),
@@ -182,9 +180,7 @@ struct RankedSearchTests {
                 #expect(throws: SearchError.self, "seed \(seed), byte \(place)") {
                     try corrupt.verify()
                 }
-                let snapshot = SearchSnapshot([
-                    .init(reader: corrupt, dead: DeadDocuments(documents: corrupt.documentCount))
-                ])
+                let snapshot = corrupt.snapshot
                 for expression in [
                     SearchExpression.word(word), .prefix(word),
                     .all([.word(word), .word(maker.someWord())]),

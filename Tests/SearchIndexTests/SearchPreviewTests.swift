@@ -8,15 +8,11 @@ import Testing
 /// What has not been committed is searched as if it had; several indexes are searched as one.
 @Suite("Search preview")
 struct SearchPreviewTests {
-    private static func open(_ files: SimulatedFileSystem) throws(SearchError) -> SearchStore {
-        try SearchStore.open(files: files, directory: "/index", tokens: Segments.tokens)
-    }
-
     @Test("shows what a commit would, and writes nothing", arguments: Long.seeds(0, 8))
     func preview(seed: UInt64) throws {
         let files = SimulatedFileSystem(seed: seed)
         var script = StoreScript(seed: seed)
-        var store = try Self.open(files)
+        var store = try files.openIndex()
         for round in 0..<12 {
             let before = try store.snapshot.messages()
             let (builder, cursor) = script.commit(script.maker.below(40))
@@ -57,10 +53,9 @@ struct SearchPreviewTests {
     func spans(seed: UInt64) throws {
         let files = SimulatedFileSystem(seed: seed)
         var script = StoreScript(seed: seed)
-        var store = try Self.open(files)
+        var store = try files.openIndex()
         for _ in 0..<4 {
-            let (builder, cursor) = script.commit(80)
-            try store.commit(builder, cursor: cursor)
+            try script.commit(80, to: &store)
         }
         for _ in 0..<40 {
             let wanted = (0..<script.maker.conversations + 3).map { MessageMaker.id($0) }.sorted()
@@ -98,8 +93,7 @@ struct SearchPreviewTests {
         var snapshots: [SearchSnapshot] = [.empty]
         for shard in 0..<3 as Range<UInt64> {
             let own = messages.filter { $0.key.conversation.low % 3 == shard }
-            var builder = SegmentBuilder(memoryMax: 1 << 20)
-            for message in own { builder.put(message) }
+            let builder = SegmentBuilder(own)
             snapshots.append(
                 try SearchSnapshot.empty.preview(builder, tokens: Segments.tokens))
         }
@@ -119,10 +113,9 @@ struct SearchPreviewTests {
     func purge(seed: UInt64) throws {
         let files = SimulatedFileSystem(seed: seed)
         var script = StoreScript(seed: seed)
-        var store = try Self.open(files)
+        var store = try files.openIndex()
         for _ in 0..<10 {
-            let (builder, cursor) = script.commit(60)
-            try store.commit(builder, cursor: cursor)
+            try script.commit(60, to: &store)
         }
         #expect(store.snapshot.deadDocuments > 0, "seed \(seed)")
         while let plan = store.planPurge() { try store.install(try plan.run()) }

@@ -16,18 +16,6 @@ struct SearchStoreLivesTests {
         SearchManifestFormat.name, SegmentFormat.ending, DeadFormat.ending,
     ]
 
-    private static func open(_ files: SimulatedFileSystem) throws(SearchError) -> SearchStore {
-        try SearchStore.open(files: files, directory: directory, tokens: Segments.tokens)
-    }
-
-    private static func state(_ files: SimulatedFileSystem) throws -> StoreModel {
-        let store = try open(files)
-        let messages = try store.snapshot.messages()
-        return StoreModel(
-            messages: Dictionary(uniqueKeysWithValues: messages.map { ($0.key, $0) }),
-            cursor: store.cursor)
-    }
-
     /// Commits, merges and opens until the disk fails or enough was done; the last state that was
     /// acknowledged. The script's model may be one commit ahead of it.
     private static func live(
@@ -35,16 +23,15 @@ struct SearchStoreLivesTests {
     ) -> StoreModel {
         var kept = script.model
         do throws(SearchError) {
-            var store = try open(files)
+            var store = try files.openIndex()
             for _ in 0..<(2 + script.maker.below(14)) {
                 switch script.maker.below(10) {
-                case 0: store = try open(files)
+                case 0: store = try files.openIndex()
                 case 1, 2, 3:
                     guard let plan = Self.plan(&store, script.maker.below(3)) else { break }
                     let merged = try plan.run()
                     if script.maker.below(2) == 0 {
-                        let (builder, cursor) = script.commit(script.maker.below(12))
-                        try store.commit(builder, cursor: cursor)
+                        try script.commit(script.maker.below(12), to: &store)
                         kept = script.model
                     }
                     if script.maker.below(6) == 0 {
@@ -53,8 +40,7 @@ struct SearchStoreLivesTests {
                         try store.install(merged)
                     }
                 default:
-                    let (builder, cursor) = script.commit(script.maker.below(20))
-                    try store.commit(builder, cursor: cursor)
+                    try script.commit(script.maker.below(20), to: &store)
                     kept = script.model
                 }
             }
@@ -96,7 +82,7 @@ struct SearchStoreLivesTests {
             }
             files.restart()
             cuts += 1
-            let found = try Self.state(files)
+            let found = try files.indexState()
             #expect(found == kept || found == script.model, "seed \(seed), life \(life)")
             script.model = found
             for kind in Self.kinds + Self.kinds {
@@ -108,7 +94,7 @@ struct SearchStoreLivesTests {
                 files.flipBit(path, offset: place.offset, bit: place.bit)
                 flips[kind, default: 0] += 1
                 do {
-                    let state = try Self.state(files)
+                    let state = try files.indexState()
                     #expect(state == found, "seed \(seed), life \(life): \(path), \(place)")
                 } catch let error as SearchError {
                     #expect(error.needsRebuild, "seed \(seed), life \(life): \(error)")
@@ -120,7 +106,7 @@ struct SearchStoreLivesTests {
                 }
                 files.flipBit(path, offset: place.offset, bit: place.bit)
             }
-            #expect(try Self.state(files) == found, "seed \(seed), life \(life)")
+            #expect(try files.indexState() == found, "seed \(seed), life \(life)")
         }
         #expect(cuts == 24 && flips.count == 3 && rebuilds > 0, "seed \(seed): \(flips)")
         Trust.report(cuts, "lives of a search index that ended anyhow")
@@ -133,10 +119,9 @@ struct SearchStoreLivesTests {
     /// What a node does with an index that it can't trust: away with it, and all messages again.
     private static func rebuild(_ files: SimulatedFileSystem, _ model: StoreModel) throws {
         try SearchStore.discard(files: files, directory: directory)
-        var store = try open(files)
+        var store = try files.openIndex()
         #expect(store.cursor.isEmpty && store.snapshot.documents == 0)
-        var builder = SegmentBuilder(memoryMax: 1 << 20)
-        for message in model.sorted { builder.put(message) }
+        let builder = SegmentBuilder(model.sorted)
         try store.commit(builder, cursor: model.cursor)
     }
 }

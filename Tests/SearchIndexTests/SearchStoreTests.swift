@@ -9,38 +9,32 @@ import Testing
 
 @Suite("Search store")
 struct SearchStoreTests {
-    private static func open(_ files: SimulatedFileSystem) throws(SearchError) -> SearchStore {
-        try SearchStore.open(files: files, directory: "/index", tokens: Segments.tokens)
-    }
-
     @Test(
         "holds what was put, edited and removed, through merges and openings",
         arguments: Long.seeds(0, 8))
     func model(seed: UInt64) throws {
         let files = SimulatedFileSystem(seed: seed)
         var script = StoreScript(seed: seed)
-        var store = try Self.open(files)
+        var store = try files.openIndex()
         for _ in 0..<25 {
             switch script.maker.below(8) {
-            case 0: store = try Self.open(files)
+            case 0: store = try files.openIndex()
             case 1, 2:
                 let plan = script.maker.below(2) == 0 ? store.planMerge() : store.planFullMerge()
                 guard let plan else { break }
                 // Something dies while the merge is under way.
-                let (builder, cursor) = script.commit(script.maker.below(30))
-                try store.commit(builder, cursor: cursor)
+                try script.commit(script.maker.below(30), to: &store)
                 let merged = try plan.run()
                 try store.install(merged)
             default:
-                let (builder, cursor) = script.commit(script.maker.below(60))
-                try store.commit(builder, cursor: cursor)
+                try script.commit(script.maker.below(60), to: &store)
             }
             #expect(store.cursor == script.model.cursor, "seed \(seed)")
             #expect(try store.snapshot.messages() == script.model.sorted, "seed \(seed)")
         }
         while let plan = store.planMerge() { try store.install(try plan.run()) }
         if let plan = store.planFullMerge() { try store.install(try plan.run()) }
-        let again = try Self.open(files)
+        let again = try files.openIndex()
         #expect(again.snapshot.segments <= 1, "seed \(seed)")
         #expect(try again.snapshot.messages() == script.model.sorted, "seed \(seed)")
         let names = try files.list("/index")
@@ -54,10 +48,9 @@ struct SearchStoreTests {
         var script = StoreScript(seed: seed)
         var kept = script.model
         do throws(SearchError) {
-            var store = try open(files)
+            var store = try files.openIndex()
             for round in 0..<7 {
-                let (builder, cursor) = script.commit(12)
-                try store.commit(builder, cursor: cursor)
+                try script.commit(12, to: &store)
                 kept = script.model
                 if round % 3 == 2, let plan = store.planFullMerge() {
                     try store.install(try plan.run())
@@ -82,11 +75,7 @@ struct SearchStoreTests {
                 let (kept, possible, isDone) = Self.run(files, seed: seed)
                 #expect(!isDone, "seed \(seed), operation \(index)")
                 files.restart()
-                let store = try Self.open(files)
-                let found = StoreModel(
-                    messages: Dictionary(
-                        uniqueKeysWithValues: try store.snapshot.messages().map { ($0.key, $0) }),
-                    cursor: store.cursor)
+                let found = try files.indexState()
                 #expect(
                     found == kept || found == possible,
                     "seed \(seed), operation \(index), \(moment)")
@@ -99,9 +88,8 @@ struct SearchStoreTests {
     func failures(seed: UInt64) throws {
         let files = SimulatedFileSystem(seed: seed)
         var script = StoreScript(seed: seed)
-        var store = try Self.open(files)
-        let (first, firstCursor) = script.commit(10)
-        try store.commit(first, cursor: firstCursor)
+        var store = try files.openIndex()
+        try script.commit(10, to: &store)
         let kept = script.model
         files.inject(
             DiskFault(
@@ -115,7 +103,7 @@ struct SearchStoreTests {
                 try store.commit(builder, cursor: cursor)
             }
         }
-        let again = try Self.open(files)
+        let again = try files.openIndex()
         let found = try again.snapshot.messages()
         #expect(
             found == script.model.sorted || (failed && found == kept.sorted), "seed \(seed)")
@@ -125,10 +113,9 @@ struct SearchStoreTests {
     func flips() throws {
         let files = SimulatedFileSystem(seed: 1)
         var script = StoreScript(seed: 1)
-        var store = try Self.open(files)
+        var store = try files.openIndex()
         for _ in 0..<3 {
-            let (builder, cursor) = script.commit(25)
-            try store.commit(builder, cursor: cursor)
+            try script.commit(25, to: &store)
         }
         var flips = 0
         for path in files.paths {
@@ -137,7 +124,7 @@ struct SearchStoreTests {
             for bit in stride(from: 0, to: bytes.count * 8, by: step) {
                 files.flipBit(path, offset: bit / 8, bit: bit % 8)
                 do {
-                    _ = try Self.open(files).snapshot.messages()
+                    _ = try files.openIndex().snapshot.messages()
                     Issue.record("\(path), bit \(bit): not seen")
                 } catch let error as SearchError {
                     #expect(error.needsRebuild, "\(path), bit \(bit): \(error)")
@@ -146,7 +133,7 @@ struct SearchStoreTests {
                 flips += 1
             }
         }
-        #expect(try Self.open(files).snapshot.messages() == script.model.sorted)
+        #expect(try files.openIndex().snapshot.messages() == script.model.sorted)
         Trust.report(flips, "bit flips in a search index")
     }
 
@@ -154,26 +141,25 @@ struct SearchStoreTests {
     func lost() throws {
         let files = SimulatedFileSystem(seed: 2)
         var script = StoreScript(seed: 2)
-        var store = try Self.open(files)
-        let (builder, cursor) = script.commit(30)
-        try store.commit(builder, cursor: cursor)
+        var store = try files.openIndex()
+        try script.commit(30, to: &store)
         let segment = try #require(files.paths.first { $0.hasSuffix(".segment") })
         try files.unlink(segment)
         do {
-            _ = try Self.open(files)
+            _ = try files.openIndex()
             Issue.record("a lost segment is not seen")
         } catch {
             #expect(error.needsRebuild)
         }
         try SearchStore.discard(files: files, directory: "/index")
-        let again = try Self.open(files)
+        let again = try files.openIndex()
         #expect(again.cursor.isEmpty && again.snapshot.documents == 0)
     }
 
     @Test("an index of another tokenizer asks for a rebuild")
     func outdated() throws {
         let files = SimulatedFileSystem(seed: 3)
-        var store = try Self.open(files)
+        var store = try files.openIndex()
         try store.commit(SegmentBuilder(memoryMax: 1), cursor: [1])
         let other = TokenVersion(tokenizer: 2, unicode: 0x0F_0000)
         #expect(throws: SearchError.outdated(found: Segments.tokens)) {
@@ -185,16 +171,15 @@ struct SearchStoreTests {
     func oldFormat() throws {
         let files = SimulatedFileSystem(seed: 4)
         var script = StoreScript(seed: 4)
-        var store = try Self.open(files)
-        let (builder, cursor) = script.commit(30)
-        try store.commit(builder, cursor: cursor)
+        var store = try files.openIndex()
+        try script.commit(30, to: &store)
         let manifest = try #require(files.contents("/index/MANIFEST"))
         let segment = try #require(files.paths.first { $0.hasSuffix(".segment") })
         var bytes = try #require(files.contents(segment))
         bytes[bytes.count - SegmentFooter.bytes + 124] = 1
         files.setContents(segment, try #require(Segments.seal(bytes, fileID: 1)))
         do {
-            _ = try Self.open(files).snapshot.messages()
+            _ = try files.openIndex().snapshot.messages()
             Issue.record("an old segment is not seen")
         } catch let error as SearchError {
             guard case .otherFormat(let file, 1) = error else {
@@ -204,14 +189,14 @@ struct SearchStoreTests {
             #expect(file.hasSuffix(".segment") && error.needsRebuild)
         }
         // Version 1 had entries of 48 bytes.
-        var old = Array(manifest[..<(48 + cursor.count + 48)])
+        var old = Array(manifest[..<(48 + script.model.cursor.count + 48)])
         old[8] = 1
         let seed = Checksum.seed(file: 0, offset: UInt64(old.count + 8))
         files.setContents("/index/MANIFEST", FuzzSearch.sealed(old, seed))
         let expected = SearchError.otherFormat(file: "/index/MANIFEST", version: 1)
-        #expect(throws: expected) { _ = try Self.open(files) }
+        #expect(throws: expected) { _ = try files.openIndex() }
         try SearchStore.discard(files: files, directory: "/index")
-        #expect(try Self.open(files).snapshot.documents == 0)
+        #expect(try files.openIndex().snapshot.documents == 0)
     }
 
     @Test("merging follows tiers and rewrites what is a quarter dead")

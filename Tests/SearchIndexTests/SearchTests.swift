@@ -13,19 +13,16 @@ struct SearchTests {
     ) throws -> (snapshot: SearchSnapshot, script: StoreScript) {
         let files = SimulatedFileSystem(seed: seed)
         var script = StoreScript(seed: seed)
-        var store = try SearchStore.open(
-            files: files, directory: "/index", tokens: Segments.tokens)
+        var store = try files.openIndex()
         for _ in 0..<commits {
-            let (builder, cursor) = script.commit(1 + script.maker.below(size))
-            try store.commit(builder, cursor: cursor)
+            try script.commit(1 + script.maker.below(size), to: &store)
             if script.maker.below(3) == 0, let plan = store.planMerge() {
                 try store.install(try plan.run())
             }
         }
         if merges, let plan = store.planFullMerge() { try store.install(try plan.run()) }
         // Nothing of it is open: what a search does not open must not be needed.
-        store = try SearchStore.open(
-            files: files, directory: "/index", tokens: Segments.tokens)
+        store = try files.openIndex()
         return (store.snapshot, script)
     }
 
@@ -90,8 +87,7 @@ struct SearchTests {
                 words: ["all"] + (0..<maker.below(4)).map { _ in maker.word() })
         }.sorted { $0.key < $1.key }
         let reader = try Segments.reader(messages)
-        let dead = DeadDocuments(documents: reader.documentCount)
-        let snapshot = SearchSnapshot([.init(reader: reader, dead: dead)])
+        let snapshot = reader.snapshot
         let brute = BruteForce(messages: messages)
         for round in 0..<12 {
             var filter = SearchFilter()
@@ -204,10 +200,8 @@ struct SearchTests {
     func pagesUnderWrites() throws {
         let files = SimulatedFileSystem(seed: 9)
         var script = StoreScript(seed: 9)
-        var store = try SearchStore.open(
-            files: files, directory: "/index", tokens: Segments.tokens)
-        let (builder, cursor) = script.commit(300)
-        try store.commit(builder, cursor: cursor)
+        var store = try files.openIndex()
+        try script.commit(300, to: &store)
         let before = BruteForce(messages: script.model.sorted)
         var request = SearchRequest(.all([]), limit: 7)
         let expected = before.matches(request).sorted(by: BruteForce.isNewer).map(\.key)
@@ -238,9 +232,7 @@ struct SearchTests {
             }
             guard let sealed = Segments.seal(bytes), let reader = try? Segments.open(sealed)
             else { continue }
-            let snapshot = SearchSnapshot([
-                .init(reader: reader, dead: DeadDocuments(documents: reader.documentCount))
-            ])
+            let snapshot = reader.snapshot
             for _ in 0..<8 {
                 let request = SearchRequest(
                     maker.expression(), filter: maker.filter(),

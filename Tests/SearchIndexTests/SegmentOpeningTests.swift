@@ -48,23 +48,18 @@ struct SegmentOpeningTests {
         }
     }
 
-    private static func open(_ files: SimulatedFileSystem) throws(SearchError) -> SearchStore {
-        try SearchStore.open(files: files, directory: "/index", tokens: Segments.tokens)
-    }
-
     /// An index of so many segments, not opened.
     private static func world(
         _ segments: Int = 6
     ) throws -> (files: SimulatedFileSystem, watch: Watch) {
         let files = SimulatedFileSystem(seed: 1)
-        var store = try open(files)
+        var store = try files.openIndex()
         for segment in 0..<segments { try commit(messages(segment), &store) }
         return (files, Watch(files))
     }
 
     private static func commit(_ messages: [Message], _ store: inout SearchStore) throws {
-        var builder = SegmentBuilder(memoryMax: 1 << 20)
-        for message in messages { builder.put(message) }
+        let builder = SegmentBuilder(messages)
         try store.commit(builder, cursor: [1])
     }
 
@@ -79,7 +74,7 @@ struct SegmentOpeningTests {
     @Test("a start and what it says of itself read no segment; commits of what is new neither")
     func start() throws {
         let (files, watch) = try Self.world()
-        var store = try Self.open(files)
+        var store = try files.openIndex()
         let snapshot = store.snapshot
         #expect(snapshot.documents == 66 && snapshot.segments == 6 && snapshot.openedBytes == 0)
         #expect(snapshot.bytes > 1000)
@@ -102,7 +97,7 @@ struct SegmentOpeningTests {
     func excluded() throws {
         let (files, watch) = try Self.world()
         func opened(_ request: SearchRequest, hits: Int) throws -> Int {
-            let answer = try Self.open(files).snapshot.search(request)
+            let answer = try files.openIndex().snapshot.search(request)
             #expect(answer.hits.count == hits && answer.isExact, "\(request)")
             return watch.take(.open)
         }
@@ -137,17 +132,17 @@ struct SegmentOpeningTests {
     func pages() throws {
         let (files, watch) = try Self.world()
         var request = SearchRequest(Self.word, limit: 12)
-        let first = try Self.open(files).snapshot.search(request)
+        let first = try files.openIndex().snapshot.search(request)
         #expect(first.hits.count == 12 && watch.take(.open) == 2)
         request.after = SearchPosition(time: Self.start + 1005, key: Self.messages(1)[5].key)
-        let later = try Self.open(files).snapshot.search(request)
+        let later = try files.openIndex().snapshot.search(request)
         #expect(later.hits.count == 12 && watch.take(.open) == 2, "two of six")
     }
 
     @Test("a segment is opened once, however many ask for it at once")
     func once() async throws {
         let (files, watch) = try Self.world()
-        let snapshot = try Self.open(files).snapshot
+        let snapshot = try files.openIndex().snapshot
         let found = try await withThrowingTaskGroup(of: Int.self) { group in
             for _ in 0..<16 {
                 group.addTask {
@@ -164,9 +159,8 @@ struct SegmentOpeningTests {
     @Test("a merge's result is not read, also when some of it dies meanwhile")
     func merge() throws {
         let (files, watch) = try Self.world()
-        var store = try Self.open(files)
-        let planned = store.planFullMerge()
-        let plan = try #require(planned)
+        var store = try files.openIndex()
+        let plan = try store.requireFullMerge()
         try Self.commit([Self.messages(2)[3], Self.messages(4)[10]], &store)
         let merged = try plan.run()
         _ = watch.take(.read)
@@ -175,21 +169,20 @@ struct SegmentOpeningTests {
         #expect(store.snapshot.deadDocuments == 2 && store.snapshot.documents == 66)
         let all = (0..<6).flatMap(Self.messages).sorted { $0.key < $1.key }
         #expect(try store.snapshot.messages() == all)
-        #expect(try Self.open(files).snapshot.messages() == all)
+        #expect(try files.openIndex().snapshot.messages() == all)
     }
 
     @Test("an input that dies whole while it waits to be merged is not missed")
     func deadInput() throws {
         let (files, _) = try Self.world(2)
-        var store = try Self.open(files)
-        let planned = store.planFullMerge()
-        let plan = try #require(planned)
+        var store = try files.openIndex()
+        let plan = try store.requireFullMerge()
         var builder = SegmentBuilder(memoryMax: 1 << 20)
         for message in Self.messages(0) { builder.remove(message.key) }
         try store.commit(builder, cursor: [2])
         try store.install(try plan.run())
         #expect(try store.snapshot.messages() == Self.messages(1).sorted { $0.key < $1.key })
-        #expect(try Self.open(files).snapshot.documents == 11)
+        #expect(try files.openIndex().snapshot.documents == 11)
     }
 
     // MARK: What is wrong
@@ -226,7 +219,7 @@ struct SegmentOpeningTests {
         arguments: Harm.allCases)
     func harmed(harm: Harm) throws {
         let (files, _) = try Self.world()
-        var store = try Self.open(files)
+        var store = try files.openIndex()
         let snapshot = store.snapshot
         try Self.harm(harm, files)
         let rest = try snapshot.search(
@@ -245,8 +238,7 @@ struct SegmentOpeningTests {
         Self.expectCorruption("preview") {
             _ = try snapshot.preview(builder, tokens: Segments.tokens)
         }
-        let planned = store.planFullMerge()
-        let plan = try #require(planned)
+        let plan = try store.requireFullMerge()
         Self.expectCorruption("merge") { _ = try plan.run() }
         do {
             try Self.commit([document], &store)
@@ -270,12 +262,11 @@ struct SegmentOpeningTests {
     @Test("corruption since the opening is not merged into a sound segment")
     func late() throws {
         let (files, _) = try Self.world()
-        var store = try Self.open(files)
+        var store = try files.openIndex()
         #expect(try store.snapshot.search(SearchRequest(Self.word, limit: 100)).hits.count == 66)
         try Self.harm(.corruption, files)
         let before = Set(files.paths)
-        let planned = store.planFullMerge()
-        let plan = try #require(planned)
+        let plan = try store.requireFullMerge()
         Self.expectCorruption("merge") { _ = try plan.run() }
         #expect(Set(files.paths) == before)
     }
@@ -283,7 +274,7 @@ struct SegmentOpeningTests {
     @Test("a disk that fails otherwise asks for no rebuild, and the segment opens later")
     func passing() throws {
         let (files, _) = try Self.world()
-        let snapshot = try Self.open(files).snapshot
+        let snapshot = try files.openIndex().snapshot
         files.inject(DiskFault([.open], .tooManyFiles, on: SegmentFormat.ending))
         let request = SearchRequest(Self.word, limit: 100)
         do {

@@ -1,5 +1,6 @@
 import Bytes
 import Simulation
+import Testing
 
 @testable import SearchIndex
 
@@ -43,6 +44,11 @@ struct StoreScript {
         model.cursor = [UInt8](Hex.encode([UInt8(truncatingIfNeeded: commits)]).utf8)
         return (builder, model.cursor)
     }
+
+    mutating func commit(_ size: Int, to store: inout SearchStore) throws(SearchError) {
+        let (builder, cursor) = commit(size)
+        try store.commit(builder, cursor: cursor)
+    }
 }
 
 extension SearchSnapshot {
@@ -59,5 +65,27 @@ extension SearchSnapshot {
             }
         }
         return all.sorted { $0.key < $1.key }
+    }
+}
+
+extension SearchStore {
+    mutating func requireFullMerge() throws -> MergePlan {
+        let plan = planFullMerge()
+        return try #require(plan)
+    }
+}
+
+extension SimulatedFileSystem {
+    func openIndex() throws(SearchError) -> SearchStore {
+        try SearchStore.open(files: self, directory: "/index", tokens: Segments.tokens)
+    }
+
+    /// What the index holds when it is opened now.
+    func indexState() throws -> StoreModel {
+        let store = try openIndex()
+        let messages = try store.snapshot.messages()
+        return StoreModel(
+            messages: Dictionary(uniqueKeysWithValues: messages.map { ($0.key, $0) }),
+            cursor: store.cursor)
     }
 }
