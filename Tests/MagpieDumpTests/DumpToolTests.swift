@@ -9,9 +9,12 @@ import Testing
 
 @Suite("The dump tool")
 struct DumpToolTests {
+    private let data: DataFixture
+
+    init() throws { data = try DataFixture() }
+
     @Test("finds a clean directory clean")
     func passesCleanData() throws {
-        let data = try DataFixture()
         let (lines, problems) = try data.checkDatabase()
         #expect(problems == 0, "\(lines)")
         #expect(lines.filter { $0.hasPrefix("ok: /data/tree/") }.count == 3, "\(lines)")
@@ -20,7 +23,6 @@ struct DumpToolTests {
 
     @Test("names file and offset of a flipped bit in any table", arguments: 0..<2)
     func findsRottenTable(place: Int) throws {
-        let data = try DataFixture()
         let path = data.files(".sst")[place]
         let size = data.disk.contents(path)?.count ?? 0
         #expect(size > 500)
@@ -36,7 +38,6 @@ struct DumpToolTests {
 
     @Test("names file and offset of a flipped bit below a durable mark of the log")
     func findsRottenLog() throws {
-        let data = try DataFixture()
         let path = data.files(".log")[0]
         for offset in stride(from: 100, to: 3000, by: 131) {
             data.disk.flipBit(path, offset: offset, bit: 3)
@@ -51,7 +52,6 @@ struct DumpToolTests {
 
     @Test("finds a segment that ends before its successor says")
     func findsShortSegment() throws {
-        let data = try DataFixture()
         let path = data.files(".log")[0]
         var bytes = try #require(data.disk.contents(path))
         // Zeros from the middle on: nothing in this file proves that there was more.
@@ -66,7 +66,6 @@ struct DumpToolTests {
 
     @Test("finds rot in a manifest, a missing table, a foreign table")
     func findsTreeTrouble() throws {
-        let data = try DataFixture()
         let manifest = data.files(".manifest")[0]
         data.disk.flipBit(manifest, offset: 30, bit: 1)
         let (lines, problems) = try data.disk.inspect {
@@ -87,7 +86,6 @@ struct DumpToolTests {
 
     @Test("finds all rows of a conversation by its identifier, and what listed them")
     func findsByIdentifier() throws {
-        let data = try DataFixture()
         let prefix = try KeyText.parse("\(data.first)")
         #expect(KeySchema.entry(data.first, 1).starts(with: prefix))
         let (lines, problems) = try data.disk.inspect {
@@ -102,7 +100,6 @@ struct DumpToolTests {
 
     @Test("scans between bounds, in words or as JSON lines")
     func scans() throws {
-        let data = try DataFixture()
         let table = data.files(".sst")[0]
         let from = KeySchema.entry(data.first, 5)
         let to = KeySchema.entry(data.first, 9)
@@ -121,7 +118,6 @@ struct DumpToolTests {
 
     @Test("has something to say with every command", arguments: [false, true])
     func dumps(json: Bool) throws {
-        let data = try DataFixture()
         let lines = try data.disk.inspect(json: json) { places, report in
             let tables = TableInspector(places: places, report: report)
             try tables.check("/data")
@@ -150,7 +146,6 @@ struct DumpToolTests {
 
     @Test("calls wrong use wrong use")
     func refusesWrongUse() throws {
-        let data = try DataFixture()
         #expect(throws: UsageMistake.self) {
             try data.disk.inspect { try TableInspector(places: $0, report: $1).check("/nowhere") }
         }

@@ -46,10 +46,7 @@ struct IndexCommandTests {
         func run(
             json: Bool = false, _ body: (IndexInspector) throws -> Void
         ) throws -> (lines: [String], problems: Int) {
-            var lines: [String] = []
-            let report = Report(isJSON: json) { lines.append($0) }
-            try body(IndexInspector(places: Places(disk), report: report))
-            return (lines, report.problems)
+            try disk.inspect(json: json) { try body(IndexInspector(places: $0, report: $1)) }
         }
 
         func path(_ ending: String) throws -> String {

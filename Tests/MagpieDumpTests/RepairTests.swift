@@ -15,6 +15,12 @@ struct RepairTests {
         try disk.syncDirectory(Places.directory(path))
     }
 
+    private func removeManifests(_ data: RepairFixture) throws {
+        for path in data.files(".manifest") + [RepairFixture.directory + "/CURRENT"] {
+            try remove(data.disk, path)
+        }
+    }
+
     @Test("has nothing to do for a sound tree")
     func leavesSoundTree() throws {
         let data = try RepairFixture(seed: 1)
@@ -67,9 +73,7 @@ struct RepairTests {
     @Test("finds levels for all tables when no manifest is left", arguments: UInt64(10)..<200)
     func repairsWithoutManifest(seed: UInt64) throws {
         let data = try RepairFixture(seed: seed)
-        for path in data.files(".manifest") + [RepairFixture.directory + "/CURRENT"] {
-            try remove(data.disk, path)
-        }
+        try removeManifests(data)
         let tables = data.files(".sst")
         let (lines, problems) = try data.repair()
         // Nothing but the positions is lost, and without a log nobody knows of shards.
@@ -146,9 +150,7 @@ struct RepairTests {
     func takesPositionsFromLog() throws {
         let data = try RepairFixture(seed: 6)
         try data.writeLog(25...60, base: 24)
-        for path in data.files(".manifest") + [RepairFixture.directory + "/CURRENT"] {
-            try remove(data.disk, path)
-        }
+        try removeManifests(data)
         let (lines, problems) = try data.repair(.init())
         #expect(problems == 2 && lines.contains { $0.contains("shard 3: position lost") })
         let after = try data.repair(.init(writes: true, takesPositionsFromLog: true))
@@ -195,9 +197,7 @@ struct RepairTests {
         let data = try RepairFixture(seed: seed, deletes: false, on: disk, kept.look)
         #expect(kept.tables.count > data.files(".sst").count)
         for (path, bytes) in kept.tables { disk.setContents(path, bytes) }
-        for path in data.files(".manifest") + [RepairFixture.directory + "/CURRENT"] {
-            try remove(disk, path)
-        }
+        try removeManifests(data)
         let (lines, problems) = try data.repair()
         #expect(problems == 0, "seed \(seed): \(lines)")
         #expect(lines.contains { $0.contains("all its rows are in other tables") })
@@ -216,9 +216,7 @@ struct RepairTests {
             var generator = SplitMix64(seed: seed)
             for (path, bytes) in kept.tables.sorted(by: { $0.key < $1.key })
             where generator.next() % 4 == 0 { disk.setContents(path, bytes) }
-            for path in data.files(".manifest") + [RepairFixture.directory + "/CURRENT"] {
-                try remove(disk, path)
-            }
+            try removeManifests(data)
             let (lines, problems) = try data.repair()
             guard lines.contains(where: { $0.hasPrefix("written: ") }) else {
                 refused += 1

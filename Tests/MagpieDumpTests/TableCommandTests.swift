@@ -10,9 +10,12 @@ import Testing
 
 @Suite("The commands about tables")
 struct TableCommandTests {
+    private let data: DataFixture
+
+    init() throws { data = try DataFixture() }
+
     @Test("verify compares the digest with the manifest's")
     func verifies() throws {
-        let data = try DataFixture()
         let (lines, problems) = try data.disk.inspect {
             try TableInspector(places: $0, report: $1).verify("/data")
         }
@@ -39,7 +42,6 @@ struct TableCommandTests {
 
     @Test("verify names file and offset of a flipped bit", arguments: 0..<2)
     func findsRot(place: Int) throws {
-        let data = try DataFixture()
         let path = data.files(".sst")[place]
         let size = data.disk.contents(path)?.count ?? 0
         for offset in stride(from: 3, to: size, by: 97) {
@@ -55,7 +57,6 @@ struct TableCommandTests {
 
     @Test("calls a table that the disk can't give corrupt, and goes on")
     func survivesReadErrors() throws {
-        let data = try DataFixture()
         let table = data.files(".sst")[0]
         data.disk.inject(DiskFault([.read], .inputOutput, on: Places.name(table), .always))
         let (lines, problems) = try data.checkDatabase()
@@ -66,7 +67,6 @@ struct TableCommandTests {
 
     @Test("recompress reads every copy back and leaves the table alone")
     func recompresses() throws {
-        let data = try DataFixture()
         let before = data.files(".sst").map { data.disk.contents($0) }
         let packings = try Packing.parse(blockBytes: "256,16384", encodings: "raw,lz4")
         #expect(packings.count == 4)
@@ -88,7 +88,6 @@ struct TableCommandTests {
     @Test(
         "space adds up to the files, whatever it is grouped by", arguments: SpaceGrouping.allCases)
     func accountsForAllBytes(grouping: SpaceGrouping) throws {
-        let data = try DataFixture()
         let (lines, _) = try data.disk.inspect {
             try ManifestInspector(places: $0, report: $1).space("/data", by: grouping, top: 20)
         }
@@ -112,7 +111,6 @@ struct TableCommandTests {
 
     @Test("space shows the largest and adds up the others")
     func limitsSpace() throws {
-        let data = try DataFixture()
         let (lines, _) = try data.disk.inspect {
             try TableInspector(places: $0, report: $1).space("/data", by: .conversation, top: 1)
         }

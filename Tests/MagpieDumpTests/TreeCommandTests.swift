@@ -1,6 +1,7 @@
 import ArgumentParser
 import Bytes
 import ChatEngine
+import Foundation
 import LSMTree
 import Platform
 import Simulation
@@ -122,9 +123,8 @@ struct TreeCommandTests {
         }
         #expect(lines.count > (isDamaged ? 20 : 50))
         for line in lines {
-            var parser = JSONParser(line)
-            let isObject = parser.isObject()
-            #expect(isObject, "\(line)")
+            let parsed = try? JSONSerialization.jsonObject(with: Data(line.utf8))
+            #expect(parsed is [String: Any], "\(line)")
             #expect(line.hasPrefix("{\"kind\":\""))
         }
     }
@@ -142,65 +142,5 @@ struct TreeCommandTests {
         }
         visit(MagpieDump.self)
         #expect(commands == 34)
-    }
-}
-
-/// Enough of a JSON parser to say whether a line is one object.
-private struct JSONParser {
-    private var rest: Substring.UnicodeScalarView
-
-    init(_ line: String) { rest = Substring(line).unicodeScalars }
-
-    mutating func isObject() -> Bool { rest.first == "{" && value() && rest.isEmpty }
-
-    private mutating func take(_ scalar: Unicode.Scalar) -> Bool {
-        guard rest.first == scalar else { return false }
-        rest.removeFirst()
-        return true
-    }
-
-    private mutating func value() -> Bool {
-        switch rest.first {
-        case "{": list("{", "}") { $0.text() && $0.take(":") && $0.value() }
-        case "[": list("[", "]") { $0.value() }
-        case "\"": text()
-        case "t": word("true")
-        case "f": word("false")
-        default: number()
-        }
-    }
-
-    private mutating func list(
-        _ open: Unicode.Scalar, _ close: Unicode.Scalar, _ item: (inout JSONParser) -> Bool
-    ) -> Bool {
-        guard take(open) else { return false }
-        if take(close) { return true }
-        repeat {
-            guard item(&self) else { return false }
-        } while take(",")
-        return take(close)
-    }
-
-    private mutating func text() -> Bool {
-        guard take("\"") else { return false }
-        while let scalar = rest.popFirst() {
-            switch scalar {
-            case "\"": return true
-            case "\\": rest = rest.dropFirst()
-            default: if scalar.value < 0x20 { return false }
-            }
-        }
-        return false
-    }
-
-    private mutating func word(_ word: String) -> Bool {
-        for scalar in word.unicodeScalars where !take(scalar) { return false }
-        return true
-    }
-
-    private mutating func number() -> Bool {
-        let digits = rest.prefix { "0123456789+-.e".unicodeScalars.contains($0) }
-        rest = rest.dropFirst(digits.count)
-        return Double(String(digits)) != nil
     }
 }
