@@ -213,7 +213,4 @@ final class Judge {
             mustMatch = mustMatch || isEqual
         }
     }
-
-    /// How often entries came from disk for a lagging peer.
-    func logReads() -> Int { cluster.logReads }
 }

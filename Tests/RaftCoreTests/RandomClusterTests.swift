@@ -15,10 +15,11 @@ struct RandomClusterTests {
         var totals = Totals()
         for seed in Self.seeds {
             var run = RandomRun(count: count, seed: seed)
+            run.totals = totals
             run.disturb(steps: 1_500)
             run.calm()
             #expect(run.problems.isEmpty, "seed \(seed), \(count) nodes: \(run.problems)")
-            totals.add(run.totals)
+            totals = run.totals
             if !run.problems.isEmpty { break }
         }
         #expect(totals.changes > 0 && totals.jointChanges > 0, "\(totals)")
@@ -56,20 +57,6 @@ struct RandomClusterTests {
         var readsLost = 0
         var handovers = 0
         var installs = 0
-
-        mutating func add(_ other: Totals) {
-            decided += other.decided
-            elections += other.elections
-            crashes += other.crashes
-            replaced += other.replaced
-            logReads += other.logReads
-            changes += other.changes
-            jointChanges += other.jointChanges
-            readsGranted += other.readsGranted
-            readsLost += other.readsLost
-            handovers += other.handovers
-            installs += other.installs
-        }
     }
 }
 
@@ -140,15 +127,15 @@ struct RandomRun {
             }
             judge.look(thoroughly: step % 50 == 0)
         }
-        totals.decided = judge.decided.count
-        totals.elections = judge.leaders.count
-        totals.replaced = judge.replaced
-        totals.logReads = judge.logReads()
-        totals.changes = judge.changes
-        totals.jointChanges = judge.jointChanges
-        totals.readsGranted = judge.readsGranted
-        totals.readsLost = judge.readsLost
-        totals.handovers = judge.handovers
+        totals.decided += judge.decided.count
+        totals.elections += judge.leaders.count
+        totals.replaced += judge.replaced
+        totals.logReads += cluster.logReads
+        totals.changes += judge.changes
+        totals.jointChanges += judge.jointChanges
+        totals.readsGranted += judge.readsGranted
+        totals.readsLost += judge.readsLost
+        totals.handovers += judge.handovers
     }
 
     private mutating func deliverSome() {

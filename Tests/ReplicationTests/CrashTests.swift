@@ -18,9 +18,10 @@ struct CrashTests {
         var totals = CrashRun.Totals()
         for seed in Self.seeds {
             var run = CrashRun(seed: seed)
+            run.totals = totals
             run.live(lives: 6)
             #expect(run.problems.isEmpty, "seed \(seed): \(run.problems)")
-            totals.add(run.totals)
+            totals = run.totals
             if !run.problems.isEmpty { break }
         }
         #expect(totals.crashes > Self.seeds.count && totals.acknowledged > Self.seeds.count * 20)
@@ -52,13 +53,6 @@ struct CrashRun {
         var acknowledged = 0
         var replayed = 0
         var releases = 0
-
-        mutating func add(_ other: Totals) {
-            crashes += other.crashes
-            acknowledged += other.acknowledged
-            replayed += other.replayed
-            releases += other.releases
-        }
     }
 
     /// What is known of a group, across lives.
