@@ -32,7 +32,7 @@ import Testing
         func write(_ name: String, _ bytes: [UInt8], at offset: UInt64 = 0) throws {
             let path = "\(root)/\(name)"
             let file = try files.open(path, try files.exists(path) ? .readWrite : .create)
-            try bytes.withUnsafeBytes { try file.write($0, at: offset) }
+            try file.write(bytes, at: offset)
             try file.sync()
         }
 
@@ -113,7 +113,7 @@ import Testing
                 let offset = Int(generator.next() % 90_000)
                 let count = Int(generator.next() % 3000) + 1
                 let bytes = (0..<count).map { _ in UInt8(truncatingIfNeeded: generator.next()) }
-                try bytes.withUnsafeBytes { try file.write($0, at: UInt64(offset)) }
+                try file.write(bytes, at: UInt64(offset))
                 if model.count < offset + count {
                     model += Array(repeating: 0, count: offset + count - model.count)
                 }
@@ -170,9 +170,7 @@ import Testing
         let held = try place.files.open("\(place.root)/b", .read)
         try place.files.rename("\(place.root)/a", to: "\(place.root)/b")
         #expect(try place.read("b") == [0x61])
-        var byte: [UInt8] = [0]
-        _ = try byte.withUnsafeMutableBytes { try held.read(into: $0, at: 0) }
-        #expect(byte == [0x62], "a handle follows the file, not its name")
+        #expect(try held.read(1, at: 0) == [0x62], "a handle follows the file, not its name")
         try place.files.link("\(place.root)/c", as: "\(place.root)/d")
         #expect(throws: DiskError.self) {
             try place.files.link("\(place.root)/c", as: "\(place.root)/b")
@@ -200,9 +198,8 @@ import Testing
         let file = try place.files.open("\(place.root)/f", .create)
         file.close()
         file.close()
-        var byte: [UInt8] = [0]
         #expect(throws: DiskError(.closed, "pread", file.path)) {
-            _ = try byte.withUnsafeMutableBytes { try file.read(into: $0, at: 0) }
+            try file.read(1, at: 0)
         }
         #expect(throws: DiskError(.closed, "fdatasync", file.path)) { try file.sync() }
     }

@@ -6,25 +6,21 @@ import TestSupport
 import Testing
 
 @Suite struct SimulatedFileSystemTests {
-    private static func write(_ file: any File, _ bytes: [UInt8], at offset: Int) throws {
-        try bytes.withUnsafeBytes { try file.write($0, at: UInt64(offset)) }
-    }
-
     @Test("Synced bytes and names survive every crash", arguments: 0..<50)
     func durable(_ seed: UInt64) throws {
         let disk = SimulatedFileSystem()
         try disk.makeDirectory("/d")
         let file = try disk.open("/d/f", .create)
         let bytes = [UInt8](repeating: 5, count: 3000)
-        try Self.write(file, bytes, at: 0)
+        try file.write(bytes, at: 0)
         try file.sync()
         try disk.syncDirectory("/d")
-        try Self.write(file, [UInt8](repeating: 6, count: 1000), at: 3000)
+        try file.write([UInt8](repeating: 6, count: 1000), at: 3000)
         disk.powerCycle(seed: seed)
         let found = try #require(disk.contents("/d/f"))
         #expect(Array(found.prefix(3000)) == bytes, "seed \(seed)")
         #expect(found.count >= 3000 && found.count <= 4000)
-        #expect(throws: DiskError(.closed, "write", "/d/f")) { try Self.write(file, [1], at: 0) }
+        #expect(throws: DiskError(.closed, "write", "/d/f")) { try file.write([1], at: 0) }
     }
 
     @Test("Unsynced sectors are seen old, new, mixed and apart from the size over many seeds")
@@ -34,7 +30,7 @@ import Testing
             let disk = SimulatedFileSystem()
             disk.setContents("/f", [UInt8](repeating: 1, count: 2048))
             let file = try disk.open("/f", .readWrite)
-            try Self.write(file, [UInt8](repeating: 2, count: 4096), at: 0)
+            try file.write([UInt8](repeating: 2, count: 4096), at: 0)
             disk.powerCycle(seed: seed)
             let found = try #require(disk.contents("/f"))
             let sectors = stride(from: 0, to: found.count - 511, by: 512).map {
@@ -59,7 +55,7 @@ import Testing
         let disk = SimulatedFileSystem()
         disk.setContents("/f", [UInt8](repeating: 1, count: 512))
         let file = try disk.open("/f", .readWrite)
-        try Self.write(file, [UInt8](repeating: 2, count: 100), at: 200)
+        try file.write([UInt8](repeating: 2, count: 100), at: 200)
         disk.powerCycle(seed: seed)
         let found = try #require(disk.contents("/f"))
         #expect(found[..<200].allSatisfy { $0 == 1 } && found[300...].allSatisfy { $0 == 1 })
@@ -90,9 +86,9 @@ import Testing
         let disk = SimulatedFileSystem()
         disk.setContents("/f", [])
         let file = try disk.open("/f", .readWrite)
-        try Self.write(file, [1], at: 0)
+        try file.write([1], at: 0)
         disk.plan(CrashPlan(index: disk.operationCount, moment: moment, seed: 1))
-        #expect(throws: DiskError(.closed, "write", "/f")) { try Self.write(file, [2, 3], at: 1) }
+        #expect(throws: DiskError(.closed, "write", "/f")) { try file.write([2, 3], at: 1) }
         #expect(disk.isDown)
         #expect(throws: DiskError.self) { try disk.list("/") }
         disk.restart()
@@ -104,7 +100,7 @@ import Testing
         let disk = SimulatedFileSystem()
         disk.setContents("/f", [1])
         let file = try disk.open("/f", .readWrite)
-        try Self.write(file, [2], at: 0)
+        try file.write([2], at: 0)
         disk.kill()
         disk.restart()
         #expect(disk.contents("/f") == [2])
@@ -123,7 +119,7 @@ import Testing
             let disk = SimulatedFileSystem()
             disk.setContents("/f", [1])
             let file = try disk.open("/f", .readWrite)
-            try Self.write(file, [2], at: 0)
+            try file.write([2], at: 0)
             disk.inject(DiskFault([.sync], .inputOutput, on: "f"))
             #expect(throws: DiskError(.inputOutput, "sync", "/f")) { try file.sync() }
             try file.sync()
@@ -142,7 +138,7 @@ import Testing
         let a = try disk.open("/a", .readWrite)
         let b = try disk.open("/b", .readWrite)
         func failures(_ count: Int, _ file: any File) -> Int {
-            (0..<count).count { _ in (try? Self.write(file, [1], at: 0)) == nil }
+            (0..<count).count { _ in (try? file.write([1], at: 0)) == nil }
         }
         disk.inject(DiskFault([.write], .inputOutput, on: "a"))
         #expect(failures(5, b) == 0 && failures(5, a) == 1)
@@ -157,7 +153,7 @@ import Testing
         disk.clearFaults()
         disk.setCapacity(100)
         #expect(throws: DiskError(.noSpace, "pwrite", "/a")) {
-            try Self.write(a, [UInt8](repeating: 1, count: 101), at: 0)
+            try a.write([UInt8](repeating: 1, count: 101), at: 0)
         }
     }
 
@@ -181,9 +177,7 @@ import Testing
         let file = try disk.open("/f", .read)
         try disk.unlink("/f")
         try disk.syncDirectory("/")
-        var byte: [UInt8] = [0]
-        _ = try byte.withUnsafeMutableBytes { try file.read(into: $0, at: 0) }
-        #expect(byte == [7])
+        #expect(try file.read(1, at: 0) == [7])
         #expect(try disk.freeBytes("/") == (1 << 40) - 1)
         file.close()
         #expect(try disk.freeBytes("/") == 1 << 40)
