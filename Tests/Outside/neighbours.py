@@ -49,6 +49,7 @@ def load(site: Site, seconds: int) -> dict[str, float]:
     """The 99th percentiles of 100 sends and 100 pages a second, in milliseconds."""
     command = [str(BINARIES / "magpie-load"), "chat", "--url", site.url, "--json", "--users", "40"]
     command += ["--conversations", "20", "--members", "4", "--pages", "100"]
+    command += ["--tag", secrets.token_hex(4)]
     done = subprocess.run(
         [*command, "--seconds", str(seconds)], capture_output=True, text=True, check=False
     )
