@@ -51,7 +51,9 @@ final class FairLanes: Sendable {
                 if let served { state.busy.remove(served) }
                 let next = state.queue.popFirst(skipping: state.busy)
                 if next == nil { state.idle.append(lane) }
-                if let next, isSerial { state.busy.insert(next.asker) }
+                if let next, isSerial, WorkShares.isLimited(next.asker) {
+                    state.busy.insert(next.asker)
+                }
                 return next
             }
             guard let next else { return }

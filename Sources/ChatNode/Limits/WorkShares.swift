@@ -74,7 +74,8 @@ final class WorkShares: Sendable {
         return measure(asker, work)
     }
 
-    private static func isLimited(_ asker: Asker) -> Bool {
+    /// False for askers that stand for everybody.
+    static func isLimited(_ asker: Asker) -> Bool {
         switch asker {
         case .user, .device: true
         // Behind a silent proxy all strangers are one.
