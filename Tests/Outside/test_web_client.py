@@ -181,7 +181,9 @@ def test_who_came_back_sees_what_changed(site: Site, sign_in: SignIn) -> None:
     ada.remove(room, ben)
     ada.edit(room, edited, "Roses")
     ada.erase(room, erased)
+    rename(ada, "Augusta")
     ada.add(room, ben)
+    expect(page.locator("#entries")).to_contain_text("Augusta")
     expect(page.locator("#entries")).to_contain_text("Roses")
     expect(page.locator("#entries")).not_to_contain_text("Weeds")
 

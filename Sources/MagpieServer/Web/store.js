@@ -199,6 +199,12 @@ export class Store extends EventTarget {
     await this.learnNames(wanted);
   }
 
+  // Changed names are told only to those who share a conversation, so they are read again after a return.
+  forgetNames(conversation, joiner) {
+    const ids = joiner === this.me.id ? conversation.entries.map((e) => e.from) : [joiner];
+    for (const id of ids) if (id !== this.me.id) this.users.delete(id);
+  }
+
   async learnNames(wanted) {
     const missing = [...wanted].filter((id) => id && !this.users.has(id));
     for (let i = 0; i < missing.length; i += 50) {
@@ -253,6 +259,7 @@ export class Store extends EventTarget {
       if (entry.seq === conversation.have + 1) this.append(conversation, entry);
       else if (entry.seq > conversation.have + 1) this.pullAfter(conversation);
     }
+    if (entry.membership?.change === "JOINED") this.forgetNames(conversation, entry.membership.user);
     if (!conversation.kind || entry.membership) this.learn(conversation.id);
     if (entry.erase) {
       this.dispatchEvent(new CustomEvent("erased", { detail: `${entry.conversation}-${entry.erase.target}` }));
