@@ -304,10 +304,12 @@ struct DumbChat {
         let isOwn = conversation.entries[place].from == by.user
         let isModerator = isErase && conversation.kind == .group && member.role >= .admin
         guard isOwn || isModerator else { return .refused(.permissionDenied) }
-        if !isErase, content.text.isEmpty { return .refused(.invalidArgument) }
-        if content.text.utf8.count > limits.textBytes { return .refused(.tooLarge) }
         var content = content
         if !isErase { content.media = message.content.media }
+        if !isErase, content.text.isEmpty, content.media.isEmpty {
+            return .refused(.invalidArgument)
+        }
+        if content.text.utf8.count > limits.textBytes { return .refused(.tooLarge) }
         log(&conversation, id, user: by.user, by.cid) { _ in
             isErase ? .erase(target: target) : .edit(target: target, content: content)
         }
