@@ -12,6 +12,7 @@ person to write.
 import json
 import math
 import sys
+import textwrap
 
 STATES = {"one": "one segment", "natural": "as naturally left", "writing": "beside a writer"}
 ORDERS = {"newest-10": "newest 10", "newest-50": "newest 50", "page-10": "a page of 10", "bm25-10": "the ten best by BM25"}
@@ -152,8 +153,8 @@ def overview(results):
         lost = results.lost(cells)
         row = [", ".join(group)] + ([str(len(cells))] + means + [str(lost)] if is_one else means + [f"{lost} of {len(cells)}"])
         rows.append(row + ([str(results.reached(group, cells))] if peers == ["tantivy"] else []))
-    words = "Above 1 Magpie is faster: geometric means of the peers' net p50 over Magpie's. The goal is ≥ 1 in every class, ≥ 2 where\n"
-    words += "filtered by membership.\n"
+    words = "Above 1 Magpie is faster: geometric means of the peers' net p50 over Magpie's. The goal is ≥ 1 in\n"
+    words += "every class, ≥ 2 where filtered by membership.\n"
     return section("All classes together", words, table(head, rows)) if peers else ""
 
 
@@ -214,7 +215,7 @@ def index(results):
         if total and each:
             scale = each / total
             shares = "; ".join(f"{name} {value * scale:.2f}" for name, value in parts[engine])
-            lines.append(f"{engine}: {shares}.\n")
+            lines.append(textwrap.fill(f"{engine}: {shares}.", 100) + "\n")
     bytes_said = "Bytes a message, state one.\n" if lines else ""
     return section("The index", table(["figure"] + results.engines, rows), bytes_said, *lines)
 

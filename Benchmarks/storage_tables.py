@@ -9,6 +9,7 @@ Everything from "## Goals" to "## What is lost" is replaced; the words around it
 import json
 import pathlib
 import sys
+import textwrap
 
 COLUMNS = ["magpie", "rocksdb", "rocksdb-tuned", "leveldb", "disk"]
 
@@ -59,7 +60,7 @@ def main(path):
     writing = {w: e for w, e in results.items() if w.startswith(("fill", "over", "chat-append", "bare"))}
     parts = [
         "## Goals\n\n| workload | goal | reached | |\n| --- | --- | ---: | --- |\n" + "\n".join(verdicts) + "\n",
-        f"Units of the next table: {other}; all others ops/s.\n",
+        textwrap.fill(f"Units of the next table: {other}; all others ops/s.", 100, break_on_hyphens=False) + "\n",
         table("Figures", results, number("value")),
         table("Processor seconds per million operations", results, number("cpuSecondsPerMillion")),
         table("Latency in microseconds, p50 / p99 / p99.9", results, latency),
