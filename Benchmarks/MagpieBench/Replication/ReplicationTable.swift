@@ -86,8 +86,10 @@ struct ReplicationTable {
             }
             var row = ["\(level)"] + engines.map { result($0).map(cell) ?? "-" }
             for peer in peers {
-                let both = [.magpie, peer].compactMap(result).compactMap { ratio?($0).median }
-                let value = both.count == 2 ? both[0] / both[1] : nil
+                var value: Double?
+                if let ratio, let own = result(.magpie), let other = result(peer) {
+                    value = ratio(own).median / ratio(other).median
+                }
                 row.append(ResultTable.ratio(value, isLowerBetter: isLowerBetter))
             }
             rows.append(row)
