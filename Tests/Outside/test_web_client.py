@@ -36,7 +36,8 @@ def sign_in(browser: Browser) -> Iterator[SignIn]:
     yield sign_in
     for page in pages:
         page.context.close()
-    assert complaints == []
+    # The browser logs each try to connect while a test keeps it offline.
+    assert [text for text in complaints if "ERR_INTERNET_DISCONNECTED" not in text] == []
 
 
 def call(person: Person, method: str, path: str, body: object = None) -> Any:
