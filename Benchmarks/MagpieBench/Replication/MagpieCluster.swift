@@ -107,7 +107,7 @@ final class MagpieCluster: ReplicaCluster, @unchecked Sendable {
 
     // MARK: What a run asks for
 
-    /// `GET /admin/nodes`, of which this is needed.
+    /// `GET /status`, of which this is needed.
     private struct Nodes: Decodable {
         struct Node: Decodable {
             let groupsLed: Int
@@ -122,10 +122,10 @@ final class MagpieCluster: ReplicaCluster, @unchecked Sendable {
         }
         let loop = setting.loop
         let reply = try loop.makeFutureWithTask {
-            try await HTTPClient(address, on: loop).call(HTTPCall("GET", "/admin/nodes"))
+            try await HTTPClient(address, on: loop).call(HTTPCall("GET", "/status"))
         }.wait()
         guard reply.status == 200 else {
-            throw EngineError("/admin/nodes answers \(reply.status)")
+            throw EngineError("/status answers \(reply.status)")
         }
         let led = try JSONDecoder().decode(Nodes.self, from: Data(reply.body)).nodes.map(
             \.groupsLed)
