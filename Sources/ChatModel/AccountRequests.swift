@@ -1,5 +1,19 @@
 /// A user to be, as a client asks for it.
 package struct Registration: Equatable, Sendable {
+    /// Who may make an account.
+    package enum Mode: String, CaseIterable, Sendable {
+        /// Everybody who reaches the node.
+        case open
+        /// Those who have an invitation.
+        case invite
+        /// Those who have an invitation from an operator.
+        case closed
+    }
+
+    /// What the node that was asked allows.
+    package var mode = Mode.open
+    /// A guest gives no user name and no password.
+    package var isGuest = false
     /// The wished name, not checked yet.
     package var username: String
     /// The password in clear, not checked yet; never kept.
@@ -60,6 +74,10 @@ package struct ProfileRequest: Equatable, Sendable {
     package var currentPassword: String?
     /// Whether others may see when the user was last there.
     package var isLastSeenVisible: Bool?
+    /// Who may write to them unasked.
+    package var writers: Circle?
+    /// Who may add them to groups.
+    package var adders: Circle?
 
     /// A request.
     package init(
@@ -71,5 +89,30 @@ package struct ProfileRequest: Equatable, Sendable {
         self.password = password
         self.currentPassword = currentPassword
         self.isLastSeenVisible = isLastSeenVisible
+    }
+}
+
+/// Somebody for whom the organisation's provider vouches.
+package struct ProviderSignIn: Equatable, Sendable {
+    /// Issuer and subject: what never changes about them.
+    package var subject: String
+    /// What their user name is made from: any text, or an email address.
+    package var username: String
+    /// For a new account.
+    package var displayName: String
+    /// What they call the new device.
+    package var deviceName: String
+    /// For the next check.
+    package var grant: Grant
+
+    /// With all its parts.
+    package init(
+        subject: String, username: String, displayName: String, deviceName: String, grant: Grant
+    ) {
+        self.subject = subject
+        self.username = username
+        self.displayName = displayName
+        self.deviceName = deviceName
+        self.grant = grant
     }
 }

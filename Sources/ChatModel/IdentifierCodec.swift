@@ -26,6 +26,16 @@ extension ByteWriter {
         if let value { write(varint: value) }
     }
 
+    mutating func write<Kind>(optionalID id: Identifier<Kind>?) {
+        write(flag: id != nil)
+        if let id { write(id: id) }
+    }
+
+    mutating func write(optionalFlag value: Bool?) {
+        write(flag: value != nil)
+        if let value { write(flag: value) }
+    }
+
     /// Appends 0, or 1 and the text.
     package mutating func write(optionalText value: String?) {
         write(flag: value != nil)
@@ -67,6 +77,22 @@ extension ByteReader {
     /// Takes 0, or 1 and a varint.
     package mutating func readOptionalVarint() throws(DecodeError) -> UInt64? {
         try readFlag() ? try readVarint() : nil
+    }
+
+    mutating func readOptionalID<Kind>() throws(DecodeError) -> Identifier<Kind>? {
+        try readFlag() ? try readID(Identifier<Kind>.self) : nil
+    }
+
+    mutating func readOptionalFlag() throws(DecodeError) -> Bool? {
+        try readFlag() ? try readFlag() : nil
+    }
+
+    /// Takes a byte that must be a case of an enumeration.
+    package mutating func readCase<Value: RawRepresentable<UInt8>>() throws(DecodeError) -> Value {
+        guard let value = Value(rawValue: try readByte()) else {
+            throw .invalid(offset: offset - 1, what: "case")
+        }
+        return value
     }
 
     /// Takes 0, or 1 and text.

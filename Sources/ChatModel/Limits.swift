@@ -43,6 +43,8 @@ package struct Limits: Equatable, Sendable {
     package var failedSignInsPerNetwork = 200
     /// New accounts per network and hour.
     package var accountsPerNetwork = 1_000
+    /// Reports per user and hour.
+    package var reportsPerHour = 20
     /// Milliseconds of the node's work that one user may ask for at once.
     package var workMs = 2_000
     /// So long it takes until they may ask for as much again.

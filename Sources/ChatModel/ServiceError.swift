@@ -55,6 +55,19 @@ package struct ServiceError: Error, Equatable, Sendable {
         self.detail = detail
         self.retryAfterMs = retryAfterMs
     }
+
+    /// For what needs a higher ``ShardLevel`` than the cluster has reached.
+    package static let olderNodes = ServiceError(
+        .unavailable, "not every node runs this release yet: start or upgrade the others first")
+    /// The same for a block and for a setting, so that nobody can tell them apart.
+    package static let unwelcome = ServiceError(
+        .permissionDenied, "this person does not accept that from you")
+    /// For whatever a disabled or deleted account asks.
+    package static let accountClosed = ServiceError(
+        .permissionDenied, "this account is closed: ask the operator of this server")
+    /// For a code that is unknown, expired, used up or revoked.
+    package static let invitationOver = ServiceError(
+        .notFound, "this invitation is not valid any more: ask for another")
 }
 
 /// What became of a request to the node.

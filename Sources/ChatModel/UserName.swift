@@ -30,13 +30,20 @@ package enum UserName {
 
     /// Why a text is no user name, or nil when it is one.
     package static func objection(to name: String) -> String? {
-        let isAllowed = name.utf8.allSatisfy { byte in
-            switch byte {
-            case 0x61...0x7A, 0x30...0x39, 0x5F, 0x2E, 0x2D: true
-            default: false
-            }
-        }
-        return isAllowed && (3...32).contains(name.utf8.count)
+        name.utf8.allSatisfy(isAllowed) && (3...32).contains(name.utf8.count)
             ? nil : "username: 3 to 32 of a-z 0-9 _ . -"
+    }
+
+    /// A valid name that resembles any text or email address, with room for a suffix.
+    package static func suggestion(from text: String) -> String {
+        let bytes = fold(text).prefix { $0 != "@" }.utf8.filter(isAllowed).prefix(24)
+        return (bytes.count < 3 ? "user" : "") + String(decoding: bytes, as: UTF8.self)
+    }
+
+    private static func isAllowed(_ byte: UInt8) -> Bool {
+        switch byte {
+        case 0x61...0x7A, 0x30...0x39, 0x5F, 0x2E, 0x2D: true
+        default: false
+        }
     }
 }

@@ -1,0 +1,131 @@
+package import Bytes
+
+/// Whom a person allows something.
+package enum Circle: UInt8, Sendable, CaseIterable {
+    case everyone = 1
+    case friends = 2
+    case nobody = 3
+
+    /// Whether it holds somebody.
+    package func includes(isFriend: Bool) -> Bool {
+        self == .everyone || (self == .friends && isFriend)
+    }
+}
+
+/// Names the kind of ``SubjectID``.
+package enum SubjectKind {}
+/// A person at the organisation's provider: the hash of issuer and subject.
+package typealias SubjectID = Identifier<SubjectKind>
+
+/// What an account is and may do. Most accounts have the defaults, and no row.
+package struct Account: Equatable, Sendable {
+    /// Whether it can be used.
+    package enum Status: UInt8, Sendable {
+        case active = 1
+        case disabled = 2
+        case deleted = 3
+        /// Deleted with its messages.
+        case erased = 4
+    }
+
+    /// How its owner proves who they are.
+    package enum Kind: Equatable, Sendable {
+        case password
+        /// By the one token that they got. They see one conversation.
+        case guest(ConversationID, untilMs: Milliseconds)
+        case provider(SubjectID)
+    }
+
+    /// Only active accounts have devices.
+    package var status = Status.active
+    /// Never changes.
+    package var kind = Kind.password
+    /// May manage accounts, invitations and reports.
+    package var isOperator = false
+    /// Who may write to them unasked.
+    package var writers = Circle.everyone
+    /// Who may add them to groups.
+    package var adders = Circle.everyone
+    /// Groups that a new account is still to join.
+    package var admissions: [Admission] = []
+    /// When the shard's leader is to finish what a change means for other partitions.
+    package var choreDueMs: Milliseconds?
+
+    /// The defaults.
+    package init() {}
+
+    /// Whether it is gone for good.
+    package var isDeleted: Bool { status == .deleted || status == .erased }
+
+    /// When a guest's time ends; nil for others.
+    package var guestUntilMs: Milliseconds? {
+        if case .guest(_, let untilMs) = kind { untilMs } else { nil }
+    }
+
+    /// Whether it is a guest's.
+    package var isGuest: Bool { guestUntilMs != nil }
+
+    /// Reads what ``write(to:)`` appended.
+    package init(from reader: inout ByteReader) throws(DecodeError) {
+        status = try reader.readCase()
+        switch try reader.readByte() {
+        case 1: kind = .password
+        case 2: kind = .guest(try reader.readID(), untilMs: try reader.readVarint())
+        case 3: kind = .provider(try reader.readID())
+        default: throw .invalid(offset: reader.offset - 1, what: "account kind")
+        }
+        isOperator = try reader.readFlag()
+        writers = try reader.readCase()
+        adders = try reader.readCase()
+        for _ in 0..<(try reader.readCount(max: reader.remaining)) {
+            admissions.append(try Admission(from: &reader))
+        }
+        choreDueMs = try reader.readOptionalVarint()
+    }
+
+    /// Appends its bytes, in commands and rows alike.
+    package func write(to writer: inout ByteWriter) {
+        writer.write(status.rawValue)
+        switch kind {
+        case .password: writer.write(UInt8(1))
+        case .guest(let conversation, let untilMs):
+            writer.write(UInt8(2))
+            writer.write(id: conversation)
+            writer.write(varint: untilMs)
+        case .provider(let subject):
+            writer.write(UInt8(3))
+            writer.write(id: subject)
+        }
+        writer.write(flag: isOperator)
+        writer.write(writers.rawValue)
+        writer.write(adders.rawValue)
+        writer.write(varint: UInt64(admissions.count))
+        for admission in admissions { admission.write(to: &writer) }
+        writer.write(optionalVarint: choreDueMs)
+    }
+}
+
+/// What lets the server ask the provider whether an account is still open.
+package struct Grant: Equatable, Sendable {
+    /// The refresh token; empty if the provider gave none.
+    package var token: String
+    /// When to ask next.
+    package var dueMs: Milliseconds
+
+    /// A grant.
+    package init(token: String, dueMs: Milliseconds) {
+        self.token = token
+        self.dueMs = dueMs
+    }
+
+    /// Reads what ``write(to:)`` appended.
+    package init(from reader: inout ByteReader) throws(DecodeError) {
+        self.init(token: try reader.readText(), dueMs: try reader.readVarint())
+    }
+
+    /// Appends its bytes, in commands and rows alike.
+    package func write(to writer: inout ByteWriter) {
+        writer.write(text: token)
+        writer.write(varint: dueMs)
+    }
+}

@@ -1,0 +1,75 @@
+package import Bytes
+
+/// An invitation's random id, which is also the code in its link.
+package typealias InvitationID = Identifier<Invitation>
+
+/// A link that lets people into the server or into one group.
+package struct Invitation: Equatable, Sendable {
+    /// What its maker chooses.
+    package struct Terms: Equatable, Sendable {
+        /// The group, if it leads to one.
+        package var conversation: ConversationID?
+        /// How many people may use it; 0 for any number.
+        package var uses: UInt64 = 1
+        /// Its end. In a request, a small number is a duration from now.
+        package var expiresMs: Milliseconds = 7 * 86_400_000
+        /// It makes guests who stay until then, and no accounts. May be a duration, too.
+        package var guestUntilMs: Milliseconds?
+        /// It works only while there is no account, and makes an operator.
+        package var isFirstAccount = false
+
+        /// One account, within a week.
+        package init() {}
+    }
+
+    /// Whoever knows it is invited.
+    package var id: InvitationID
+    /// Nil if it was made with the operator's token.
+    package var maker: UserID?
+    /// The number of the cluster's key at the time: a new key ends all invitations.
+    package var key: UInt64
+    /// With times since 1970.
+    package var terms: Terms
+    /// How many people have used it.
+    package var used: UInt64 = 0
+
+    /// An unused invitation.
+    package init(id: InvitationID, maker: UserID?, key: UInt64, terms: Terms) {
+        self.id = id
+        self.maker = maker
+        self.key = key
+        self.terms = terms
+    }
+
+    /// The way into its group, if it has one.
+    package var admission: Admission? {
+        terms.conversation.map { Admission($0, .invitation(by: maker)) }
+    }
+
+    /// Reads what ``write(to:)`` appended.
+    package init(from reader: inout ByteReader) throws(DecodeError) {
+        id = try reader.readID()
+        maker = try reader.readOptionalID()
+        key = try reader.readVarint()
+        terms = Terms()
+        terms.conversation = try reader.readOptionalID()
+        terms.uses = try reader.readVarint()
+        terms.expiresMs = try reader.readVarint()
+        terms.guestUntilMs = try reader.readOptionalVarint()
+        terms.isFirstAccount = try reader.readFlag()
+        used = try reader.readVarint()
+    }
+
+    /// Appends its bytes, in commands and rows alike.
+    package func write(to writer: inout ByteWriter) {
+        writer.write(id: id)
+        writer.write(optionalID: maker)
+        writer.write(varint: key)
+        writer.write(optionalID: terms.conversation)
+        writer.write(varint: terms.uses)
+        writer.write(varint: terms.expiresMs)
+        writer.write(optionalVarint: terms.guestUntilMs)
+        writer.write(flag: terms.isFirstAccount)
+        writer.write(varint: used)
+    }
+}

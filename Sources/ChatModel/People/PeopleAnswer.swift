@@ -1,0 +1,102 @@
+/// The answer to a ``PeopleRequest`` or an ``OperatorRequest``.
+package enum PeopleAnswer: Equatable, Sendable {
+    case done
+    case account(AccountView)
+    case accounts(ListView<AccountView>)
+    case password(username: String, String)
+    case users(ListView<UserView>)
+    case friends(ListView<RelationView>)
+    case invitation(InvitationView)
+    case invitations(ListView<InvitationView>)
+    case groups(ListView<GroupView>)
+    case page(PageView)
+    case conversation(ConversationView)
+    case own(ConversationID, OwnSettings)
+    case reports(ListView<ReportView>)
+    case settings(membersMayInvite: Bool, defaultGroups: [GroupView])
+}
+
+/// An account, as its owner and operators see it.
+package struct AccountView: Equatable, Sendable {
+    /// Its public side.
+    package var user: UserView
+    /// Its rights and choices.
+    package var account: Account
+    /// Whether contacts see its presence.
+    package var isLastSeenVisible: Bool
+    /// Whether it may make invitations now.
+    package var mayInvite: Bool
+    /// How many are signed in.
+    package var devices: Int
+
+    /// With all its parts.
+    package init(
+        user: UserView, account: Account, isLastSeenVisible: Bool, mayInvite: Bool, devices: Int
+    ) {
+        self.user = user
+        self.account = account
+        self.isLastSeenVisible = isLastSeenVisible
+        self.mayInvite = mayInvite
+        self.devices = devices
+    }
+}
+
+/// An invitation, as those see it who know its code.
+package struct InvitationView: Equatable, Sendable {
+    /// Its code, terms and uses.
+    package var invitation: Invitation
+    /// Who made it, if an account did.
+    package var maker: UserView?
+    /// Of its group, or empty.
+    package var title: String
+
+    /// With all its parts.
+    package init(invitation: Invitation, maker: UserView?, title: String) {
+        self.invitation = invitation
+        self.maker = maker
+        self.title = title
+    }
+}
+
+/// An open group, as everyone sees it.
+package struct GroupView: Equatable, Sendable {
+    /// Its conversation.
+    package var id: ConversationID
+    /// As it is now.
+    package var title: String
+    /// Present members.
+    package var memberCount: UInt64
+    /// The reader is a member.
+    package var hasJoined: Bool
+
+    /// With all its parts.
+    package init(id: ConversationID, title: String, memberCount: UInt64, hasJoined: Bool) {
+        self.id = id
+        self.title = title
+        self.memberCount = memberCount
+        self.hasJoined = hasJoined
+    }
+}
+
+/// A report, as operators see it.
+package struct ReportView: Equatable, Sendable {
+    /// Also tells when it was made.
+    package var id: ReportID
+    /// Who complains.
+    package var reporter: UserView
+    /// About whom.
+    package var user: UserView
+    /// In the reporter's words.
+    package var reason: String
+    /// The message, as the reporter sees it now.
+    package var entry: Entry?
+
+    /// With all its parts.
+    package init(id: ReportID, reporter: UserView, user: UserView, reason: String, entry: Entry?) {
+        self.id = id
+        self.reporter = reporter
+        self.user = user
+        self.reason = reason
+        self.entry = entry
+    }
+}

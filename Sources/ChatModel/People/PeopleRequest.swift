@@ -1,0 +1,50 @@
+/// What a user asks about their account, other people and open groups.
+package enum PeopleRequest: Equatable, Sendable {
+    case account
+    case deleteAccount(password: String, erasesMessages: Bool)
+    case findUsers(Listing)
+    case friends(Listing)
+    case blocks(Listing)
+    case relate(UserID, RelationChange)
+    case report(Report)
+    case invite(Invitation.Terms)
+    case invitations(Listing)
+    case revoke(InvitationID)
+    case accept(InvitationID)
+    case groups(Listing)
+    case visit(ConversationID, PageAnchor, limit: Int)
+    case join(ConversationID)
+    case setOwn(ConversationID, OwnSettings)
+}
+
+/// What an operator asks. Accounts are named by user name or id.
+package enum OperatorRequest: Equatable, Sendable {
+    case accounts(Listing)
+    case account(String)
+    case change(String, AccountChange)
+    case resetPassword(String)
+    case invite(Invitation.Terms)
+    case invitations(Listing)
+    case revoke(InvitationID)
+    case reports(Listing)
+    case closeReport(ReportID)
+    /// Answers the settings after these changes.
+    case settings([ServerChange])
+}
+
+/// Which part of a list is wanted.
+package struct Listing: Equatable, Sendable {
+    /// How a word of the name begins; empty for all. Searches have no further parts.
+    package var query: String
+    /// From the answer before.
+    package var cursor: String?
+    /// Most items.
+    package var limit: Int
+
+    /// With all its parts.
+    package init(query: String = "", cursor: String? = nil, limit: Int = 50) {
+        self.query = query
+        self.cursor = cursor
+        self.limit = limit
+    }
+}

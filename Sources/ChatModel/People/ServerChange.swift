@@ -1,0 +1,65 @@
+import Bytes
+
+/// A change to what the meta shard keeps about people.
+package enum ServerChange: Equatable, Sendable {
+    case invite(Invitation)
+    /// Counts a use. A link with a limit counts each user once, so that a retry costs nothing.
+    case useInvitation(InvitationID, by: UserID)
+    case revokeInvitation(InvitationID)
+    case report(ReportID, Report)
+    case closeReport(ReportID)
+    case letMembersInvite(Bool)
+    /// Whether new accounts join a group.
+    case setDefaultGroup(ConversationID, Bool)
+    /// Notes which account a person at the provider has.
+    case bind(SubjectID, to: UserID)
+
+    init(from reader: inout ByteReader) throws(DecodeError) {
+        switch try reader.readByte() {
+        case 1: self = .invite(try Invitation(from: &reader))
+        case 2: self = .useInvitation(try reader.readID(), by: try reader.readID())
+        case 3: self = .revokeInvitation(try reader.readID())
+        case 4: self = .report(try reader.readID(), try Report(from: &reader))
+        case 5: self = .closeReport(try reader.readID())
+        case 6: self = .letMembersInvite(try reader.readFlag())
+        case 7: self = .setDefaultGroup(try reader.readID(), try reader.readFlag())
+        case 8: self = .bind(try reader.readID(), to: try reader.readID())
+        default: throw .invalid(offset: reader.offset - 1, what: "server change")
+        }
+    }
+
+    private var kind: UInt8 {
+        switch self {
+        case .invite: 1
+        case .useInvitation: 2
+        case .revokeInvitation: 3
+        case .report: 4
+        case .closeReport: 5
+        case .letMembersInvite: 6
+        case .setDefaultGroup: 7
+        case .bind: 8
+        }
+    }
+
+    func write(to writer: inout ByteWriter) {
+        writer.write(kind)
+        switch self {
+        case .invite(let invitation): invitation.write(to: &writer)
+        case .useInvitation(let id, let user):
+            writer.write(id: id)
+            writer.write(id: user)
+        case .revokeInvitation(let id): writer.write(id: id)
+        case .report(let id, let report):
+            writer.write(id: id)
+            report.write(to: &writer)
+        case .closeReport(let id): writer.write(id: id)
+        case .letMembersInvite(let isOn): writer.write(flag: isOn)
+        case .setDefaultGroup(let group, let isOn):
+            writer.write(id: group)
+            writer.write(flag: isOn)
+        case .bind(let subject, let user):
+            writer.write(id: subject)
+            writer.write(id: user)
+        }
+    }
+}
