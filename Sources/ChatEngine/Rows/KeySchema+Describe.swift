@@ -26,6 +26,10 @@ extension KeySchema {
             {
                 return "changed profile user \(user) at \(ms)"
             }
+            if let table = ShardTable(rawValue: field) {
+                let rest = Hex.encode(Array(tail.dropFirst()))
+                return "\(table) of shard \(Int(slot) - Slot.count) 0x\(rest)"
+            }
             guard tail.count == 1 else { return nil }
             switch field {
             case 0: return "stamp of shard \(Int(slot) - Slot.count)"

@@ -46,8 +46,14 @@ package enum KeySchema {
             5: ("reactions", [.number("to seq")]),
             6: ("own reactions", [.number("to seq"), .id("user")]),
             7: ("pin", [.number("seq")]),
+            8: ("relation", []),
+            9: ("own settings", [.id("user")]),
+            10: ("erased up to", [.id("user")]),
         ],
-        .accounts: [0: ("profile", []), 1: ("credential", []), 2: ("device", [.id("device")])],
+        .accounts: [
+            0: ("profile", []), 1: ("credential", []), 2: ("device", [.id("device")]),
+            3: ("account", []), 4: ("grant", []),
+        ],
         .feeds: [
             0: ("feed head", []),
             1: ("feed", [.id("conversation")]),
@@ -142,10 +148,21 @@ package enum KeySchema {
     }
     static func pins(_ conversation: ConversationID) -> [UInt8] { key(conversation, 7) }
 
+    static func relation(_ pair: ConversationID) -> [UInt8] { key(pair, 8) }
+    static func ownSettings(_ conversation: ConversationID, _ user: UserID) -> [UInt8] {
+        key(conversation, 9, user)
+    }
+    /// How far the messages of a deleted account are erased.
+    static func erasedUpTo(_ conversation: ConversationID, _ user: UserID) -> [UInt8] {
+        key(conversation, 10, user)
+    }
+
     static func profile(_ user: UserID) -> [UInt8] { key(user, 0) }
     static func credential(_ user: UserID) -> [UInt8] { key(user, 1) }
     static func device(_ user: UserID, _ device: DeviceID) -> [UInt8] { key(user, 2, device) }
     static func devices(_ user: UserID) -> [UInt8] { key(user, 2) }
+    static func account(_ user: UserID) -> [UInt8] { key(user, 3) }
+    static func grant(_ user: UserID) -> [UInt8] { key(user, 4) }
 
     static func feedHead(_ user: UserID) -> [UInt8] { key(user, 0) }
     static func list(_ user: UserID) -> [UInt8] { key(user, 1) }
@@ -212,7 +229,7 @@ package enum KeySchema {
         key(own(shard, field: 3), then: ms) + (user?.bytes ?? [])
     }
 
-    private static func own(_ shard: UInt16, field: UInt8) -> [UInt8] {
+    static func own(_ shard: UInt16, field: UInt8) -> [UInt8] {
         var key = OrderedKey(capacity: 19)
         key.append(shardSlot(shard))
         key.append(UInt64(0))
