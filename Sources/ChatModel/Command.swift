@@ -21,8 +21,8 @@ package enum Command: Equatable, Sendable {
     case changeMembers(conversation: ConversationID, by: UserID, users: [UserID], role: Role?)
     /// Changes a group's title.
     case setTitle(conversation: ConversationID, by: UserID, title: String)
-    /// Lets those who join a group from now on read what is said from now on, or not.
-    case setHistory(conversation: ConversationID, by: UserID, isOpen: Bool)
+    /// Sets one of a group's switches.
+    case setRule(conversation: ConversationID, by: UserID, GroupRule)
     /// Moves a member's cumulative marks; merged by max, clamped to the head.
     case mark(
         conversation: ConversationID, user: UserID, delivered: EntrySequence, read: EntrySequence)
@@ -42,6 +42,16 @@ package enum Command: Equatable, Sendable {
     case setMap(ClusterMap)
     /// Replaces the key that the cluster signs with by the next one. The meta shard's.
     case setKey(ClusterKey)
+    /// Accounts, invitations, friends and blocks.
+    case people(PeopleCommand)
+
+    /// Whether it goes to the meta shard, whatever its slot.
+    package var isMeta: Bool {
+        switch self {
+        case .setMap, .setKey, .people(.server): true
+        default: false
+        }
+    }
 
     /// The slot of the partition the command touches.
     package var slot: Slot {
@@ -53,11 +63,12 @@ package enum Command: Equatable, Sendable {
         case .createGroup(let group): group.conversation.slot
         case .createDirect(let conversation, _, _), .message(let conversation, _, _, _),
             .changeMembers(let conversation, _, _, _), .setTitle(let conversation, _, _),
-            .setHistory(let conversation, _, _), .mark(let conversation, _, _, _),
+            .setRule(let conversation, _, _), .mark(let conversation, _, _, _),
             .clearWork(let conversation, _, _):
             conversation.slot
         case .registerBlob(let blob): blob.blob.slot
         case .retireBlob(let blob): blob.slot
+        case .people(let command): command.slot
         // It goes to the meta shard, which owns no slots.
         case .setMap, .setKey: Slot(rawValue: 0)
         }

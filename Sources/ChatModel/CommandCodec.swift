@@ -38,6 +38,7 @@ package enum CommandCodec {
         case .registerBlob(let blob): write(blob, to: &writer)
         case .retireBlob(let blob): writer.write(id: blob)
         case .setMap(let map): map.write(to: &writer)
+        case .people(let command): command.write(to: &writer)
         case .setKey(let key): key.write(to: &writer)
         case .setLastSeen(let user, let atMs):
             writer.write(id: user)
@@ -45,7 +46,7 @@ package enum CommandCodec {
         case .touchFeed(let user, let touch):
             writer.write(id: user)
             write(touch, to: &writer)
-        case .message, .changeMembers, .setTitle, .setHistory, .mark, .clearWork:
+        case .message, .changeMembers, .setTitle, .setRule, .mark, .clearWork:
             writeInConversation(command, to: &writer)
         }
         return writer.bytes
@@ -78,8 +79,9 @@ package enum CommandCodec {
         case .setMap: 17
         case .setKey: 18
         case .useDevice: 19
-        case .setHistory: 20
+        case .setRule: 20
         case .retireBlob: 21
+        case .people: 23
         }
     }
 
@@ -103,10 +105,10 @@ package enum CommandCodec {
             writer.write(id: conversation)
             writer.write(id: by)
             writer.write(text: title)
-        case .setHistory(let conversation, let by, let isOpen):
+        case .setRule(let conversation, let by, let rule):
             writer.write(id: conversation)
             writer.write(id: by)
-            writer.write(flag: isOpen)
+            writer.write(rule.byte)
         case .mark(let conversation, let user, let delivered, let read):
             writer.write(id: conversation)
             writer.write(id: user)
@@ -151,6 +153,7 @@ package enum CommandCodec {
         case 18: return .setKey(try ClusterKey(from: &reader))
         case 19: return .useDevice(user: try reader.readID(), device: try reader.readID())
         case 21: return .retireBlob(try reader.readID())
+        case 23: return .people(try PeopleCommand(from: &reader))
         default: return try readInConversation(kind, &reader)
         }
     }
@@ -176,8 +179,11 @@ package enum CommandCodec {
                 conversation: conversation, user: try reader.readID(),
                 delivered: try reader.readVarint(), read: try reader.readVarint())
         case 20:
-            return .setHistory(
-                conversation: conversation, by: try reader.readID(), isOpen: try reader.readFlag())
+            let by = try reader.readID(UserID.self)
+            guard let rule = GroupRule(byte: try reader.readByte()) else {
+                throw .invalid(offset: reader.offset - 1, what: "rule")
+            }
+            return .setRule(conversation: conversation, by: by, rule)
         case 14:
             let start = reader.offset
             guard let work = WorkKind(rawValue: try reader.readByte()) else {
@@ -196,7 +202,7 @@ package enum CommandCodec {
 }
 
 extension CommandCodec {
-    private static func write(_ account: NewAccount, to writer: inout ByteWriter) {
+    static func write(_ account: NewAccount, to writer: inout ByteWriter) {
         writer.write(id: account.user)
         writer.write(text: account.name)
         writer.write(text: account.displayName)
@@ -205,7 +211,7 @@ extension CommandCodec {
         writer.write(text: account.deviceName)
     }
 
-    private static func readAccount(_ reader: inout ByteReader) throws(DecodeError) -> NewAccount {
+    static func readAccount(_ reader: inout ByteReader) throws(DecodeError) -> NewAccount {
         NewAccount(
             user: try reader.readID(), name: try reader.readText(),
             displayName: try reader.readText(), credential: try reader.readPrefixedBytes(),
@@ -217,8 +223,7 @@ extension CommandCodec {
         writer.write(optionalText: change.avatar)
         writer.write(flag: change.credential != nil)
         if let credential = change.credential { writer.write(prefixed: credential) }
-        writer.write(flag: change.isLastSeenVisible != nil)
-        if let isVisible = change.isLastSeenVisible { writer.write(flag: isVisible) }
+        writer.write(optionalFlag: change.isLastSeenVisible)
     }
 
     private static func readProfileChange(
@@ -227,7 +232,7 @@ extension CommandCodec {
         ProfileChange(
             displayName: try reader.readOptionalText(), avatar: try reader.readOptionalText(),
             credential: try reader.readFlag() ? try reader.readPrefixedBytes() : nil,
-            isLastSeenVisible: try reader.readFlag() ? try reader.readFlag() : nil)
+            isLastSeenVisible: try reader.readOptionalFlag())
     }
 
     private static func write(_ touch: FeedTouch, to writer: inout ByteWriter) {

@@ -60,9 +60,8 @@ package enum EntryBody: Equatable, Sendable {
     case erase(target: EntrySequence)
     /// A member came, went or changed role.
     case membership(user: UserID, change: MembershipChange, role: Role)
-    /// New settings; nil keeps, empty clears. Whoever joins an open history may read back to where
-    /// it was opened.
-    case settings(title: String?, isHistoryOpen: Bool? = nil)
+    /// New settings; nil keeps, empty clears.
+    case settings(title: String?, rule: GroupRule? = nil)
     /// Somebody put something on an earlier message, or took it away.
     case annotation(target: EntrySequence, Annotation)
 

@@ -40,9 +40,9 @@ package enum EntryCodec {
             writer.write(id: user)
             writer.write(change.rawValue)
             writer.write(role.rawValue)
-        case .settings(let title, let isHistoryOpen):
+        case .settings(let title, let rule):
             writer.write(optionalText: title)
-            if let isHistoryOpen { writer.write(UInt8(isHistoryOpen ? 2 : 1)) }
+            if let rule { writer.write(rule.byte + 1) }
         case .annotation(let target, let annotation):
             writer.write(varint: target)
             annotation.write(to: &writer)
@@ -147,9 +147,10 @@ package enum EntryCodec {
             let title = try reader.readOptionalText()
             guard reader.remaining > 0 else { return .settings(title: title) }
             let start = reader.offset
-            let history = try reader.readByte()
-            guard (1...2).contains(history) else { throw .invalid(offset: start, what: "history") }
-            return .settings(title: title, isHistoryOpen: history == 2)
+            guard let rule = GroupRule(byte: try reader.readByte() &- 1) else {
+                throw .invalid(offset: start, what: "rule")
+            }
+            return .settings(title: title, rule: rule)
         case 6:
             return .annotation(target: try reader.readVarint(), try Annotation(from: &reader))
         default:

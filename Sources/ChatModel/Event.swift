@@ -11,6 +11,12 @@ package enum Event: Sendable {
     case work(conversation: ConversationID, kind: WorkKind, change: UInt64)
     /// A device is signed out: its sockets close and its tokens end.
     case deviceRevoked(user: UserID, device: DeviceID)
+    /// An account is disabled or deleted: its sockets close.
+    case accountClosed(user: UserID)
+    /// A user's view of another has changed.
+    case relation(user: UserID, RelationView)
+    /// A user's own settings of a conversation have changed.
+    case own(user: UserID, ConversationID, OwnSettings)
     /// A user does not want to be seen any more.
     case hidden(user: UserID)
     /// A user has another name or picture.

@@ -105,6 +105,8 @@ package enum ServerFrame: Equatable, Sendable {
     case error(ServiceError)
     case closing(CloseCode, waitMs: Milliseconds)
     case user(UserView)
+    case mine(ConversationID, OwnSettings)
+    case relation(RelationView)
 }
 
 /// The first frame on a socket.

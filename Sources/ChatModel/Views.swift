@@ -8,6 +8,10 @@ package struct UserView: Equatable, Sendable {
     package var displayName: String
     /// A blob id as text, or empty.
     package var avatar: String
+    /// They see one conversation, for a while.
+    package var isGuest = false
+    /// The account is gone, and so is its user name.
+    package var isDeleted = false
 
     /// A view.
     package init(id: UserID, username: String, displayName: String, avatar: String) {
@@ -91,6 +95,8 @@ package struct ChangedView: Equatable, Sendable {
     package var last: Entry?
     /// True when the asker is no longer a member.
     package var hasLeft: Bool
+    /// The asker's own settings, once there are any.
+    package var own: OwnSettings?
 
     /// A view.
     package init(
@@ -129,6 +135,10 @@ package struct ConversationView: Equatable, Sendable {
     package var lastAtMs: Milliseconds
     /// Whoever joins may read what was said since this was switched on.
     package var isHistoryOpen: Bool
+    /// Everyone but guests can find, read and join it.
+    package var isOpen = false
+    /// Only admins and owners write.
+    package var isAdminsOnly = false
     /// The pinned messages that the asker may read, ascending.
     package var pins: [EntrySequence]
 

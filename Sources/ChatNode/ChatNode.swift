@@ -253,6 +253,7 @@ package final class ChatNode: NodePort {
         repeatedly(every: .seconds(5)) { [weak self] in self?.followClock() }
         repeatedly(every: .seconds(5)) { [weak self] in self?.markBlobs() }
         lookAfterDisk()
+        for shard in shards.all where shard != ShardMap.meta { lookAfterAccounts(of: shard) }
         if !cluster.isAlone {
             repeatedly(every: .seconds(1)) { [weak self] in self?.tellEachSecond() }
         }
@@ -328,6 +329,13 @@ package final class ChatNode: NodePort {
 
     /// Runs a short `job` off the caller's thread.
     func later(_ job: @escaping @Sendable () -> Void) { lanes.answers.submit(job) }
+
+    /// The same after a while; never, if the node stops first.
+    func later(after delay: Duration, _ job: @escaping @Sendable () -> Void) {
+        lanes.timer.submit(after: delay, job)
+    }
+
+    var monotonicMs: Milliseconds { seams.clock.monotonicNanoseconds() / 1_000_000 }
 
     /// Notes an error that is no client's fault, and answers the number under which it is logged.
     func report(_ error: any Error) -> UInt64 {

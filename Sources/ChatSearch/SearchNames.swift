@@ -24,7 +24,7 @@ final class SearchNames {
         let name = name.hasPrefix("@") ? String(name.dropFirst()) : name
         return names.users(name).filter { user in
             // Of whom the rows cannot be read now, there may be messages.
-            do { return try queries.user(user) != nil } catch { return true }
+            do { return try queries.user(user)?.isDeleted == false } catch { return true }
         }
     }
 

@@ -16,15 +16,15 @@ package enum AdminCall: Equatable, Sendable {
     case newKey
     /// Make an account; the answer has its first password.
     case addUser(name: String, displayName: String?)
-    /// A link, under this URL, with which the first account can be made although registration is
-    /// closed.
-    case firstAccount(base: String)
+
+    /// Operators' accounts may ask it, too. The cluster and its key need the operator's token.
+    var isOpenToAccounts: Bool { if case .addUser = self { true } else { false } }
 
     /// It only looks.
     var isQuestion: Bool {
         switch self {
         case .nodes, .shards: true
-        case .transfer, .addNode, .replaceNode, .removeNode, .addUser, .newKey, .firstAccount: false
+        case .transfer, .addNode, .replaceNode, .removeNode, .addUser, .newKey: false
         }
     }
 }
@@ -42,7 +42,6 @@ extension AdminCall: CustomStringConvertible {
         case .removeNode(let number): "remove node \(number)"
         case .addUser(let name, _): "add user \(name)"
         case .newKey: "make a new key"
-        case .firstAccount: "make a link for the first account"
         }
     }
 }

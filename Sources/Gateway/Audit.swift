@@ -67,7 +67,7 @@ final class Audit: Sendable {
     /// Whether a change is worth a line: not what people write, nor what they have read.
     static func concerns(_ change: ChangeRequest) -> Bool {
         switch change {
-        case .changeMember, .createGroup, .setHistory: true
+        case .changeMember, .createGroup, .setRule: true
         case .message(let message): if case .erase = message.change { true } else { false }
         case .mark, .createDirect, .setTitle: false
         }
@@ -96,8 +96,13 @@ final class Audit: Sendable {
             if case .success(.conversation(let id, _)) = result {
                 details["conversation"] = "\(id)"
             }
-        case .setHistory(let conversation, let isOpen):
-            what = isOpen ? "history opened to newcomers" : "history closed to newcomers"
+        case .setRule(let conversation, let rule):
+            what =
+                switch rule {
+                case .openHistory(let isOn): "history \(isOn ? "opened" : "closed") to newcomers"
+                case .open(let isOn): isOn ? "group opened" : "group closed"
+                case .adminsOnly(let isOn): isOn ? "only admins write" : "all members write"
+                }
             details = ["conversation": "\(conversation)"]
         case .mark, .createDirect, .setTitle:
             return

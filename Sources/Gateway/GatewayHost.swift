@@ -22,9 +22,8 @@ package protocol GatewayHost: Sendable {
     func randomSeed() -> UInt64
     /// Whether a token proves that the operator asks.
     func isOperator(token: String) -> Bool
-    /// Lets somebody make an account although registration is closed, or throws. The returned
-    /// closure is called when that was done or has failed.
-    func admit(invite: String?) async throws(ServiceError) -> @Sendable () -> Void
+    /// Where people reach the server from elsewhere, if that is known: invitations lead there.
+    var outsideURL: String? { get }
     /// The answer to a certificate authority that asks under `/.well-known/acme-challenge/`; nil
     /// when the node gets no certificates by itself.
     func answer(toChallenge token: String) -> String?

@@ -17,8 +17,7 @@ final class NodeHost: GatewayHost {
     private let random: any RandomSource
     private let gateway: Gateway
     private let certificate: TLSCertificates?
-    private let outsideURL: String?
-    private let firstAccount: FirstAccount
+    let outsideURL: String?
     private var operatorToken: String { Base64URL.encode(node.secret(for: "operator")) }
     private let startedMs: Milliseconds
 
@@ -33,7 +32,6 @@ final class NodeHost: GatewayHost {
         self.gateway = gateway
         self.certificate = certificate
         self.outsideURL = outsideURL
-        firstAccount = FirstAccount(node: node, clock: seams.clock)
         startedMs = clock.wallMilliseconds()
     }
 
@@ -103,17 +101,13 @@ final class NodeHost: GatewayHost {
             return try await addUser(name, displayName)
         case .newKey:
             try await answer { node.changeKey(answer: $0) }
-        case .firstAccount(let base):
-            let code = try await firstAccount.invite()
-            let url = ClusterStatus.text("\(outsideURL ?? base)/#invite=\(code)")
-            return #"{"code":"\#(code)","url":\#(url)}"#
         }
         return #"{"done":true}"#
     }
 
     /// An account whose owner is to change the password. The device that comes with it is nobody's.
     private func addUser(_ name: String, _ displayName: String?) async throws -> String {
-        let password = Base64URL.encode(random.bytes(12))
+        let password = node.newPassword()
         let made = try await answer {
             node.register(
                 Registration(
@@ -140,10 +134,6 @@ final class NodeHost: GatewayHost {
 
     func isOperator(token: String) -> Bool {
         HMAC.isEqual([UInt8](token.utf8), [UInt8](operatorToken.utf8))
-    }
-
-    func admit(invite: String?) async throws(ServiceError) -> @Sendable () -> Void {
-        try await firstAccount.admit(invite)
     }
 
     func answer(toChallenge token: String) -> String? {

@@ -1,4 +1,4 @@
-import ChatModel
+package import ChatModel
 import ChatNode
 import Configuration
 package import Gateway
@@ -20,7 +20,7 @@ package struct ServerConfiguration: Sendable, Equatable {
     /// Proxies whose word counts for where a client comes from.
     package var trustedProxies: [AddressRange]
     /// Who may make an account.
-    package var registration: GatewayPolicy.Registration
+    package var registration: Registration.Mode
     /// False switches rate limits off.
     package var isRateLimited: Bool
     /// By how many times they are higher than usual.
@@ -93,7 +93,7 @@ extension ServerConfiguration {
         origins = try values.requiredStringArray(forKey: "origins")
         trustedProxies = try values.requiredStringArray(forKey: "trustedProxies")
             .compactMap(AddressRange.init)
-        registration = try values.requiredString(forKey: "registration", as: Registration.self)
+        registration = try values.requiredString(forKey: "registration", as: Registration.Mode.self)
         isRateLimited = try values.requiredBool(forKey: "rateLimits")
         rateFactor = try values.requiredInt(forKey: "rateFactor")
         deviceDays = try values.requiredInt(forKey: "deviceDays")
@@ -113,8 +113,6 @@ extension ServerConfiguration {
         logFormat = try values.requiredString(forKey: "logFormat", as: LogFormat.self)
         cluster = values.string(forKey: "cluster").flatMap(ClusterSettings.init(json:))
     }
-
-    private typealias Registration = GatewayPolicy.Registration
 }
 
 extension ServerSettings {

@@ -9,6 +9,8 @@ struct ConversationStream {
     var streamed: EntrySequence = 0
     /// The user left: nothing follows until they join again.
     var hasLeft = false
+    /// The newest of the user's own settings that the client was told.
+    var ownRevision: UInt64 = 0
     var touched: UInt64 = 0
 }
 

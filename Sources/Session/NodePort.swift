@@ -56,6 +56,16 @@ package protocol NodePort: Sendable {
     func updateProfile(
         _ identity: Identity, _ request: ProfileRequest, answer: @escaping Answer<UserView>)
 
+    // People
+    func people(
+        _ request: PeopleRequest, by identity: Identity, answer: @escaping Answer<PeopleAnswer>)
+    /// The caller has checked that an operator asks: this account, or nil for the operator's token.
+    func operate(
+        _ request: OperatorRequest, by identity: Identity?, answer: @escaping Answer<PeopleAnswer>)
+    /// Shows an invitation that works to a stranger who knows its code.
+    func invitation(
+        _ id: InvitationID, from network: String, answer: @escaping Answer<InvitationView>)
+
     // Changes
     /// Proposes a send, edit, erase, mark, conversation or member change on the asker's behalf.
     func submit(

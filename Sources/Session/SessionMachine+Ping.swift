@@ -28,6 +28,7 @@ extension SessionMachine {
                 close(.deviceRevoked)
                 return
             }
+            if case .failure(.accountClosed) = answer { return close(.accountDisabled) }
             // The client hears the position that holds, and the next ping tries again.
             answerPings()
             return
@@ -62,12 +63,22 @@ extension SessionMachine {
         for id in ids { send(.pong(serverTimeMs: moment.wallMs, feed: reconciled), id: id) }
     }
 
-    /// Remembers the marks of a listed conversation; when sending, says those that are news.
+    /// Remembers marks and own settings of a listed conversation; when sending, says what is news.
     mutating func learnMarks(of view: ChangedView, isSending: Bool) {
         guard let identity else { return }
         let own = MarkView(user: identity.user, delivered: view.delivered, read: view.read)
         for mark in [own] + view.marks where knownMarks.learn(view.conversation, mark) {
             if isSending { send(.mark(view.conversation, mark)) }
         }
+        if let settings = view.own, learn(settings, in: view.conversation), isSending {
+            send(.mine(view.conversation, settings))
+        }
+    }
+
+    /// Whether own settings are news to the client.
+    mutating func learn(_ own: OwnSettings, in conversation: ConversationID) -> Bool {
+        guard own.revision > streams[conversation].ownRevision else { return false }
+        streams[conversation].ownRevision = own.revision
+        return true
     }
 }

@@ -30,7 +30,11 @@ extension SessionMachine {
         case .frame(.gap(let conversation, let head)): deliver(head, of: conversation, event)
         case .frame(.mark(let conversation, let mark)): deliver(mark, in: conversation, event)
         case .feed(let feed): deliver(feed)
-        case .frame(.typing), .frame(.user): if !dropsEphemeral { sendShared(event) }
+        case .frame(.mine(let conversation, let own)):
+            // What is dropped here, the next ping's reconciliation repeats.
+            if !isCollapsing, learn(own, in: conversation) { sendShared(event) }
+        case .frame(.typing), .frame(.user), .frame(.relation):
+            if !dropsEphemeral { sendShared(event) }
         case .frame(.presence):
             if watchesInFlight > 0, heldPresence.count < bounds.heldPresence {
                 heldPresence.append(event)
@@ -49,7 +53,7 @@ extension SessionMachine {
             if !isOverflowing, resume?.hold(event, max: bounds.heldEvents) == true { return }
             collapse(entry.conversation, entry.seq)
         case .frame(.gap(let conversation, let head)): collapse(conversation, head)
-        case .frame(.mark): _ = resume?.hold(event, max: bounds.heldEvents)
+        case .frame(.mark), .frame(.mine): _ = resume?.hold(event, max: bounds.heldEvents)
         case .feed(let feed): deliver(feed)
         case .frame, .deviceRevoked, .accountDisabled, .closed: break
         }

@@ -8,8 +8,11 @@ enum WireSize {
     static func of(_ entry: Entry) -> Int { entry.estimatedBytes }
 
     static func of(_ view: ChangedView) -> Int {
-        240 + view.marks.count * 96 + (view.last.map { of($0) } ?? 0)
+        let own = view.own.map { of($0) } ?? 0
+        return 240 + view.marks.count * 96 + (view.last.map { of($0) } ?? 0) + own
     }
+
+    static func of(_ own: OwnSettings) -> Int { 200 + (own.draft?.utf8.count ?? 0) }
 
     static func of(_ hit: SearchHitView) -> Int {
         of(hit.entry) + hit.snippet.utf8.count + hit.highlights.count * 32
@@ -19,6 +22,7 @@ enum WireSize {
         switch frame {
         case .entry(let entry): of(entry)
         case .user(let user): 320 + user.displayName.utf8.count
+        case .mine(_, let own): of(own)
         default: small
         }
     }

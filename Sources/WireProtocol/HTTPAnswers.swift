@@ -3,8 +3,8 @@ package import ChatModel
 
 /// Answers to HTTP requests, to bytes.
 package struct HTTPAnswerEncoder: Sendable {
-    private let encoding: WireEncoding
-    private let writer: WireWriter
+    let encoding: WireEncoding
+    let writer: WireWriter
 
     /// An encoder of one encoding; `links` signs the media in entries.
     package init(_ encoding: WireEncoding, links: any MediaLinks) {
@@ -47,9 +47,11 @@ package struct HTTPAnswerEncoder: Sendable {
         return WireCodec.encode(wire, encoding)
     }
 
-    /// One user.
-    package func user(_ user: UserView) -> [UInt8] {
-        WireCodec.encode(writer.user(user), encoding)
+    /// One user; after a new password, with the number of devices that it signed out.
+    package func user(_ user: UserView, signedOutDevices: Int? = nil) -> [UInt8] {
+        var wire = writer.user(user)
+        if let signedOutDevices { wire.signedOutDevices = UInt32(clamping: signedOutDevices) }
+        return WireCodec.encode(wire, encoding)
     }
 
     /// Users, in the order given.

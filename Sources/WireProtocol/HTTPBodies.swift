@@ -42,25 +42,29 @@ package enum HTTPBodyDecoder {
         _ bytes: [UInt8], _ encoding: WireEncoding, _ limits: Limits
     ) throws(ServiceError) -> ProfileRequest {
         let wire = try FieldReader.parse(WireProfilePatch.self, bytes, encoding, what: "body")
-        var visibility: Bool?
-        if wire.hasLastSeenVisibility {
-            switch wire.lastSeenVisibility {
-            case .contacts: visibility = true
-            case .nobody: visibility = false
-            case .unspecified, .UNRECOGNIZED: throw unknownVisibility
-            }
-        } else if encoding == .json,
-            let members = JSONMembers(bytes, in: 0..<bytes.count),
-            members.has("lastSeenVisibility", in: bytes)
-                || members.has("last_seen_visibility", in: bytes)
+        // The parser passes over values that it doesn't know; a wrong one must not mean "keep".
+        let members = encoding == .json ? JSONMembers(bytes, in: 0..<bytes.count) : nil
+        func isNamed(_ names: [String]) -> Bool {
+            names.contains { members?.has($0, in: bytes) ?? false }
+        }
+        func circle(_ value: WireCircle.Value, _ isSet: Bool, _ names: String...)
+            throws(ServiceError) -> Circle?
         {
-            // The parser passes over names it doesn't know; a wrong one must not mean "keep".
-            throw unknownVisibility
+            guard isSet || isNamed(names) else { return nil }
+            if let circle = Circle(value) { return circle }
+            throw FieldReader.refusal(names[0], "must be EVERYONE, FRIENDS or NOBODY")
+        }
+        var visibility: Bool?
+        if wire.hasLastSeenVisibility || isNamed(["lastSeenVisibility", "last_seen_visibility"]) {
+            guard [.contacts, .nobody].contains(wire.lastSeenVisibility) else {
+                throw FieldReader.refusal("lastSeenVisibility", "must be CONTACTS or NOBODY")
+            }
+            visibility = wire.lastSeenVisibility == .contacts
         }
         if wire.hasAvatar, !wire.avatar.isEmpty {
             let _: BlobID = try FieldReader.identifier(wire.avatar, "avatar")
         }
-        return ProfileRequest(
+        var request = ProfileRequest(
             displayName: wire.hasDisplayName
                 ? try FieldReader.text(wire.displayName, "displayName", max: limits.nameBytes)
                 : nil,
@@ -68,10 +72,10 @@ package enum HTTPBodyDecoder {
             password: wire.hasPassword ? wire.password : nil,
             currentPassword: wire.hasCurrentPassword ? wire.currentPassword : nil,
             isLastSeenVisible: visibility)
-    }
-
-    private static var unknownVisibility: ServiceError {
-        FieldReader.refusal("lastSeenVisibility", "must be CONTACTS or NOBODY")
+        request.writers = try circle(
+            wire.whoMayWrite, wire.hasWhoMayWrite, "whoMayWrite", "who_may_write")
+        request.adders = try circle(wire.whoMayAdd, wire.hasWhoMayAdd, "whoMayAdd", "who_may_add")
+        return request
     }
 
     /// The body of `POST /v1/conversations`.
@@ -96,17 +100,24 @@ package enum HTTPBodyDecoder {
         }
     }
 
-    /// The body of `PATCH /v1/conversations/{id}`: the new title, empty clears, and whether the
-    /// history is open to newcomers; nil keeps.
+    /// The body of `PATCH /v1/conversations/{id}`: the new title, empty clears, nil keeps; and
+    /// the switches in the order in which they are to be set.
     package static func conversationPatch(
         _ bytes: [UInt8], _ encoding: WireEncoding, _ limits: Limits
-    ) throws(ServiceError) -> (title: String?, isHistoryOpen: Bool?) {
+    ) throws(ServiceError) -> (title: String?, rules: [GroupRule]) {
         let wire = try FieldReader.parse(
             WireConversationPatch.self, bytes, encoding, what: "body")
         let title =
             wire.hasTitle
             ? try FieldReader.text(wire.title, "title", max: limits.nameBytes) : nil
-        return (title, wire.hasOpenHistory ? wire.openHistory : nil)
+        if wire.open, wire.hasOpenHistory, !wire.openHistory {
+            throw FieldReader.refusal("openHistory", "everyone reads an open group")
+        }
+        var rules: [GroupRule] = []
+        if wire.hasOpen { rules.append(.open(wire.open)) }
+        if wire.hasOpenHistory { rules.append(.openHistory(wire.openHistory)) }
+        if wire.hasAdminsOnly { rules.append(.adminsOnly(wire.adminsOnly)) }
+        return (title, rules)
     }
 
     /// The body of `PUT /v1/conversations/{id}/members/{userId}`. No body at all is a MEMBER.

@@ -57,6 +57,10 @@ package enum ServerFrameDecoder {
                 try FieldReader.identifier(typing.user, "typing.user"))
         case .presence(let presence): return .presence(try WireViews.presence(presence))
         case .user(let user): return .user(try WireViews.user(user))
+        case .mine(let mine):
+            return .mine(
+                try FieldReader.identifier(mine.conversation, "mine.conversation"), mine.settings)
+        case .relation(let relation): return .relation(try relation.view())
         case .page(let page): return .page(try WireViews.page(page))
         case .results(let results): return .results(try WireViews.results(results))
         case .pong(let pong): return .pong(serverTimeMs: pong.serverTimeMs, feed: pong.feed)

@@ -46,6 +46,8 @@ package enum ServerFrameEncoder {
             wire.user = user.description
             return .typing(wire)
         case .user(let user): return .user(writer.user(user))
+        case .mine(let conversation, let own): return .mine(WireMine(own, in: conversation))
+        case .relation(let relation): return .relation(WireRelation(relation))
         case .presence(let presence): return .presence(writer.presence(presence))
         case .page(let page): return .page(writer.page(page))
         case .results(let results): return .results(writer.results(results))

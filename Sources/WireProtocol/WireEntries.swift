@@ -23,10 +23,15 @@ extension WireWriter {
             wire.membership.user = user.description
             wire.membership.change = change.wire
             wire.membership.role = role.wire
-        case .settings(let title, let isHistoryOpen):
+        case .settings(let title, let rule):
             var settings = WireSettingsEntry()
             if let title { settings.title = title }
-            if let isHistoryOpen { settings.openHistory = isHistoryOpen }
+            switch rule {
+            case .openHistory(let isOn): settings.openHistory = isOn
+            case .open(let isOn): settings.open = isOn
+            case .adminsOnly(let isOn): settings.adminsOnly = isOn
+            case nil: break
+            }
             wire.settings = settings
         case .annotation(let target, .reaction(let emoji, let isRemoved)):
             wire.reaction.target = target
@@ -109,9 +114,11 @@ extension WireViews {
                 user: try FieldReader.identifier(membership.user, "membership.user"),
                 change: change, role: Role(membership.role) ?? .member)
         case .settings(let settings):
-            return .settings(
-                title: settings.hasTitle ? settings.title : nil,
-                isHistoryOpen: settings.hasOpenHistory ? settings.openHistory : nil)
+            var rule: GroupRule?
+            if settings.hasOpenHistory { rule = .openHistory(settings.openHistory) }
+            if settings.hasOpen { rule = .open(settings.open) }
+            if settings.hasAdminsOnly { rule = .adminsOnly(settings.adminsOnly) }
+            return .settings(title: settings.hasTitle ? settings.title : nil, rule: rule)
         }
     }
 

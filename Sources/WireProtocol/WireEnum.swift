@@ -31,3 +31,11 @@ extension MembershipChange: WireEnum {
 extension PresenceState: WireEnum {
     typealias Wire = WirePresenceState.Value
 }
+
+extension Circle: WireEnum {
+    typealias Wire = WireCircle.Value
+}
+
+extension FriendState: WireEnum {
+    typealias Wire = WireFriendState.Value
+}

@@ -4,11 +4,13 @@ internal import ChatModel
 enum WireViews {
     /// What changed in a conversation.
     static func changed(_ wire: WireChanged) throws(ServiceError) -> ChangedView {
-        ChangedView(
+        var view = ChangedView(
             conversation: try FieldReader.identifier(wire.conversation, "conversation"),
             head: wire.head, m: wire.m, floor: wire.floor, unread: wire.unread,
             delivered: wire.delivered, read: wire.read, marks: try wire.marks.map(mark),
             last: wire.hasLast ? try entry(wire.last) : nil, hasLeft: wire.left)
+        view.own = wire.hasMine ? wire.mine.settings : nil
+        return view
     }
 
     /// A whole conversation.
@@ -16,7 +18,7 @@ enum WireViews {
         guard let kind = ConversationKind(wire.kind) else {
             throw FieldReader.refusal("kind", "is not known")
         }
-        return ConversationView(
+        var view = ConversationView(
             kind: kind, title: wire.title, memberCount: wire.memberCount,
             members: try wire.members.map(member), role: Role(wire.role) ?? .member,
             state: ChangedView(
@@ -25,6 +27,9 @@ enum WireViews {
                 read: wire.read, marks: try wire.marks.map(mark),
                 last: wire.hasLast ? try entry(wire.last) : nil, hasLeft: wire.left),
             lastAtMs: wire.lastAtMs, isHistoryOpen: wire.openHistory, pins: wire.pins)
+        (view.isOpen, view.isAdminsOnly) = (wire.open, wire.adminsOnly)
+        view.state.own = wire.hasMine ? wire.mine.settings : nil
+        return view
     }
 
     /// A page.
@@ -65,9 +70,11 @@ enum WireViews {
 
     /// A user.
     static func user(_ wire: WireUser) throws(ServiceError) -> UserView {
-        UserView(
+        var view = UserView(
             id: try FieldReader.identifier(wire.id, "id"), username: wire.username,
             displayName: wire.displayName, avatar: wire.avatar)
+        (view.isGuest, view.isDeleted) = (wire.guest, wire.deleted)
+        return view
     }
 
     /// A user's presence.

@@ -18,6 +18,7 @@ struct WireWriter {
         wire.marks = view.marks.map(mark)
         if let last = view.last { wire.last = entry(last) }
         wire.left = view.hasLeft
+        if let own = view.own { wire.mine = WireMine(own, in: view.conversation) }
         return wire
     }
 
@@ -42,6 +43,9 @@ struct WireWriter {
         wire.left = view.state.hasLeft
         wire.openHistory = view.isHistoryOpen
         wire.pins = view.pins
+        wire.open = view.isOpen
+        wire.adminsOnly = view.isAdminsOnly
+        if let own = view.state.own { wire.mine = WireMine(own, in: view.state.conversation) }
         return wire
     }
 
@@ -106,6 +110,8 @@ struct WireWriter {
         wire.username = view.username
         wire.displayName = view.displayName
         wire.avatar = view.avatar
+        wire.guest = view.isGuest
+        wire.deleted = view.isDeleted
         if let picture = BlobID(view.avatar) {
             wire.avatarURL = links.url(for: picture, in: .profile(view.id))
         }

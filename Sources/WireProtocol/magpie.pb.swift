@@ -289,6 +289,111 @@ nonisolated struct WireLastSeenVisibility: Sendable {
   init() {}
 }
 
+nonisolated struct WireCircle: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  nonisolated enum Value: SwiftProtobuf.Enum, Swift.CaseIterable {
+    typealias RawValue = Int
+    case unspecified // = 0
+    case everyone // = 1
+    case friends // = 2
+    case nobody // = 3
+    case UNRECOGNIZED(Int)
+
+    init() {
+      self = .unspecified
+    }
+
+    init?(rawValue: Int) {
+      switch rawValue {
+      case 0: self = .unspecified
+      case 1: self = .everyone
+      case 2: self = .friends
+      case 3: self = .nobody
+      default: self = .UNRECOGNIZED(rawValue)
+      }
+    }
+
+    var rawValue: Int {
+      switch self {
+      case .unspecified: return 0
+      case .everyone: return 1
+      case .friends: return 2
+      case .nobody: return 3
+      case .UNRECOGNIZED(let i): return i
+      }
+    }
+
+    // The compiler won't synthesize support with the UNRECOGNIZED case.
+    static let allCases: [WireCircle.Value] = [
+      .unspecified,
+      .everyone,
+      .friends,
+      .nobody,
+    ]
+
+  }
+
+  init() {}
+}
+
+/// Of the other person: asked by the reader, or asking the reader.
+nonisolated struct WireFriendState: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  nonisolated enum Value: SwiftProtobuf.Enum, Swift.CaseIterable {
+    typealias RawValue = Int
+    case unspecified // = 0
+    case asked // = 1
+    case asking // = 2
+    case friends // = 3
+    case UNRECOGNIZED(Int)
+
+    init() {
+      self = .unspecified
+    }
+
+    init?(rawValue: Int) {
+      switch rawValue {
+      case 0: self = .unspecified
+      case 1: self = .asked
+      case 2: self = .asking
+      case 3: self = .friends
+      default: self = .UNRECOGNIZED(rawValue)
+      }
+    }
+
+    var rawValue: Int {
+      switch self {
+      case .unspecified: return 0
+      case .asked: return 1
+      case .asking: return 2
+      case .friends: return 3
+      case .UNRECOGNIZED(let i): return i
+      }
+    }
+
+    // The compiler won't synthesize support with the UNRECOGNIZED case.
+    static let allCases: [WireFriendState.Value] = [
+      .unspecified,
+      .asked,
+      .asking,
+      .friends,
+    ]
+
+  }
+
+  init() {}
+}
+
 /// One entry of a conversation.
 nonisolated struct WireEntry: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
@@ -592,12 +697,32 @@ nonisolated struct WireSettingsEntry: Sendable {
   /// Clears the value of `openHistory`. Subsequent reads from it will return its default value.
   mutating func clearOpenHistory() {self._openHistory = nil}
 
+  var `open`: Bool {
+    get {_open ?? false}
+    set {_open = newValue}
+  }
+  /// Returns true if ``open`` has been explicitly set.
+  var hasOpen: Bool {self._open != nil}
+  /// Clears the value of ``open``. Subsequent reads from it will return its default value.
+  mutating func clearOpen() {self._open = nil}
+
+  var adminsOnly: Bool {
+    get {_adminsOnly ?? false}
+    set {_adminsOnly = newValue}
+  }
+  /// Returns true if `adminsOnly` has been explicitly set.
+  var hasAdminsOnly: Bool {self._adminsOnly != nil}
+  /// Clears the value of `adminsOnly`. Subsequent reads from it will return its default value.
+  mutating func clearAdminsOnly() {self._adminsOnly = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
   fileprivate var _title: String? = nil
   fileprivate var _openHistory: Bool? = nil
+  fileprivate var _open: Bool? = nil
+  fileprivate var _adminsOnly: Bool? = nil
 }
 
 /// A blob in a message. In a send only `blob` and `name` count.
@@ -659,9 +784,25 @@ nonisolated struct WireUser: Sendable {
   /// Lets its holder load the picture for an hour at least, as long as it is this user's.
   var avatarURL: String = String()
 
+  var guest: Bool = false
+
+  var deleted: Bool = false
+
+  /// Only in the answer to a new password.
+  var signedOutDevices: UInt32 {
+    get {_signedOutDevices ?? 0}
+    set {_signedOutDevices = newValue}
+  }
+  /// Returns true if `signedOutDevices` has been explicitly set.
+  var hasSignedOutDevices: Bool {self._signedOutDevices != nil}
+  /// Clears the value of `signedOutDevices`. Subsequent reads from it will return its default value.
+  mutating func clearSignedOutDevices() {self._signedOutDevices = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
+
+  fileprivate var _signedOutDevices: UInt32? = nil
 }
 
 nonisolated struct WireDevice: Sendable {
@@ -739,91 +880,186 @@ nonisolated struct WireMark: Sendable {
 }
 
 /// What changed in a conversation, as its member sees it now.
-nonisolated struct WireChanged: Sendable {
+nonisolated struct WireChanged: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var conversation: String {
+    get {_storage._conversation}
+    set {_uniqueStorage()._conversation = newValue}
+  }
+
+  var head: UInt64 {
+    get {_storage._head ?? 0}
+    set {_uniqueStorage()._head = newValue}
+  }
+  /// Returns true if `head` has been explicitly set.
+  var hasHead: Bool {_storage._head != nil}
+  /// Clears the value of `head`. Subsequent reads from it will return its default value.
+  mutating func clearHead() {_uniqueStorage()._head = nil}
+
+  var m: UInt64 {
+    get {_storage._m ?? 0}
+    set {_uniqueStorage()._m = newValue}
+  }
+  /// Returns true if `m` has been explicitly set.
+  var hasM: Bool {_storage._m != nil}
+  /// Clears the value of `m`. Subsequent reads from it will return its default value.
+  mutating func clearM() {_uniqueStorage()._m = nil}
+
+  var floor: UInt64 {
+    get {_storage._floor ?? 0}
+    set {_uniqueStorage()._floor = newValue}
+  }
+  /// Returns true if `floor` has been explicitly set.
+  var hasFloor: Bool {_storage._floor != nil}
+  /// Clears the value of `floor`. Subsequent reads from it will return its default value.
+  mutating func clearFloor() {_uniqueStorage()._floor = nil}
+
+  var unread: UInt64 {
+    get {_storage._unread ?? 0}
+    set {_uniqueStorage()._unread = newValue}
+  }
+  /// Returns true if `unread` has been explicitly set.
+  var hasUnread: Bool {_storage._unread != nil}
+  /// Clears the value of `unread`. Subsequent reads from it will return its default value.
+  mutating func clearUnread() {_uniqueStorage()._unread = nil}
+
+  var delivered: UInt64 {
+    get {_storage._delivered ?? 0}
+    set {_uniqueStorage()._delivered = newValue}
+  }
+  /// Returns true if `delivered` has been explicitly set.
+  var hasDelivered: Bool {_storage._delivered != nil}
+  /// Clears the value of `delivered`. Subsequent reads from it will return its default value.
+  mutating func clearDelivered() {_uniqueStorage()._delivered = nil}
+
+  var read: UInt64 {
+    get {_storage._read ?? 0}
+    set {_uniqueStorage()._read = newValue}
+  }
+  /// Returns true if `read` has been explicitly set.
+  var hasRead: Bool {_storage._read != nil}
+  /// Clears the value of `read`. Subsequent reads from it will return its default value.
+  mutating func clearRead() {_uniqueStorage()._read = nil}
+
+  var marks: [WireMark] {
+    get {_storage._marks}
+    set {_uniqueStorage()._marks = newValue}
+  }
+
+  var last: WireEntry {
+    get {_storage._last ?? WireEntry()}
+    set {_uniqueStorage()._last = newValue}
+  }
+  /// Returns true if `last` has been explicitly set.
+  var hasLast: Bool {_storage._last != nil}
+  /// Clears the value of `last`. Subsequent reads from it will return its default value.
+  mutating func clearLast() {_uniqueStorage()._last = nil}
+
+  var left: Bool {
+    get {_storage._left}
+    set {_uniqueStorage()._left = newValue}
+  }
+
+  var mine: WireMine {
+    get {_storage._mine ?? WireMine()}
+    set {_uniqueStorage()._mine = newValue}
+  }
+  /// Returns true if `mine` has been explicitly set.
+  var hasMine: Bool {_storage._mine != nil}
+  /// Clears the value of `mine`. Subsequent reads from it will return its default value.
+  mutating func clearMine() {_uniqueStorage()._mine = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// A user's own settings of a conversation. As the body of a PATCH, absent keeps.
+nonisolated struct WireMine: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   var conversation: String = String()
 
-  var head: UInt64 {
-    get {_head ?? 0}
-    set {_head = newValue}
+  var revision: UInt64 = 0
+
+  var mutedUntilMs: UInt64 {
+    get {_mutedUntilMs ?? 0}
+    set {_mutedUntilMs = newValue}
   }
-  /// Returns true if `head` has been explicitly set.
-  var hasHead: Bool {self._head != nil}
-  /// Clears the value of `head`. Subsequent reads from it will return its default value.
-  mutating func clearHead() {self._head = nil}
+  /// Returns true if `mutedUntilMs` has been explicitly set.
+  var hasMutedUntilMs: Bool {self._mutedUntilMs != nil}
+  /// Clears the value of `mutedUntilMs`. Subsequent reads from it will return its default value.
+  mutating func clearMutedUntilMs() {self._mutedUntilMs = nil}
 
-  var m: UInt64 {
-    get {_m ?? 0}
-    set {_m = newValue}
+  var pinned: Bool {
+    get {_pinned ?? false}
+    set {_pinned = newValue}
   }
-  /// Returns true if `m` has been explicitly set.
-  var hasM: Bool {self._m != nil}
-  /// Clears the value of `m`. Subsequent reads from it will return its default value.
-  mutating func clearM() {self._m = nil}
+  /// Returns true if `pinned` has been explicitly set.
+  var hasPinned: Bool {self._pinned != nil}
+  /// Clears the value of `pinned`. Subsequent reads from it will return its default value.
+  mutating func clearPinned() {self._pinned = nil}
 
-  var floor: UInt64 {
-    get {_floor ?? 0}
-    set {_floor = newValue}
+  var archived: Bool {
+    get {_archived ?? false}
+    set {_archived = newValue}
   }
-  /// Returns true if `floor` has been explicitly set.
-  var hasFloor: Bool {self._floor != nil}
-  /// Clears the value of `floor`. Subsequent reads from it will return its default value.
-  mutating func clearFloor() {self._floor = nil}
+  /// Returns true if `archived` has been explicitly set.
+  var hasArchived: Bool {self._archived != nil}
+  /// Clears the value of `archived`. Subsequent reads from it will return its default value.
+  mutating func clearArchived() {self._archived = nil}
 
-  var unread: UInt64 {
-    get {_unread ?? 0}
-    set {_unread = newValue}
+  var markedUnread: Bool {
+    get {_markedUnread ?? false}
+    set {_markedUnread = newValue}
   }
-  /// Returns true if `unread` has been explicitly set.
-  var hasUnread: Bool {self._unread != nil}
-  /// Clears the value of `unread`. Subsequent reads from it will return its default value.
-  mutating func clearUnread() {self._unread = nil}
+  /// Returns true if `markedUnread` has been explicitly set.
+  var hasMarkedUnread: Bool {self._markedUnread != nil}
+  /// Clears the value of `markedUnread`. Subsequent reads from it will return its default value.
+  mutating func clearMarkedUnread() {self._markedUnread = nil}
 
-  var delivered: UInt64 {
-    get {_delivered ?? 0}
-    set {_delivered = newValue}
+  var draft: String {
+    get {_draft ?? String()}
+    set {_draft = newValue}
   }
-  /// Returns true if `delivered` has been explicitly set.
-  var hasDelivered: Bool {self._delivered != nil}
-  /// Clears the value of `delivered`. Subsequent reads from it will return its default value.
-  mutating func clearDelivered() {self._delivered = nil}
-
-  var read: UInt64 {
-    get {_read ?? 0}
-    set {_read = newValue}
-  }
-  /// Returns true if `read` has been explicitly set.
-  var hasRead: Bool {self._read != nil}
-  /// Clears the value of `read`. Subsequent reads from it will return its default value.
-  mutating func clearRead() {self._read = nil}
-
-  var marks: [WireMark] = []
-
-  var last: WireEntry {
-    get {_last ?? WireEntry()}
-    set {_last = newValue}
-  }
-  /// Returns true if `last` has been explicitly set.
-  var hasLast: Bool {self._last != nil}
-  /// Clears the value of `last`. Subsequent reads from it will return its default value.
-  mutating func clearLast() {self._last = nil}
-
-  var left: Bool = false
+  /// Returns true if `draft` has been explicitly set.
+  var hasDraft: Bool {self._draft != nil}
+  /// Clears the value of `draft`. Subsequent reads from it will return its default value.
+  mutating func clearDraft() {self._draft = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _head: UInt64? = nil
-  fileprivate var _m: UInt64? = nil
-  fileprivate var _floor: UInt64? = nil
-  fileprivate var _unread: UInt64? = nil
-  fileprivate var _delivered: UInt64? = nil
-  fileprivate var _read: UInt64? = nil
-  fileprivate var _last: WireEntry? = nil
+  fileprivate var _mutedUntilMs: UInt64? = nil
+  fileprivate var _pinned: Bool? = nil
+  fileprivate var _archived: Bool? = nil
+  fileprivate var _markedUnread: Bool? = nil
+  fileprivate var _draft: String? = nil
+}
+
+nonisolated struct WireRelation: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var user: String = String()
+
+  var state: WireFriendState.Value = .unspecified
+
+  /// The reader blocks them.
+  var blocked: Bool = false
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
 }
 
 nonisolated struct WireConversation: @unchecked Sendable {
@@ -962,6 +1198,27 @@ nonisolated struct WireConversation: @unchecked Sendable {
     get {_storage._pins}
     set {_uniqueStorage()._pins = newValue}
   }
+
+  /// Everyone but guests can find, read and join it.
+  var `open`: Bool {
+    get {_storage._open}
+    set {_uniqueStorage()._open = newValue}
+  }
+
+  /// Only admins and owners write.
+  var adminsOnly: Bool {
+    get {_storage._adminsOnly}
+    set {_uniqueStorage()._adminsOnly = newValue}
+  }
+
+  var mine: WireMine {
+    get {_storage._mine ?? WireMine()}
+    set {_uniqueStorage()._mine = newValue}
+  }
+  /// Returns true if `mine` has been explicitly set.
+  var hasMine: Bool {_storage._mine != nil}
+  /// Clears the value of `mine`. Subsequent reads from it will return its default value.
+  mutating func clearMine() {_uniqueStorage()._mine = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1992,6 +2249,22 @@ nonisolated struct WireServerFrame: Sendable {
     set {body = .user(newValue)}
   }
 
+  var mine: WireMine {
+    get {
+      if case .mine(let v)? = body {return v}
+      return WireMine()
+    }
+    set {body = .mine(newValue)}
+  }
+
+  var relation: WireRelation {
+    get {
+      if case .relation(let v)? = body {return v}
+      return WireRelation()
+    }
+    set {body = .relation(newValue)}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Body: Equatable, Sendable {
@@ -2012,6 +2285,8 @@ nonisolated struct WireServerFrame: Sendable {
     case closing(WireClosing)
     /// Somebody who shares a conversation with the receiver has another name or picture.
     case user(WireUser)
+    case mine(WireMine)
+    case relation(WireRelation)
 
   }
 
@@ -2534,6 +2809,24 @@ nonisolated struct WireProfilePatch: Sendable {
   /// Clears the value of `lastSeenVisibility`. Subsequent reads from it will return its default value.
   mutating func clearLastSeenVisibility() {self._lastSeenVisibility = nil}
 
+  var whoMayWrite: WireCircle.Value {
+    get {_whoMayWrite ?? .unspecified}
+    set {_whoMayWrite = newValue}
+  }
+  /// Returns true if `whoMayWrite` has been explicitly set.
+  var hasWhoMayWrite: Bool {self._whoMayWrite != nil}
+  /// Clears the value of `whoMayWrite`. Subsequent reads from it will return its default value.
+  mutating func clearWhoMayWrite() {self._whoMayWrite = nil}
+
+  var whoMayAdd: WireCircle.Value {
+    get {_whoMayAdd ?? .unspecified}
+    set {_whoMayAdd = newValue}
+  }
+  /// Returns true if `whoMayAdd` has been explicitly set.
+  var hasWhoMayAdd: Bool {self._whoMayAdd != nil}
+  /// Clears the value of `whoMayAdd`. Subsequent reads from it will return its default value.
+  mutating func clearWhoMayAdd() {self._whoMayAdd = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -2543,6 +2836,8 @@ nonisolated struct WireProfilePatch: Sendable {
   fileprivate var _password: String? = nil
   fileprivate var _currentPassword: String? = nil
   fileprivate var _lastSeenVisibility: WireLastSeenVisibility.Value? = nil
+  fileprivate var _whoMayWrite: WireCircle.Value? = nil
+  fileprivate var _whoMayAdd: WireCircle.Value? = nil
 }
 
 nonisolated struct WireDevices: Sendable {
@@ -2564,9 +2859,20 @@ nonisolated struct WireUsers: Sendable {
 
   var users: [WireUser] = []
 
+  var cursor: String {
+    get {_cursor ?? String()}
+    set {_cursor = newValue}
+  }
+  /// Returns true if `cursor` has been explicitly set.
+  var hasCursor: Bool {self._cursor != nil}
+  /// Clears the value of `cursor`. Subsequent reads from it will return its default value.
+  mutating func clearCursor() {self._cursor = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
+
+  fileprivate var _cursor: String? = nil
 }
 
 nonisolated struct WireNewConversation: Sendable {
@@ -2628,12 +2934,32 @@ nonisolated struct WireConversationPatch: Sendable {
   /// Clears the value of `openHistory`. Subsequent reads from it will return its default value.
   mutating func clearOpenHistory() {self._openHistory = nil}
 
+  var `open`: Bool {
+    get {_open ?? false}
+    set {_open = newValue}
+  }
+  /// Returns true if ``open`` has been explicitly set.
+  var hasOpen: Bool {self._open != nil}
+  /// Clears the value of ``open``. Subsequent reads from it will return its default value.
+  mutating func clearOpen() {self._open = nil}
+
+  var adminsOnly: Bool {
+    get {_adminsOnly ?? false}
+    set {_adminsOnly = newValue}
+  }
+  /// Returns true if `adminsOnly` has been explicitly set.
+  var hasAdminsOnly: Bool {self._adminsOnly != nil}
+  /// Clears the value of `adminsOnly`. Subsequent reads from it will return its default value.
+  mutating func clearAdminsOnly() {self._adminsOnly = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
   fileprivate var _title: String? = nil
   fileprivate var _openHistory: Bool? = nil
+  fileprivate var _open: Bool? = nil
+  fileprivate var _adminsOnly: Bool? = nil
 }
 
 nonisolated struct WireConversations: Sendable {
@@ -2792,6 +3118,494 @@ nonisolated struct WireProblem: Sendable {
   fileprivate var _retryAfterMs: UInt64? = nil
 }
 
+nonisolated struct WireRegistration: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var `open`: Bool {
+    get {_open ?? false}
+    set {_open = newValue}
+  }
+  /// Returns true if ``open`` has been explicitly set.
+  var hasOpen: Bool {self._open != nil}
+  /// Clears the value of ``open``. Subsequent reads from it will return its default value.
+  mutating func clearOpen() {self._open = nil}
+
+  var mode: String = String()
+
+  var provider: String {
+    get {_provider ?? String()}
+    set {_provider = newValue}
+  }
+  /// Returns true if `provider` has been explicitly set.
+  var hasProvider: Bool {self._provider != nil}
+  /// Clears the value of `provider`. Subsequent reads from it will return its default value.
+  mutating func clearProvider() {self._provider = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _open: Bool? = nil
+  fileprivate var _provider: String? = nil
+}
+
+nonisolated struct WireAccount: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var user: WireUser {
+    get {_storage._user ?? WireUser()}
+    set {_uniqueStorage()._user = newValue}
+  }
+  /// Returns true if `user` has been explicitly set.
+  var hasUser: Bool {_storage._user != nil}
+  /// Clears the value of `user`. Subsequent reads from it will return its default value.
+  mutating func clearUser() {_uniqueStorage()._user = nil}
+
+  var disabled: Bool {
+    get {_storage._disabled ?? false}
+    set {_uniqueStorage()._disabled = newValue}
+  }
+  /// Returns true if `disabled` has been explicitly set.
+  var hasDisabled: Bool {_storage._disabled != nil}
+  /// Clears the value of `disabled`. Subsequent reads from it will return its default value.
+  mutating func clearDisabled() {_uniqueStorage()._disabled = nil}
+
+  var `operator`: Bool {
+    get {_storage._operator ?? false}
+    set {_uniqueStorage()._operator = newValue}
+  }
+  /// Returns true if ``operator`` has been explicitly set.
+  var hasOperator: Bool {_storage._operator != nil}
+  /// Clears the value of ``operator``. Subsequent reads from it will return its default value.
+  mutating func clearOperator() {_uniqueStorage()._operator = nil}
+
+  var provider: Bool {
+    get {_storage._provider ?? false}
+    set {_uniqueStorage()._provider = newValue}
+  }
+  /// Returns true if `provider` has been explicitly set.
+  var hasProvider: Bool {_storage._provider != nil}
+  /// Clears the value of `provider`. Subsequent reads from it will return its default value.
+  mutating func clearProvider() {_uniqueStorage()._provider = nil}
+
+  var mayInvite: Bool {
+    get {_storage._mayInvite ?? false}
+    set {_uniqueStorage()._mayInvite = newValue}
+  }
+  /// Returns true if `mayInvite` has been explicitly set.
+  var hasMayInvite: Bool {_storage._mayInvite != nil}
+  /// Clears the value of `mayInvite`. Subsequent reads from it will return its default value.
+  mutating func clearMayInvite() {_uniqueStorage()._mayInvite = nil}
+
+  var guestUntilMs: UInt64 {
+    get {_storage._guestUntilMs ?? 0}
+    set {_uniqueStorage()._guestUntilMs = newValue}
+  }
+  /// Returns true if `guestUntilMs` has been explicitly set.
+  var hasGuestUntilMs: Bool {_storage._guestUntilMs != nil}
+  /// Clears the value of `guestUntilMs`. Subsequent reads from it will return its default value.
+  mutating func clearGuestUntilMs() {_uniqueStorage()._guestUntilMs = nil}
+
+  var lastSeenVisibility: WireLastSeenVisibility.Value {
+    get {_storage._lastSeenVisibility}
+    set {_uniqueStorage()._lastSeenVisibility = newValue}
+  }
+
+  var whoMayWrite: WireCircle.Value {
+    get {_storage._whoMayWrite}
+    set {_uniqueStorage()._whoMayWrite = newValue}
+  }
+
+  var whoMayAdd: WireCircle.Value {
+    get {_storage._whoMayAdd}
+    set {_uniqueStorage()._whoMayAdd = newValue}
+  }
+
+  var devices: UInt32 {
+    get {_storage._devices ?? 0}
+    set {_uniqueStorage()._devices = newValue}
+  }
+  /// Returns true if `devices` has been explicitly set.
+  var hasDevices: Bool {_storage._devices != nil}
+  /// Clears the value of `devices`. Subsequent reads from it will return its default value.
+  mutating func clearDevices() {_uniqueStorage()._devices = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+nonisolated struct WireAccounts: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var accounts: [WireAccount] = []
+
+  var cursor: String {
+    get {_cursor ?? String()}
+    set {_cursor = newValue}
+  }
+  /// Returns true if `cursor` has been explicitly set.
+  var hasCursor: Bool {self._cursor != nil}
+  /// Clears the value of `cursor`. Subsequent reads from it will return its default value.
+  mutating func clearCursor() {self._cursor = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _cursor: String? = nil
+}
+
+nonisolated struct WireAccountDeletion: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var password: String = String()
+
+  var eraseMessages: Bool = false
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WireFriends: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var friends: [WireRelation] = []
+
+  var cursor: String {
+    get {_cursor ?? String()}
+    set {_cursor = newValue}
+  }
+  /// Returns true if `cursor` has been explicitly set.
+  var hasCursor: Bool {self._cursor != nil}
+  /// Clears the value of `cursor`. Subsequent reads from it will return its default value.
+  mutating func clearCursor() {self._cursor = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _cursor: String? = nil
+}
+
+nonisolated struct WireInvite: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var code: String = String()
+
+  var url: String = String()
+
+  var by: WireUser {
+    get {_by ?? WireUser()}
+    set {_by = newValue}
+  }
+  /// Returns true if `by` has been explicitly set.
+  var hasBy: Bool {self._by != nil}
+  /// Clears the value of `by`. Subsequent reads from it will return its default value.
+  mutating func clearBy() {self._by = nil}
+
+  var conversation: String = String()
+
+  var title: String = String()
+
+  var uses: UInt32 {
+    get {_uses ?? 0}
+    set {_uses = newValue}
+  }
+  /// Returns true if `uses` has been explicitly set.
+  var hasUses: Bool {self._uses != nil}
+  /// Clears the value of `uses`. Subsequent reads from it will return its default value.
+  mutating func clearUses() {self._uses = nil}
+
+  var used: UInt32 {
+    get {_used ?? 0}
+    set {_used = newValue}
+  }
+  /// Returns true if `used` has been explicitly set.
+  var hasUsed: Bool {self._used != nil}
+  /// Clears the value of `used`. Subsequent reads from it will return its default value.
+  mutating func clearUsed() {self._used = nil}
+
+  var expiresMs: UInt64 {
+    get {_expiresMs ?? 0}
+    set {_expiresMs = newValue}
+  }
+  /// Returns true if `expiresMs` has been explicitly set.
+  var hasExpiresMs: Bool {self._expiresMs != nil}
+  /// Clears the value of `expiresMs`. Subsequent reads from it will return its default value.
+  mutating func clearExpiresMs() {self._expiresMs = nil}
+
+  var guestUntilMs: UInt64 {
+    get {_guestUntilMs ?? 0}
+    set {_guestUntilMs = newValue}
+  }
+  /// Returns true if `guestUntilMs` has been explicitly set.
+  var hasGuestUntilMs: Bool {self._guestUntilMs != nil}
+  /// Clears the value of `guestUntilMs`. Subsequent reads from it will return its default value.
+  mutating func clearGuestUntilMs() {self._guestUntilMs = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _by: WireUser? = nil
+  fileprivate var _uses: UInt32? = nil
+  fileprivate var _used: UInt32? = nil
+  fileprivate var _expiresMs: UInt64? = nil
+  fileprivate var _guestUntilMs: UInt64? = nil
+}
+
+nonisolated struct WireInvites: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var invites: [WireInvite] = []
+
+  var cursor: String {
+    get {_cursor ?? String()}
+    set {_cursor = newValue}
+  }
+  /// Returns true if `cursor` has been explicitly set.
+  var hasCursor: Bool {self._cursor != nil}
+  /// Clears the value of `cursor`. Subsequent reads from it will return its default value.
+  mutating func clearCursor() {self._cursor = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _cursor: String? = nil
+}
+
+nonisolated struct WireGroup: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var id: String = String()
+
+  var title: String {
+    get {_title ?? String()}
+    set {_title = newValue}
+  }
+  /// Returns true if `title` has been explicitly set.
+  var hasTitle: Bool {self._title != nil}
+  /// Clears the value of `title`. Subsequent reads from it will return its default value.
+  mutating func clearTitle() {self._title = nil}
+
+  var memberCount: UInt64 = 0
+
+  var joined: Bool = false
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _title: String? = nil
+}
+
+nonisolated struct WireGroups: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var groups: [WireGroup] = []
+
+  var cursor: String {
+    get {_cursor ?? String()}
+    set {_cursor = newValue}
+  }
+  /// Returns true if `cursor` has been explicitly set.
+  var hasCursor: Bool {self._cursor != nil}
+  /// Clears the value of `cursor`. Subsequent reads from it will return its default value.
+  mutating func clearCursor() {self._cursor = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _cursor: String? = nil
+}
+
+nonisolated struct WireNewReport: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var user: String = String()
+
+  var reason: String = String()
+
+  var conversation: String = String()
+
+  var seq: UInt64 = 0
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WireReport: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var id: String {
+    get {_storage._id}
+    set {_uniqueStorage()._id = newValue}
+  }
+
+  var by: WireUser {
+    get {_storage._by ?? WireUser()}
+    set {_uniqueStorage()._by = newValue}
+  }
+  /// Returns true if `by` has been explicitly set.
+  var hasBy: Bool {_storage._by != nil}
+  /// Clears the value of `by`. Subsequent reads from it will return its default value.
+  mutating func clearBy() {_uniqueStorage()._by = nil}
+
+  var user: WireUser {
+    get {_storage._user ?? WireUser()}
+    set {_uniqueStorage()._user = newValue}
+  }
+  /// Returns true if `user` has been explicitly set.
+  var hasUser: Bool {_storage._user != nil}
+  /// Clears the value of `user`. Subsequent reads from it will return its default value.
+  mutating func clearUser() {_uniqueStorage()._user = nil}
+
+  var reason: String {
+    get {_storage._reason ?? String()}
+    set {_uniqueStorage()._reason = newValue}
+  }
+  /// Returns true if `reason` has been explicitly set.
+  var hasReason: Bool {_storage._reason != nil}
+  /// Clears the value of `reason`. Subsequent reads from it will return its default value.
+  mutating func clearReason() {_uniqueStorage()._reason = nil}
+
+  var atMs: UInt64 {
+    get {_storage._atMs}
+    set {_uniqueStorage()._atMs = newValue}
+  }
+
+  var entry: WireEntry {
+    get {_storage._entry ?? WireEntry()}
+    set {_uniqueStorage()._entry = newValue}
+  }
+  /// Returns true if `entry` has been explicitly set.
+  var hasEntry: Bool {_storage._entry != nil}
+  /// Clears the value of `entry`. Subsequent reads from it will return its default value.
+  mutating func clearEntry() {_uniqueStorage()._entry = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+nonisolated struct WireReports: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var reports: [WireReport] = []
+
+  var cursor: String {
+    get {_cursor ?? String()}
+    set {_cursor = newValue}
+  }
+  /// Returns true if `cursor` has been explicitly set.
+  var hasCursor: Bool {self._cursor != nil}
+  /// Clears the value of `cursor`. Subsequent reads from it will return its default value.
+  mutating func clearCursor() {self._cursor = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _cursor: String? = nil
+}
+
+nonisolated struct WireServerSettings: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var membersMayInvite: Bool {
+    get {_membersMayInvite ?? false}
+    set {_membersMayInvite = newValue}
+  }
+  /// Returns true if `membersMayInvite` has been explicitly set.
+  var hasMembersMayInvite: Bool {self._membersMayInvite != nil}
+  /// Clears the value of `membersMayInvite`. Subsequent reads from it will return its default value.
+  mutating func clearMembersMayInvite() {self._membersMayInvite = nil}
+
+  var defaultGroups: [WireGroup] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _membersMayInvite: Bool? = nil
+}
+
+nonisolated struct WireServerSettingsPatch: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var membersMayInvite: Bool {
+    get {_membersMayInvite ?? false}
+    set {_membersMayInvite = newValue}
+  }
+  /// Returns true if `membersMayInvite` has been explicitly set.
+  var hasMembersMayInvite: Bool {self._membersMayInvite != nil}
+  /// Clears the value of `membersMayInvite`. Subsequent reads from it will return its default value.
+  mutating func clearMembersMayInvite() {self._membersMayInvite = nil}
+
+  var addGroup: String {
+    get {_addGroup ?? String()}
+    set {_addGroup = newValue}
+  }
+  /// Returns true if `addGroup` has been explicitly set.
+  var hasAddGroup: Bool {self._addGroup != nil}
+  /// Clears the value of `addGroup`. Subsequent reads from it will return its default value.
+  mutating func clearAddGroup() {self._addGroup = nil}
+
+  var removeGroup: String {
+    get {_removeGroup ?? String()}
+    set {_removeGroup = newValue}
+  }
+  /// Returns true if `removeGroup` has been explicitly set.
+  var hasRemoveGroup: Bool {self._removeGroup != nil}
+  /// Clears the value of `removeGroup`. Subsequent reads from it will return its default value.
+  mutating func clearRemoveGroup() {self._removeGroup = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _membersMayInvite: Bool? = nil
+  fileprivate var _addGroup: String? = nil
+  fileprivate var _removeGroup: String? = nil
+}
+
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "magpie.v1"
@@ -2909,6 +3723,52 @@ nonisolated extension WireLastSeenVisibility: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension WireLastSeenVisibility.Value: SwiftProtobuf._ProtoNameProviding {
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0UNSPECIFIED\0\u{1}CONTACTS\0\u{1}NOBODY\0")
+}
+
+nonisolated extension WireCircle: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".Circle"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    // Load everything into unknown fields
+    while try decoder.nextFieldNumber() != nil {}
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireCircle, rhs: WireCircle) -> Bool {
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireCircle.Value: SwiftProtobuf._ProtoNameProviding {
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0UNSPECIFIED\0\u{1}EVERYONE\0\u{1}FRIENDS\0\u{1}NOBODY\0")
+}
+
+nonisolated extension WireFriendState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".FriendState"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    // Load everything into unknown fields
+    while try decoder.nextFieldNumber() != nil {}
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireFriendState, rhs: WireFriendState) -> Bool {
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireFriendState.Value: SwiftProtobuf._ProtoNameProviding {
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0UNSPECIFIED\0\u{1}ASKED\0\u{1}ASKING\0\u{1}FRIENDS\0")
 }
 
 nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
@@ -3434,7 +4294,7 @@ nonisolated extension WireMembershipEntry: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireSettingsEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".SettingsEntry"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{4}\u{4}open_history\0\u{b}avatar\0\u{b}retention\0\u{b}encryption\0\u{c}\u{2}\u{3}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{4}\u{4}open_history\0\u{1}open\0\u{3}admins_only\0\u{b}avatar\0\u{b}retention\0\u{b}encryption\0\u{c}\u{2}\u{3}")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3444,6 +4304,8 @@ nonisolated extension WireSettingsEntry: SwiftProtobuf.Message, SwiftProtobuf._M
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self._title) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self._openHistory) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self._open) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self._adminsOnly) }()
       default: break
       }
     }
@@ -3460,12 +4322,20 @@ nonisolated extension WireSettingsEntry: SwiftProtobuf.Message, SwiftProtobuf._M
     try { if let v = self._openHistory {
       try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
     } }()
+    try { if let v = self._open {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 6)
+    } }()
+    try { if let v = self._adminsOnly {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 7)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireSettingsEntry, rhs: WireSettingsEntry) -> Bool {
     if lhs._title != rhs._title {return false}
     if lhs._openHistory != rhs._openHistory {return false}
+    if lhs._open != rhs._open {return false}
+    if lhs._adminsOnly != rhs._adminsOnly {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3537,7 +4407,7 @@ nonisolated extension WireMedia: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
 
 nonisolated extension WireUser: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".User"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}username\0\u{3}display_name\0\u{1}avatar\0\u{3}avatar_url\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}username\0\u{3}display_name\0\u{1}avatar\0\u{3}avatar_url\0\u{1}guest\0\u{1}deleted\0\u{3}signed_out_devices\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3550,12 +4420,19 @@ nonisolated extension WireUser: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       case 3: try { try decoder.decodeSingularStringField(value: &self.displayName) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.avatar) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.avatarURL) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.guest) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.deleted) }()
+      case 8: try { try decoder.decodeSingularUInt32Field(value: &self._signedOutDevices) }()
       default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.id.isEmpty {
       try visitor.visitSingularStringField(value: self.id, fieldNumber: 1)
     }
@@ -3571,6 +4448,15 @@ nonisolated extension WireUser: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     if !self.avatarURL.isEmpty {
       try visitor.visitSingularStringField(value: self.avatarURL, fieldNumber: 5)
     }
+    if self.guest != false {
+      try visitor.visitSingularBoolField(value: self.guest, fieldNumber: 6)
+    }
+    if self.deleted != false {
+      try visitor.visitSingularBoolField(value: self.deleted, fieldNumber: 7)
+    }
+    try { if let v = self._signedOutDevices {
+      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 8)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3580,6 +4466,9 @@ nonisolated extension WireUser: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     if lhs.displayName != rhs.displayName {return false}
     if lhs.avatar != rhs.avatar {return false}
     if lhs.avatarURL != rhs.avatarURL {return false}
+    if lhs.guest != rhs.guest {return false}
+    if lhs.deleted != rhs.deleted {return false}
+    if lhs._signedOutDevices != rhs._signedOutDevices {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3715,7 +4604,147 @@ nonisolated extension WireMark: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
 
 nonisolated extension WireChanged: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Changed"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}conversation\0\u{1}head\0\u{1}m\0\u{1}floor\0\u{1}unread\0\u{1}delivered\0\u{1}read\0\u{1}marks\0\u{1}last\0\u{1}left\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}conversation\0\u{1}head\0\u{1}m\0\u{1}floor\0\u{1}unread\0\u{1}delivered\0\u{1}read\0\u{1}marks\0\u{1}last\0\u{1}left\0\u{1}mine\0")
+
+  fileprivate class _StorageClass {
+    var _conversation: String = String()
+    var _head: UInt64? = nil
+    var _m: UInt64? = nil
+    var _floor: UInt64? = nil
+    var _unread: UInt64? = nil
+    var _delivered: UInt64? = nil
+    var _read: UInt64? = nil
+    var _marks: [WireMark] = []
+    var _last: WireEntry? = nil
+    var _left: Bool = false
+    var _mine: WireMine? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _conversation = source._conversation
+      _head = source._head
+      _m = source._m
+      _floor = source._floor
+      _unread = source._unread
+      _delivered = source._delivered
+      _read = source._read
+      _marks = source._marks
+      _last = source._last
+      _left = source._left
+      _mine = source._mine
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._conversation) }()
+        case 2: try { try decoder.decodeSingularUInt64Field(value: &_storage._head) }()
+        case 3: try { try decoder.decodeSingularUInt64Field(value: &_storage._m) }()
+        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._floor) }()
+        case 5: try { try decoder.decodeSingularUInt64Field(value: &_storage._unread) }()
+        case 6: try { try decoder.decodeSingularUInt64Field(value: &_storage._delivered) }()
+        case 7: try { try decoder.decodeSingularUInt64Field(value: &_storage._read) }()
+        case 8: try { try decoder.decodeRepeatedMessageField(value: &_storage._marks) }()
+        case 9: try { try decoder.decodeSingularMessageField(value: &_storage._last) }()
+        case 10: try { try decoder.decodeSingularBoolField(value: &_storage._left) }()
+        case 11: try { try decoder.decodeSingularMessageField(value: &_storage._mine) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._conversation.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._conversation, fieldNumber: 1)
+      }
+      try { if let v = _storage._head {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 2)
+      } }()
+      try { if let v = _storage._m {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 3)
+      } }()
+      try { if let v = _storage._floor {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 4)
+      } }()
+      try { if let v = _storage._unread {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 5)
+      } }()
+      try { if let v = _storage._delivered {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 6)
+      } }()
+      try { if let v = _storage._read {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 7)
+      } }()
+      if !_storage._marks.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._marks, fieldNumber: 8)
+      }
+      try { if let v = _storage._last {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+      } }()
+      if _storage._left != false {
+        try visitor.visitSingularBoolField(value: _storage._left, fieldNumber: 10)
+      }
+      try { if let v = _storage._mine {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+      } }()
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireChanged, rhs: WireChanged) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._conversation != rhs_storage._conversation {return false}
+        if _storage._head != rhs_storage._head {return false}
+        if _storage._m != rhs_storage._m {return false}
+        if _storage._floor != rhs_storage._floor {return false}
+        if _storage._unread != rhs_storage._unread {return false}
+        if _storage._delivered != rhs_storage._delivered {return false}
+        if _storage._read != rhs_storage._read {return false}
+        if _storage._marks != rhs_storage._marks {return false}
+        if _storage._last != rhs_storage._last {return false}
+        if _storage._left != rhs_storage._left {return false}
+        if _storage._mine != rhs_storage._mine {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireMine: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".Mine"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}conversation\0\u{1}revision\0\u{3}muted_until_ms\0\u{1}pinned\0\u{1}archived\0\u{3}marked_unread\0\u{1}draft\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3724,15 +4753,12 @@ nonisolated extension WireChanged: SwiftProtobuf.Message, SwiftProtobuf._Message
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.conversation) }()
-      case 2: try { try decoder.decodeSingularUInt64Field(value: &self._head) }()
-      case 3: try { try decoder.decodeSingularUInt64Field(value: &self._m) }()
-      case 4: try { try decoder.decodeSingularUInt64Field(value: &self._floor) }()
-      case 5: try { try decoder.decodeSingularUInt64Field(value: &self._unread) }()
-      case 6: try { try decoder.decodeSingularUInt64Field(value: &self._delivered) }()
-      case 7: try { try decoder.decodeSingularUInt64Field(value: &self._read) }()
-      case 8: try { try decoder.decodeRepeatedMessageField(value: &self.marks) }()
-      case 9: try { try decoder.decodeSingularMessageField(value: &self._last) }()
-      case 10: try { try decoder.decodeSingularBoolField(value: &self.left) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.revision) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self._mutedUntilMs) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self._pinned) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self._archived) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self._markedUnread) }()
+      case 7: try { try decoder.decodeSingularStringField(value: &self._draft) }()
       default: break
       }
     }
@@ -3746,47 +4772,75 @@ nonisolated extension WireChanged: SwiftProtobuf.Message, SwiftProtobuf._Message
     if !self.conversation.isEmpty {
       try visitor.visitSingularStringField(value: self.conversation, fieldNumber: 1)
     }
-    try { if let v = self._head {
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 2)
-    } }()
-    try { if let v = self._m {
+    if self.revision != 0 {
+      try visitor.visitSingularUInt64Field(value: self.revision, fieldNumber: 2)
+    }
+    try { if let v = self._mutedUntilMs {
       try visitor.visitSingularUInt64Field(value: v, fieldNumber: 3)
     } }()
-    try { if let v = self._floor {
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 4)
+    try { if let v = self._pinned {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 4)
     } }()
-    try { if let v = self._unread {
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 5)
+    try { if let v = self._archived {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
     } }()
-    try { if let v = self._delivered {
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 6)
+    try { if let v = self._markedUnread {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 6)
     } }()
-    try { if let v = self._read {
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 7)
+    try { if let v = self._draft {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 7)
     } }()
-    if !self.marks.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.marks, fieldNumber: 8)
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireMine, rhs: WireMine) -> Bool {
+    if lhs.conversation != rhs.conversation {return false}
+    if lhs.revision != rhs.revision {return false}
+    if lhs._mutedUntilMs != rhs._mutedUntilMs {return false}
+    if lhs._pinned != rhs._pinned {return false}
+    if lhs._archived != rhs._archived {return false}
+    if lhs._markedUnread != rhs._markedUnread {return false}
+    if lhs._draft != rhs._draft {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireRelation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".Relation"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}state\0\u{1}blocked\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.user) }()
+      case 2: try { try decoder.decodeSingularEnumField(value: &self.state) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.blocked) }()
+      default: break
+      }
     }
-    try { if let v = self._last {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
-    } }()
-    if self.left != false {
-      try visitor.visitSingularBoolField(value: self.left, fieldNumber: 10)
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.user.isEmpty {
+      try visitor.visitSingularStringField(value: self.user, fieldNumber: 1)
+    }
+    if self.state != .unspecified {
+      try visitor.visitSingularEnumField(value: self.state, fieldNumber: 2)
+    }
+    if self.blocked != false {
+      try visitor.visitSingularBoolField(value: self.blocked, fieldNumber: 3)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  static func ==(lhs: WireChanged, rhs: WireChanged) -> Bool {
-    if lhs.conversation != rhs.conversation {return false}
-    if lhs._head != rhs._head {return false}
-    if lhs._m != rhs._m {return false}
-    if lhs._floor != rhs._floor {return false}
-    if lhs._unread != rhs._unread {return false}
-    if lhs._delivered != rhs._delivered {return false}
-    if lhs._read != rhs._read {return false}
-    if lhs.marks != rhs.marks {return false}
-    if lhs._last != rhs._last {return false}
-    if lhs.left != rhs.left {return false}
+  static func ==(lhs: WireRelation, rhs: WireRelation) -> Bool {
+    if lhs.user != rhs.user {return false}
+    if lhs.state != rhs.state {return false}
+    if lhs.blocked != rhs.blocked {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3794,7 +4848,7 @@ nonisolated extension WireChanged: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Conversation"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}kind\0\u{1}title\0\u{4}\u{2}member_count\0\u{1}members\0\u{1}role\0\u{1}head\0\u{1}m\0\u{1}floor\0\u{1}unread\0\u{1}delivered\0\u{1}read\0\u{1}marks\0\u{1}last\0\u{3}last_at_ms\0\u{2}\u{3}left\0\u{3}open_history\0\u{1}pins\0\u{b}avatar\0\u{b}retention\0\u{b}encryption\0\u{c}\u{4}\u{1}\u{c}\u{11}\u{1}\u{c}\u{12}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}kind\0\u{1}title\0\u{4}\u{2}member_count\0\u{1}members\0\u{1}role\0\u{1}head\0\u{1}m\0\u{1}floor\0\u{1}unread\0\u{1}delivered\0\u{1}read\0\u{1}marks\0\u{1}last\0\u{3}last_at_ms\0\u{2}\u{3}left\0\u{3}open_history\0\u{1}pins\0\u{1}open\0\u{3}admins_only\0\u{1}mine\0\u{b}avatar\0\u{b}retention\0\u{b}encryption\0\u{c}\u{4}\u{1}\u{c}\u{11}\u{1}\u{c}\u{12}\u{1}")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -3815,6 +4869,9 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _left: Bool = false
     var _openHistory: Bool = false
     var _pins: [UInt64] = []
+    var _open: Bool = false
+    var _adminsOnly: Bool = false
+    var _mine: WireMine? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -3843,6 +4900,9 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
       _left = source._left
       _openHistory = source._openHistory
       _pins = source._pins
+      _open = source._open
+      _adminsOnly = source._adminsOnly
+      _mine = source._mine
     }
   }
 
@@ -3879,6 +4939,9 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 19: try { try decoder.decodeSingularBoolField(value: &_storage._left) }()
         case 20: try { try decoder.decodeSingularBoolField(value: &_storage._openHistory) }()
         case 21: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._pins) }()
+        case 22: try { try decoder.decodeSingularBoolField(value: &_storage._open) }()
+        case 23: try { try decoder.decodeSingularBoolField(value: &_storage._adminsOnly) }()
+        case 24: try { try decoder.decodeSingularMessageField(value: &_storage._mine) }()
         default: break
         }
       }
@@ -3945,6 +5008,15 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
       if !_storage._pins.isEmpty {
         try visitor.visitPackedUInt64Field(value: _storage._pins, fieldNumber: 21)
       }
+      if _storage._open != false {
+        try visitor.visitSingularBoolField(value: _storage._open, fieldNumber: 22)
+      }
+      if _storage._adminsOnly != false {
+        try visitor.visitSingularBoolField(value: _storage._adminsOnly, fieldNumber: 23)
+      }
+      try { if let v = _storage._mine {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 24)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -3972,6 +5044,9 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._left != rhs_storage._left {return false}
         if _storage._openHistory != rhs_storage._openHistory {return false}
         if _storage._pins != rhs_storage._pins {return false}
+        if _storage._open != rhs_storage._open {return false}
+        if _storage._adminsOnly != rhs_storage._adminsOnly {return false}
+        if _storage._mine != rhs_storage._mine {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -5400,7 +6475,7 @@ nonisolated extension WirePing: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
 
 nonisolated extension WireServerFrame: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ServerFrame"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}hello\0\u{1}ready\0\u{1}changed\0\u{1}sent\0\u{1}entry\0\u{1}gap\0\u{1}mark\0\u{1}typing\0\u{1}presence\0\u{1}page\0\u{1}results\0\u{1}pong\0\u{1}done\0\u{1}error\0\u{1}closing\0\u{1}user\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}hello\0\u{1}ready\0\u{1}changed\0\u{1}sent\0\u{1}entry\0\u{1}gap\0\u{1}mark\0\u{1}typing\0\u{1}presence\0\u{1}page\0\u{1}results\0\u{1}pong\0\u{1}done\0\u{1}error\0\u{1}closing\0\u{1}user\0\u{1}mine\0\u{1}relation\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -5617,6 +6692,32 @@ nonisolated extension WireServerFrame: SwiftProtobuf.Message, SwiftProtobuf._Mes
           self.body = .user(v)
         }
       }()
+      case 18: try {
+        var v: WireMine?
+        var hadOneofValue = false
+        if let current = self.body {
+          hadOneofValue = true
+          if case .mine(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.body = .mine(v)
+        }
+      }()
+      case 19: try {
+        var v: WireRelation?
+        var hadOneofValue = false
+        if let current = self.body {
+          hadOneofValue = true
+          if case .relation(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.body = .relation(v)
+        }
+      }()
       default: break
       }
     }
@@ -5694,6 +6795,14 @@ nonisolated extension WireServerFrame: SwiftProtobuf.Message, SwiftProtobuf._Mes
     case .user?: try {
       guard case .user(let v)? = self.body else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
+    }()
+    case .mine?: try {
+      guard case .mine(let v)? = self.body else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 18)
+    }()
+    case .relation?: try {
+      guard case .relation(let v)? = self.body else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 19)
     }()
     case nil: break
     }
@@ -6441,7 +7550,7 @@ nonisolated extension WireMe: SwiftProtobuf.Message, SwiftProtobuf._MessageImple
 
 nonisolated extension WireProfilePatch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ProfilePatch"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}display_name\0\u{1}avatar\0\u{1}password\0\u{3}current_password\0\u{3}last_seen_visibility\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}display_name\0\u{1}avatar\0\u{1}password\0\u{3}current_password\0\u{3}last_seen_visibility\0\u{3}who_may_write\0\u{3}who_may_add\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -6454,6 +7563,8 @@ nonisolated extension WireProfilePatch: SwiftProtobuf.Message, SwiftProtobuf._Me
       case 3: try { try decoder.decodeSingularStringField(value: &self._password) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self._currentPassword) }()
       case 5: try { try decoder.decodeSingularEnumField(value: &self._lastSeenVisibility) }()
+      case 6: try { try decoder.decodeSingularEnumField(value: &self._whoMayWrite) }()
+      case 7: try { try decoder.decodeSingularEnumField(value: &self._whoMayAdd) }()
       default: break
       }
     }
@@ -6479,6 +7590,12 @@ nonisolated extension WireProfilePatch: SwiftProtobuf.Message, SwiftProtobuf._Me
     try { if let v = self._lastSeenVisibility {
       try visitor.visitSingularEnumField(value: v, fieldNumber: 5)
     } }()
+    try { if let v = self._whoMayWrite {
+      try visitor.visitSingularEnumField(value: v, fieldNumber: 6)
+    } }()
+    try { if let v = self._whoMayAdd {
+      try visitor.visitSingularEnumField(value: v, fieldNumber: 7)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -6488,6 +7605,8 @@ nonisolated extension WireProfilePatch: SwiftProtobuf.Message, SwiftProtobuf._Me
     if lhs._password != rhs._password {return false}
     if lhs._currentPassword != rhs._currentPassword {return false}
     if lhs._lastSeenVisibility != rhs._lastSeenVisibility {return false}
+    if lhs._whoMayWrite != rhs._whoMayWrite {return false}
+    if lhs._whoMayAdd != rhs._whoMayAdd {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -6525,7 +7644,7 @@ nonisolated extension WireDevices: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension WireUsers: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Users"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}users\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}users\0\u{1}cursor\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -6534,20 +7653,29 @@ nonisolated extension WireUsers: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.users) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self._cursor) }()
       default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.users.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.users, fieldNumber: 1)
     }
+    try { if let v = self._cursor {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 2)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireUsers, rhs: WireUsers) -> Bool {
     if lhs.users != rhs.users {return false}
+    if lhs._cursor != rhs._cursor {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -6604,7 +7732,7 @@ nonisolated extension WireNewConversation: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireConversationPatch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ConversationPatch"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{4}\u{4}open_history\0\u{b}avatar\0\u{b}retention\0\u{b}encryption\0\u{c}\u{2}\u{3}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{4}\u{4}open_history\0\u{1}open\0\u{3}admins_only\0\u{b}avatar\0\u{b}retention\0\u{b}encryption\0\u{c}\u{2}\u{3}")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -6614,6 +7742,8 @@ nonisolated extension WireConversationPatch: SwiftProtobuf.Message, SwiftProtobu
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self._title) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self._openHistory) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self._open) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self._adminsOnly) }()
       default: break
       }
     }
@@ -6630,12 +7760,20 @@ nonisolated extension WireConversationPatch: SwiftProtobuf.Message, SwiftProtobu
     try { if let v = self._openHistory {
       try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
     } }()
+    try { if let v = self._open {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 6)
+    } }()
+    try { if let v = self._adminsOnly {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 7)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireConversationPatch, rhs: WireConversationPatch) -> Bool {
     if lhs._title != rhs._title {return false}
     if lhs._openHistory != rhs._openHistory {return false}
+    if lhs._open != rhs._open {return false}
+    if lhs._adminsOnly != rhs._adminsOnly {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -6926,6 +8064,769 @@ nonisolated extension WireProblem: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs.code != rhs.code {return false}
     if lhs.detail != rhs.detail {return false}
     if lhs._retryAfterMs != rhs._retryAfterMs {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireRegistration: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".Registration"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}open\0\u{1}mode\0\u{1}provider\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBoolField(value: &self._open) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.mode) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self._provider) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._open {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 1)
+    } }()
+    if !self.mode.isEmpty {
+      try visitor.visitSingularStringField(value: self.mode, fieldNumber: 2)
+    }
+    try { if let v = self._provider {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireRegistration, rhs: WireRegistration) -> Bool {
+    if lhs._open != rhs._open {return false}
+    if lhs.mode != rhs.mode {return false}
+    if lhs._provider != rhs._provider {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireAccount: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".Account"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}disabled\0\u{1}operator\0\u{1}provider\0\u{3}may_invite\0\u{3}guest_until_ms\0\u{3}last_seen_visibility\0\u{3}who_may_write\0\u{3}who_may_add\0\u{1}devices\0")
+
+  fileprivate class _StorageClass {
+    var _user: WireUser? = nil
+    var _disabled: Bool? = nil
+    var _operator: Bool? = nil
+    var _provider: Bool? = nil
+    var _mayInvite: Bool? = nil
+    var _guestUntilMs: UInt64? = nil
+    var _lastSeenVisibility: WireLastSeenVisibility.Value = .unspecified
+    var _whoMayWrite: WireCircle.Value = .unspecified
+    var _whoMayAdd: WireCircle.Value = .unspecified
+    var _devices: UInt32? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _user = source._user
+      _disabled = source._disabled
+      _operator = source._operator
+      _provider = source._provider
+      _mayInvite = source._mayInvite
+      _guestUntilMs = source._guestUntilMs
+      _lastSeenVisibility = source._lastSeenVisibility
+      _whoMayWrite = source._whoMayWrite
+      _whoMayAdd = source._whoMayAdd
+      _devices = source._devices
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._user) }()
+        case 2: try { try decoder.decodeSingularBoolField(value: &_storage._disabled) }()
+        case 3: try { try decoder.decodeSingularBoolField(value: &_storage._operator) }()
+        case 4: try { try decoder.decodeSingularBoolField(value: &_storage._provider) }()
+        case 5: try { try decoder.decodeSingularBoolField(value: &_storage._mayInvite) }()
+        case 6: try { try decoder.decodeSingularUInt64Field(value: &_storage._guestUntilMs) }()
+        case 7: try { try decoder.decodeSingularEnumField(value: &_storage._lastSeenVisibility) }()
+        case 8: try { try decoder.decodeSingularEnumField(value: &_storage._whoMayWrite) }()
+        case 9: try { try decoder.decodeSingularEnumField(value: &_storage._whoMayAdd) }()
+        case 10: try { try decoder.decodeSingularUInt32Field(value: &_storage._devices) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._user {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      try { if let v = _storage._disabled {
+        try visitor.visitSingularBoolField(value: v, fieldNumber: 2)
+      } }()
+      try { if let v = _storage._operator {
+        try visitor.visitSingularBoolField(value: v, fieldNumber: 3)
+      } }()
+      try { if let v = _storage._provider {
+        try visitor.visitSingularBoolField(value: v, fieldNumber: 4)
+      } }()
+      try { if let v = _storage._mayInvite {
+        try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
+      } }()
+      try { if let v = _storage._guestUntilMs {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 6)
+      } }()
+      if _storage._lastSeenVisibility != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._lastSeenVisibility, fieldNumber: 7)
+      }
+      if _storage._whoMayWrite != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._whoMayWrite, fieldNumber: 8)
+      }
+      if _storage._whoMayAdd != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._whoMayAdd, fieldNumber: 9)
+      }
+      try { if let v = _storage._devices {
+        try visitor.visitSingularUInt32Field(value: v, fieldNumber: 10)
+      } }()
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireAccount, rhs: WireAccount) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._user != rhs_storage._user {return false}
+        if _storage._disabled != rhs_storage._disabled {return false}
+        if _storage._operator != rhs_storage._operator {return false}
+        if _storage._provider != rhs_storage._provider {return false}
+        if _storage._mayInvite != rhs_storage._mayInvite {return false}
+        if _storage._guestUntilMs != rhs_storage._guestUntilMs {return false}
+        if _storage._lastSeenVisibility != rhs_storage._lastSeenVisibility {return false}
+        if _storage._whoMayWrite != rhs_storage._whoMayWrite {return false}
+        if _storage._whoMayAdd != rhs_storage._whoMayAdd {return false}
+        if _storage._devices != rhs_storage._devices {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireAccounts: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".Accounts"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}accounts\0\u{1}cursor\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.accounts) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self._cursor) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.accounts.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.accounts, fieldNumber: 1)
+    }
+    try { if let v = self._cursor {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireAccounts, rhs: WireAccounts) -> Bool {
+    if lhs.accounts != rhs.accounts {return false}
+    if lhs._cursor != rhs._cursor {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireAccountDeletion: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".AccountDeletion"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}password\0\u{3}erase_messages\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.password) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.eraseMessages) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.password.isEmpty {
+      try visitor.visitSingularStringField(value: self.password, fieldNumber: 1)
+    }
+    if self.eraseMessages != false {
+      try visitor.visitSingularBoolField(value: self.eraseMessages, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireAccountDeletion, rhs: WireAccountDeletion) -> Bool {
+    if lhs.password != rhs.password {return false}
+    if lhs.eraseMessages != rhs.eraseMessages {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireFriends: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".Friends"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}friends\0\u{1}cursor\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.friends) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self._cursor) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.friends.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.friends, fieldNumber: 1)
+    }
+    try { if let v = self._cursor {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireFriends, rhs: WireFriends) -> Bool {
+    if lhs.friends != rhs.friends {return false}
+    if lhs._cursor != rhs._cursor {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireInvite: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".Invite"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}code\0\u{1}url\0\u{1}by\0\u{1}conversation\0\u{1}title\0\u{1}uses\0\u{1}used\0\u{3}expires_ms\0\u{3}guest_until_ms\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.code) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.url) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._by) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.conversation) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.title) }()
+      case 6: try { try decoder.decodeSingularUInt32Field(value: &self._uses) }()
+      case 7: try { try decoder.decodeSingularUInt32Field(value: &self._used) }()
+      case 8: try { try decoder.decodeSingularUInt64Field(value: &self._expiresMs) }()
+      case 9: try { try decoder.decodeSingularUInt64Field(value: &self._guestUntilMs) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.code.isEmpty {
+      try visitor.visitSingularStringField(value: self.code, fieldNumber: 1)
+    }
+    if !self.url.isEmpty {
+      try visitor.visitSingularStringField(value: self.url, fieldNumber: 2)
+    }
+    try { if let v = self._by {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    if !self.conversation.isEmpty {
+      try visitor.visitSingularStringField(value: self.conversation, fieldNumber: 4)
+    }
+    if !self.title.isEmpty {
+      try visitor.visitSingularStringField(value: self.title, fieldNumber: 5)
+    }
+    try { if let v = self._uses {
+      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 6)
+    } }()
+    try { if let v = self._used {
+      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 7)
+    } }()
+    try { if let v = self._expiresMs {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 8)
+    } }()
+    try { if let v = self._guestUntilMs {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 9)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireInvite, rhs: WireInvite) -> Bool {
+    if lhs.code != rhs.code {return false}
+    if lhs.url != rhs.url {return false}
+    if lhs._by != rhs._by {return false}
+    if lhs.conversation != rhs.conversation {return false}
+    if lhs.title != rhs.title {return false}
+    if lhs._uses != rhs._uses {return false}
+    if lhs._used != rhs._used {return false}
+    if lhs._expiresMs != rhs._expiresMs {return false}
+    if lhs._guestUntilMs != rhs._guestUntilMs {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireInvites: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".Invites"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}invites\0\u{1}cursor\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.invites) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self._cursor) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.invites.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.invites, fieldNumber: 1)
+    }
+    try { if let v = self._cursor {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireInvites, rhs: WireInvites) -> Bool {
+    if lhs.invites != rhs.invites {return false}
+    if lhs._cursor != rhs._cursor {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireGroup: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".Group"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}title\0\u{3}member_count\0\u{1}joined\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.id) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self._title) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.memberCount) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.joined) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.id.isEmpty {
+      try visitor.visitSingularStringField(value: self.id, fieldNumber: 1)
+    }
+    try { if let v = self._title {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 2)
+    } }()
+    if self.memberCount != 0 {
+      try visitor.visitSingularUInt64Field(value: self.memberCount, fieldNumber: 3)
+    }
+    if self.joined != false {
+      try visitor.visitSingularBoolField(value: self.joined, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireGroup, rhs: WireGroup) -> Bool {
+    if lhs.id != rhs.id {return false}
+    if lhs._title != rhs._title {return false}
+    if lhs.memberCount != rhs.memberCount {return false}
+    if lhs.joined != rhs.joined {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireGroups: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".Groups"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}groups\0\u{1}cursor\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.groups) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self._cursor) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.groups.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.groups, fieldNumber: 1)
+    }
+    try { if let v = self._cursor {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireGroups, rhs: WireGroups) -> Bool {
+    if lhs.groups != rhs.groups {return false}
+    if lhs._cursor != rhs._cursor {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireNewReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".NewReport"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}reason\0\u{1}conversation\0\u{1}seq\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.user) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.reason) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.conversation) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.seq) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.user.isEmpty {
+      try visitor.visitSingularStringField(value: self.user, fieldNumber: 1)
+    }
+    if !self.reason.isEmpty {
+      try visitor.visitSingularStringField(value: self.reason, fieldNumber: 2)
+    }
+    if !self.conversation.isEmpty {
+      try visitor.visitSingularStringField(value: self.conversation, fieldNumber: 3)
+    }
+    if self.seq != 0 {
+      try visitor.visitSingularUInt64Field(value: self.seq, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireNewReport, rhs: WireNewReport) -> Bool {
+    if lhs.user != rhs.user {return false}
+    if lhs.reason != rhs.reason {return false}
+    if lhs.conversation != rhs.conversation {return false}
+    if lhs.seq != rhs.seq {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".Report"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}by\0\u{1}user\0\u{1}reason\0\u{3}at_ms\0\u{1}entry\0")
+
+  fileprivate class _StorageClass {
+    var _id: String = String()
+    var _by: WireUser? = nil
+    var _user: WireUser? = nil
+    var _reason: String? = nil
+    var _atMs: UInt64 = 0
+    var _entry: WireEntry? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _id = source._id
+      _by = source._by
+      _user = source._user
+      _reason = source._reason
+      _atMs = source._atMs
+      _entry = source._entry
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._id) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._by) }()
+        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._user) }()
+        case 4: try { try decoder.decodeSingularStringField(value: &_storage._reason) }()
+        case 5: try { try decoder.decodeSingularUInt64Field(value: &_storage._atMs) }()
+        case 6: try { try decoder.decodeSingularMessageField(value: &_storage._entry) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._id.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._id, fieldNumber: 1)
+      }
+      try { if let v = _storage._by {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      try { if let v = _storage._user {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      } }()
+      try { if let v = _storage._reason {
+        try visitor.visitSingularStringField(value: v, fieldNumber: 4)
+      } }()
+      if _storage._atMs != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._atMs, fieldNumber: 5)
+      }
+      try { if let v = _storage._entry {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+      } }()
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireReport, rhs: WireReport) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._id != rhs_storage._id {return false}
+        if _storage._by != rhs_storage._by {return false}
+        if _storage._user != rhs_storage._user {return false}
+        if _storage._reason != rhs_storage._reason {return false}
+        if _storage._atMs != rhs_storage._atMs {return false}
+        if _storage._entry != rhs_storage._entry {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireReports: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".Reports"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reports\0\u{1}cursor\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.reports) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self._cursor) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.reports.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.reports, fieldNumber: 1)
+    }
+    try { if let v = self._cursor {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireReports, rhs: WireReports) -> Bool {
+    if lhs.reports != rhs.reports {return false}
+    if lhs._cursor != rhs._cursor {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireServerSettings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".ServerSettings"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}members_may_invite\0\u{3}default_groups\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBoolField(value: &self._membersMayInvite) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.defaultGroups) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._membersMayInvite {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 1)
+    } }()
+    if !self.defaultGroups.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.defaultGroups, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireServerSettings, rhs: WireServerSettings) -> Bool {
+    if lhs._membersMayInvite != rhs._membersMayInvite {return false}
+    if lhs.defaultGroups != rhs.defaultGroups {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireServerSettingsPatch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".ServerSettingsPatch"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}members_may_invite\0\u{3}add_group\0\u{3}remove_group\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBoolField(value: &self._membersMayInvite) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self._addGroup) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self._removeGroup) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._membersMayInvite {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._addGroup {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._removeGroup {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireServerSettingsPatch, rhs: WireServerSettingsPatch) -> Bool {
+    if lhs._membersMayInvite != rhs._membersMayInvite {return false}
+    if lhs._addGroup != rhs._addGroup {return false}
+    if lhs._removeGroup != rhs._removeGroup {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -21,6 +21,7 @@ extension Applier {
         try checkName(account.deviceName, "device")
         let profile = ProfileRow(name: account.name, displayName: account.displayName)
         rows.put(.accounts, KeySchema.profile(account.user), profile)
+        relist(account.user, from: nil, to: profile)
         rows.put(.accounts, KeySchema.credential(account.user), account.credential)
         rows.put(
             .accounts, KeySchema.device(account.user, account.device),
@@ -31,7 +32,7 @@ extension Applier {
     mutating func openDevice(
         _ user: UserID, _ device: DeviceID, name: String
     ) throws -> CommandResult {
-        _ = try profile(user)
+        _ = try activeProfile(user)
         try checkName(name, "device")
         var others: [(id: DeviceID, row: DeviceRow)] = []
         var existing: DeviceRow?
@@ -70,7 +71,7 @@ extension Applier {
         return .done
     }
 
-    private mutating func revoke(_ user: UserID, _ device: DeviceID) {
+    mutating func revoke(_ user: UserID, _ device: DeviceID) {
         rows.delete(.accounts, KeySchema.device(user, device))
         events.append(.deviceRevoked(user: user, device: device))
     }
@@ -78,7 +79,7 @@ extension Applier {
     mutating func updateProfile(
         _ user: UserID, _ change: ProfileChange
     ) throws -> CommandResult {
-        let before = try profile(user)
+        let before = try activeProfile(user)
         var after = before
         if let displayName = change.displayName {
             try checkName(displayName, "displayName")
@@ -93,6 +94,7 @@ extension Applier {
         if let isVisible = change.isLastSeenVisible { after.isLastSeenVisible = isVisible }
         let isShown = (after.displayName, after.avatar) != (before.displayName, before.avatar)
         if isShown, level >= .discreet { noteProfile(user, &after) }
+        if after.displayName != before.displayName { relist(user, from: before, to: after) }
         if after != before { rows.put(.accounts, KeySchema.profile(user), after) }
         if before.isLastSeenVisible, !after.isLastSeenVisible { events.append(.hidden(user: user)) }
         if let credential = change.credential {
@@ -103,7 +105,7 @@ extension Applier {
 
     /// Those who share a conversation with the user hear of it, and those who are away when they
     /// come back.
-    private mutating func noteProfile(_ user: UserID, _ profile: inout ProfileRow) {
+    mutating func noteProfile(_ user: UserID, _ profile: inout ProfileRow) {
         if let before = profile.changedMs {
             rows.delete(.meta, KeySchema.changedProfile(shard, at: before, user))
         }
@@ -114,6 +116,7 @@ extension Applier {
 
     /// Last seen goes back only from a time that is still to come, and is never in the future.
     mutating func setLastSeen(_ user: UserID, atMs: Milliseconds) throws -> CommandResult {
+        if try rows.account(user).isDeleted { return .done }
         let key = KeySchema.lastSeen(user)
         let before = try rows.row(.presence, key, UInt64.self) ?? 0
         let after = min(atMs, stampMs)
@@ -123,7 +126,12 @@ extension Applier {
         return .done
     }
 
-    private func profile(_ user: UserID) throws -> ProfileRow {
+    private func activeProfile(_ user: UserID) throws -> ProfileRow {
+        guard try rows.account(user).status == .active else { throw ServiceError.accountClosed }
+        return try profile(user)
+    }
+
+    func profile(_ user: UserID) throws -> ProfileRow {
         guard let row: ProfileRow = try rows.row(.accounts, KeySchema.profile(user)) else {
             throw ServiceError(.notFound, "no such user")
         }

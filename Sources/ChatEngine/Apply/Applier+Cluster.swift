@@ -17,9 +17,7 @@ extension Applier {
 
     /// Takes the next key.
     mutating func setKey(_ key: ClusterKey) throws -> CommandResult {
-        guard level >= .discreet else {
-            throw ServiceError(.unavailable, "not all nodes know how to change the key yet")
-        }
+        guard level >= .discreet else { throw ServiceError.olderNodes }
         let number = try rows.clusterKey()?.number ?? 0
         guard key.number == number + 1 else {
             throw ServiceError(.conflict, "somebody else has just made a new key")

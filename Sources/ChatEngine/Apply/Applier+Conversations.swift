@@ -6,11 +6,11 @@ extension Applier {
     mutating func createDirect(
         _ conversation: ConversationID, by user: UserID, peer: UserID
     ) throws -> CommandResult {
+        if let refusal = try rows.objection(toWriter: user, in: conversation) { throw refusal }
         if try rows.head(conversation) != nil {
             var (head, member) = try access(conversation, user)
             if level >= .discreet, !member.hasTakenPart, head.m == 0 {
-                member.hasTakenPart = true
-                rows.put(.conversations, KeySchema.member(conversation, user), member)
+                takePart(user, member, in: conversation, head)
                 noteChange(conversation, &head, cameOrWent: [user], isQuiet: true)
             }
             return .conversation(conversation, isNew: false)
@@ -40,6 +40,7 @@ extension Applier {
             var member = MemberRow(role: .member, joinedSeq: 1, floor: 1, joinedM: 0)
             member.hasTakenPart = one == user || level < .discreet
             rows.put(.conversations, KeySchema.member(conversation, one), member)
+            if !member.hasTakenPart { list(conversation, in: .unanswered, of: one, with: user) }
         }
         audiences.set(conversation, Audience(ascending: members.sorted()))
         return head
@@ -94,6 +95,7 @@ extension Applier {
             let key = KeySchema.formerTitle(conversation, until: head.seq + 1)
             rows.put(.conversations, key, head.title)
         }
+        if head.isOpen { relist(conversation, from: head.title, to: title) }
         head.title = title
         append(
             .settings(title: title), from: user, to: conversation, &head,
@@ -102,26 +104,53 @@ extension Applier {
         return .done
     }
 
-    /// Opens or closes a group's history to those who join from now on. What was said before,
-    /// nobody thought of showing.
-    mutating func setHistory(
-        _ conversation: ConversationID, by user: UserID, isOpen: Bool
+    /// Sets a switch. A history opens from now on: nobody expected earlier words to be shown.
+    mutating func setRule(
+        _ conversation: ConversationID, by user: UserID, _ rule: GroupRule
     ) throws -> CommandResult {
-        guard level >= .discreet else {
-            throw ServiceError(.unavailable, "not every node runs this release yet")
-        }
-        var (head, member) = try access(conversation, user)
-        guard head.kind == .group, member.role == .owner else {
+        guard level >= .discreet else { throw ServiceError.olderNodes }
+        if rule == .open(true) { _ = try setRule(conversation, by: user, .openHistory(true)) }
+        let (before, member) = try access(conversation, user)
+        guard before.kind == .group, member.role == .owner, !member.isGuest else {
             throw ServiceError(
-                .permissionDenied, "only an owner of a group opens its history to newcomers")
+                .permissionDenied, "only an owner of a group decides who may read and write")
         }
-        if isOpen == (head.openSince != nil) { return .done }
-        let entry = append(
-            .settings(title: nil, isHistoryOpen: isOpen), from: user, to: conversation, &head,
+        var head = before
+        switch rule {
+        case .openHistory(false) where head.isOpen:
+            throw ServiceError(
+                .conflict, "openHistory: everyone reads an open group; close it first")
+        case .openHistory(let isOn): head.openSince = isOn ? head.openSince ?? head.seq + 1 : nil
+        case .open(let isOn): head.isOpen = isOn
+        case .adminsOnly(let isOn): head.isAdminsOnly = isOn
+        }
+        if head == before { return .done }
+        if case .open(let isOn) = rule {
+            relist(conversation, from: head.title, to: isOn ? head.title : nil)
+        }
+        append(
+            .settings(title: nil, rule: rule), from: user, to: conversation, &head,
             hears: try audience(conversation))
-        head.openSince = isOpen ? entry.seq : nil
         noteChange(conversation, &head)
         return .done
+    }
+
+    /// Changes a member's own settings; only their feed hears of it. Nil forgets them.
+    mutating func setOwn(
+        _ conversation: ConversationID, _ user: UserID, _ change: OwnSettings?
+    ) throws {
+        let key = KeySchema.ownSettings(conversation, user)
+        guard let change else { return rows.delete(.conversations, key) }
+        var (head, _) = try access(conversation, user)
+        guard change.draft?.utf8.count ?? 0 <= limits.textBytes else {
+            throw ServiceError(.tooLarge, "draft: more than \(limits.textBytes) bytes")
+        }
+        let before = try rows.row(.conversations, key) ?? OwnSettings()
+        let after = before.merging(change)
+        if after == before { return }
+        rows.put(.conversations, key, after)
+        events.append(.own(user: user, conversation, after))
+        noteChange(conversation, &head, cameOrWent: [user], isQuiet: true)
     }
 
     /// Moves marks: merged by max, clamped to the head, read raises delivered.

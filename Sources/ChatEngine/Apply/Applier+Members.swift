@@ -25,9 +25,17 @@ extension Applier {
         return try add(unique(users), role, to: conversation, by: actor, member.role, head)
     }
 
+    /// A user comes in by themselves.
+    mutating func join(_ user: UserID, _ admission: Admission, isGuest: Bool) throws {
+        let conversation = admission.conversation
+        if try rows.member(conversation, user) != nil { return }
+        let head = try rows.group(for: admission, of: user)
+        _ = try add([user], .member, to: conversation, by: user, .admin, head, areGuests: isGuest)
+    }
+
     private mutating func add(
         _ users: [UserID], _ role: Role, to conversation: ConversationID, by actor: UserID,
-        _ actorRole: Role, _ before: HeadRow
+        _ actorRole: Role, _ before: HeadRow, areGuests: Bool = false
     ) throws -> CommandResult {
         var head = before
         var joining: [UserID] = []
@@ -69,6 +77,7 @@ extension Applier {
                 role: role, joinedSeq: entry.seq, floor: floor, joinedM: joinedM)
             row.hasTakenPart = level < .discreet
             row.earlier = earlier
+            row.isGuest = areGuests
             rows.put(.conversations, KeySchema.member(conversation, user), row)
         }
         for (user, row) in changing {
@@ -140,23 +149,55 @@ extension Applier {
         if level >= .discreet { row.left?.memberCount = head.memberCount }
         rows.put(.conversations, KeySchema.member(conversation, user), row)
         head.memberCount &-= 1
+        if head.isOpen, head.memberCount == 0 {
+            head.isOpen = false
+            relist(conversation, from: head.title, to: nil)
+        }
         audiences.set(conversation, audience.removing(user))
         noteChange(conversation, &head, wasSmall: before.isSmall(limits), cameOrWent: [user])
         return .done
     }
 
-    /// The present member who joined first, but not `user`.
+    /// The present member who joined first, but not `user`; a guest only if there is nobody else.
     private func longestMember(
         _ conversation: ConversationID, but user: UserID
     ) throws -> (user: UserID, row: MemberRow)? {
+        func rank(_ row: MemberRow) -> (Int, EntrySequence) { (row.isGuest ? 1 : 0, row.joinedSeq) }
         var longest: (user: UserID, row: MemberRow)?
         try rows.scanMembers(conversation) { other, row in
             guard other != user, row.left == nil else { return true }
-            if longest.map({ row.joinedSeq < $0.row.joinedSeq }) ?? true {
+            if longest.map({ rank(row) < rank($0.row) }) ?? true {
                 longest = (other, row)
             }
             return true
         }
         return longest
+    }
+}
+
+extension RowView {
+    /// The group that an admission opens to a user; nil: to somebody new. Throws if it does not.
+    func group(for admission: Admission, of user: UserID?) throws -> HeadRow {
+        let conversation = admission.conversation
+        let none = ServiceError(.notFound, "no such group")
+        guard let head = try head(conversation), head.kind == .group, head.memberCount > 0 else {
+            throw none
+        }
+        switch admission.ground {
+        case .openGroup: if !head.isOpen { throw none }
+        case .invitation(by: nil): break
+        case .invitation(let maker?):
+            guard let role = try member(conversation, maker)?.role else { throw none }
+            guard role >= .admin else {
+                throw ServiceError(.permissionDenied, "only an admin of a group invites to it")
+            }
+        }
+        if let user, let left = try anyMember(conversation, user)?.left,
+            case .membership(_, .removed, _) = try existingEntry(conversation, left.seq).entry.body
+        {
+            throw ServiceError(
+                .permissionDenied, "you were removed from this group: an admin can add you again")
+        }
+        return head
     }
 }

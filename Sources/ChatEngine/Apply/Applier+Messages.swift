@@ -35,15 +35,18 @@ extension Applier {
     ) throws -> Entry {
         let isNew = try peer != nil && rows.head(conversation) == nil
         if isNew, let peer {
+            if let refusal = try rows.objection(toWriter: author.user, in: conversation) {
+                throw refusal
+            }
             try check(content, answering: Stretches())
             try openDirect(conversation, by: author.user, peer: peer)
         }
         var (head, member) = try access(conversation, author.user)
-        if !isNew { try check(content, answering: member.stretches(upTo: head.seq)) }
-        if !member.hasTakenPart {
-            member.hasTakenPart = true
-            rows.put(.conversations, KeySchema.member(conversation, author.user), member)
+        if let refusal = try rows.objection(toWriter: author.user, member, in: conversation, head) {
+            throw refusal
         }
+        if !isNew { try check(content, answering: member.stretches(upTo: head.seq)) }
+        if !member.hasTakenPart { takePart(author.user, member, in: conversation, head) }
         let marks = try rows.marks(conversation, author.user, member)
         let hadReadAll = marks.readM == head.m
         let message = Message(content: content, revision: head.seq + 1)
@@ -71,6 +74,9 @@ extension Applier {
         _ content: MessageContent
     ) throws -> Entry {
         var (head, member) = try access(conversation, author.user)
+        if let refusal = try rows.objection(toWriter: author.user, member, in: conversation, head) {
+            throw refusal
+        }
         var (stored, message) = try targetMessage(conversation, target, head, member)
         guard stored.entry.from == author.user else {
             throw ServiceError(.permissionDenied, "only the sender edits a message")
@@ -106,11 +112,38 @@ extension Applier {
         _ conversation: ConversationID, by author: Author, target: EntrySequence
     ) throws -> Entry {
         var (head, member) = try access(conversation, author.user)
-        var (stored, message) = try targetMessage(conversation, target, head, member)
+        let (stored, message) = try targetMessage(conversation, target, head, member)
         let isModerator = head.kind == .group && member.role >= .admin
         guard stored.entry.from == author.user || isModerator else {
             throw ServiceError(.permissionDenied, "only the sender or an admin erases a message")
         }
+        return try erase(stored, message, by: author.user, cid: author.cid, &head)
+    }
+
+    /// Erases the next messages of a deleted account. A command looks at a bounded part of the
+    /// conversation, so that the shard's other work goes on in between.
+    mutating func eraseMessages(_ conversation: ConversationID, of user: UserID) throws {
+        guard var head = try rows.head(conversation) else { return }
+        let key = KeySchema.erasedUpTo(conversation, user)
+        var seq = try rows.row(.conversations, key, UInt64.self) ?? 0
+        let (before, last) = (head.seq, min(head.seq, seq &+ 1_000))
+        while seq < last, head.seq - before < 100 {
+            seq += 1
+            let stored = try rows.existingEntry(conversation, seq)
+            guard stored.entry.from == user, case .message(let message) = stored.entry.body,
+                !message.isErased
+            else { continue }
+            _ = try erase(stored, message, by: user, cid: nil, &head)
+        }
+        rows.put(.conversations, key, seq == before ? head.seq : seq)
+    }
+
+    private mutating func erase(
+        _ stored: StoredEntry, _ message: Message, by user: UserID, cid: ClientMessageID?,
+        _ head: inout HeadRow
+    ) throws -> Entry {
+        var (stored, message) = (stored, message)
+        let (conversation, target) = (stored.entry.conversation, stored.entry.seq)
         try forget(stored.entry, newest: message.revision, isErased: true)
         for item in message.content.media {
             rows.delete(.media, KeySchema.shown(conversation, item.blob, at: target))
@@ -124,7 +157,7 @@ extension Applier {
         let pin = KeySchema.pin(conversation, target)
         if try rows.get(.conversations, pin) != nil { rows.delete(.conversations, pin) }
         let entry = append(
-            .erase(target: target), from: author.user, cid: author.cid, to: conversation, &head,
+            .erase(target: target), from: user, cid: cid, to: conversation, &head,
             hears: try audience(conversation))
         message.content = MessageContent(text: "")
         message.isErased = true
@@ -146,6 +179,9 @@ extension Applier {
             throw ServiceError(.conflict, "not every node runs this release yet")
         }
         var (head, member) = try access(conversation, author.user)
+        if let refusal = try rows.objection(toWriter: author.user, in: conversation) {
+            throw refusal
+        }
         switch annotation {
         case .reaction(let emoji, let isRemoved):
             _ = try targetMessage(conversation, target, head, member)

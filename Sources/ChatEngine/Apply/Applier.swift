@@ -61,8 +61,7 @@ struct Applier {
             try changeMembers(conversation, by: by, users: users, role: role)
         case .setTitle(let conversation, let by, let title):
             try setTitle(conversation, by: by, title: title)
-        case .setHistory(let conversation, let by, let isOpen):
-            try setHistory(conversation, by: by, isOpen: isOpen)
+        case .setRule(let conversation, let by, let rule): try setRule(conversation, by: by, rule)
         case .mark(let conversation, let user, let delivered, let read):
             try mark(conversation, user, delivered: delivered, read: read)
         case .touchFeed(let user, let touch): try touchFeed(user, touch)
@@ -73,6 +72,7 @@ struct Applier {
         case .setLastSeen(let user, let atMs): try setLastSeen(user, atMs: atMs)
         case .setMap(let map): try setMap(map)
         case .setKey(let key): try setKey(key)
+        case .people(let command): try perform(command)
         }
     }
 

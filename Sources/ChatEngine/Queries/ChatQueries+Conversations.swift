@@ -23,12 +23,15 @@ extension ChatQueries {
         }
         let state = try changed(conversation, asker, head, member, marksMax: Self.shownMax)
         let sight = try view.sight(of: member, in: conversation, head)
-        return ConversationView(
+        var whole = ConversationView(
             kind: head.kind, title: sight.title, memberCount: sight.memberCount, members: members,
             role: member.role, state: state,
             lastAtMs: try state.last?.atMs
                 ?? times(of: conversation, head).shown(head.lastAtMs, of: head.seq),
             isHistoryOpen: member.left == nil && head.openSince != nil, pins: try pins(in: sight))
+        whole.isOpen = member.left == nil && head.isOpen
+        whole.isAdminsOnly = member.left == nil && head.isAdminsOnly
+        return whole
     }
 
     /// The pinned messages that somebody may read. Earlier pins are not kept, so those who left see
@@ -68,7 +71,7 @@ extension ChatQueries {
         let last =
             seq < sight.floor
             ? [] : try present([try view.existingEntry(conversation, seq).entry], to: sight)
-        return ChangedView(
+        var state = ChangedView(
             conversation: conversation, head: seq, m: m, floor: member.floor,
             // Those who left cannot move their marks, so a count would stay for ever.
             unread: sight.hasLeft ? 0 : try unread(conversation, asker, own, upTo: seq, m),
@@ -76,6 +79,15 @@ extension ChatQueries {
             read: min(own.read, seq), marks: marks,
             last: try last.first.map { try times(of: conversation, head).shown(sight.shown($0)) },
             hasLeft: sight.hasLeft)
+        state.own = try ownSettings(of: asker, in: conversation)
+        return state
+    }
+
+    /// What a user has set for themselves; nil if nothing.
+    package func ownSettings(
+        of user: UserID, in conversation: ConversationID
+    ) throws -> OwnSettings? {
+        try view.row(.conversations, KeySchema.ownSettings(conversation, user))
     }
 
     /// Messages above a member's mark that are still there to be read, and not the member's own.

@@ -4,10 +4,10 @@ package import ChatModel
 extension ChatQueries {
     /// Whether the others hear that somebody types: not before something was said to them.
     package func mayType(_ user: UserID, in conversation: ConversationID) throws -> Bool {
-        guard let head = try view.head(conversation), head.kind == .group || head.m > 0 else {
-            return false
-        }
-        return try isMember(user, of: conversation)
+        guard let head = try view.head(conversation), head.kind == .group || head.m > 0,
+            let member = try view.member(conversation, user), try isActive(user)
+        else { return false }
+        return try view.objection(toWriter: user, member, in: conversation, head) == nil
     }
 
     /// The members of a small conversation that `asker` belongs to; nil for strangers and for
@@ -24,6 +24,6 @@ extension ChatQueries {
     /// Whether others may see that `user` is there, and when they were last.
     package func showsPresence(_ user: UserID) throws -> Bool {
         let profile: ProfileRow? = try view.row(.accounts, KeySchema.profile(user))
-        return profile?.isLastSeenVisible ?? false
+        return try profile?.isLastSeenVisible == true && isActive(user)
     }
 }

@@ -11,7 +11,24 @@ extension ChatQueries {
         limit: Int? = nil
     ) throws -> PageView? {
         guard let (head, member) = try place(of: asker, in: conversation) else { return nil }
-        let sight = try view.sight(of: member, in: conversation, head)
+        return try page(
+            try view.sight(of: member, in: conversation, head), head, asker, anchor, limit)
+    }
+
+    /// A page of what a newcomer to an open group would read. Throws if the asker may not join.
+    package func visit(
+        _ group: ConversationID, asker: UserID, anchor: PageAnchor = .newest, limit: Int? = nil
+    ) throws -> PageView {
+        let head = try view.group(for: Admission(group, .openGroup), of: asker)
+        let floor = head.openSince ?? head.seq + 1
+        let visitor = MemberRow(role: .member, joinedSeq: floor, floor: floor, joinedM: 0)
+        return try page(try view.sight(of: visitor, in: group, head), head, asker, anchor, limit)
+    }
+
+    private func page(
+        _ sight: Sight, _ head: HeadRow, _ asker: UserID, _ anchor: PageAnchor, _ limit: Int?
+    ) throws -> PageView {
+        let conversation = sight.conversation
         let places = sight.places(anchor, UInt64(clamp(limit)))
         let spans = sight.stretches.entries(at: places)
         let entries: [Entry]
@@ -38,7 +55,7 @@ extension ChatQueries {
         }
         return PageView(
             conversation: conversation, entries: shown, hasMore: hasMore,
-            hasMoreBefore: hasMoreBefore, hasMoreAfter: hasMoreAfter, floor: member.floor)
+            hasMoreBefore: hasMoreBefore, hasMoreAfter: hasMoreAfter, floor: sight.floor)
     }
 
     /// Adds the reactions to the messages of a span.

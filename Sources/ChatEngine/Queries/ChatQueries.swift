@@ -29,6 +29,9 @@ package struct ChatQueries<View: RowView> {
         self.shard = shard
     }
 
+    /// The data shards. Each owns one run of slots, in order.
+    var dataShards: [UInt16] { Array(shard(Slot(rawValue: 0))...shard(Slot(rawValue: .max))) }
+
     /// The change counter of a conversation; nil when there is none.
     package func change(of conversation: ConversationID) throws -> UInt64? {
         try view.head(conversation)?.change
@@ -39,13 +42,16 @@ package struct ChatQueries<View: RowView> {
         guard let row: ProfileRow = try view.row(.accounts, KeySchema.profile(user)) else {
             return nil
         }
-        return UserView(
+        var shown = UserView(
             id: user, username: row.name, displayName: row.displayName, avatar: row.avatar)
+        let account = try view.account(user)
+        (shown.isGuest, shown.isDeleted) = (account.isGuest, account.isDeleted)
+        return shown
     }
 
     /// What the user's password is checked against, or nil.
     package func credential(_ user: UserID) throws -> [UInt8]? {
-        try view.get(.accounts, KeySchema.credential(user))
+        try view.get(.accounts, KeySchema.credential(user)).flatMap { $0.isEmpty ? nil : $0 }
     }
 
     /// A device that is signed in, or nil: the token of a device that is not ends.

@@ -43,6 +43,11 @@ package struct Names: Sendable {
         ConversationID(hash: hash("pair", Self.both(one, other)))
     }
 
+    /// A person at the provider, by issuer and subject.
+    package func subject(_ text: String) -> SubjectID {
+        SubjectID(hash: hash("subject", Array(text.utf8)))
+    }
+
     private static func both(_ one: UserID, _ other: UserID) -> [UInt8] {
         one < other ? one.bytes + other.bytes : other.bytes + one.bytes
     }

@@ -92,10 +92,19 @@ extension BlobRecord: StoredRow {
     func write(to writer: inout ByteWriter) { CommandCodec.write(self, to: &writer) }
 }
 
-extension ClusterMap: StoredRow {
+/// A type of the model that has the same bytes in commands and in rows.
+protocol ModelRow: StoredRow {
+    init(from reader: inout ByteReader) throws
+}
+
+extension ModelRow {
     static func read(_ reader: inout ByteReader) throws -> Self { try Self(from: &reader) }
 }
 
-extension ClusterKey: StoredRow {
-    static func read(_ reader: inout ByteReader) throws -> Self { try Self(from: &reader) }
-}
+extension Account: ModelRow {}
+extension ClusterKey: ModelRow {}
+extension ClusterMap: ModelRow {}
+extension Grant: ModelRow {}
+extension Invitation: ModelRow {}
+extension OwnSettings: ModelRow {}
+extension Report: ModelRow {}

@@ -70,6 +70,12 @@ struct HeadRow: StoredRow {
     var openSince: EntrySequence?
     /// What was written while the clock was wrong.
     var eras = EntryEras()
+    /// Everyone but guests can find, read and join it. Its history is open, too.
+    var isOpen = false
+    var isAdminsOnly = false
+
+    private static let open: UInt8 = 0x80
+    private static let adminsOnly: UInt8 = 0x40
 
     /// Whether members see each other's marks and hear through their feeds.
     func isSmall(_ limits: Limits) -> Bool {
@@ -77,7 +83,8 @@ struct HeadRow: StoredRow {
     }
 
     static func read(_ reader: inout ByteReader) throws -> Self {
-        guard let kind = ConversationKind(rawValue: try reader.readByte()) else {
+        let bits = try reader.readByte()
+        guard let kind = ConversationKind(rawValue: bits & ~(open | adminsOnly)) else {
             throw DecodeError.invalid(offset: 1, what: "conversation kind")
         }
         let counters = try (0..<5).map { _ in try reader.readVarint() }
@@ -86,6 +93,7 @@ struct HeadRow: StoredRow {
             title: try reader.readText())
         (row.seq, row.m, row.change) = (counters[0], counters[1], counters[2])
         (row.memberCount, row.ownerCount) = (counters[3], counters[4])
+        (row.isOpen, row.isAdminsOnly) = (bits & open != 0, bits & adminsOnly != 0)
         guard row.m <= row.seq else { throw DecodeError.invalid(offset: 3, what: "m") }
         if reader.remaining == 0 { return row }
         let openSince = try reader.readVarint()
@@ -95,7 +103,8 @@ struct HeadRow: StoredRow {
     }
 
     func write(to writer: inout ByteWriter) {
-        writer.write(kind.rawValue)
+        writer.write(
+            kind.rawValue | (isOpen ? Self.open : 0) | (isAdminsOnly ? Self.adminsOnly : 0))
         for counter in [seq, m, change, memberCount, ownerCount] {
             writer.write(varint: counter)
         }
@@ -122,6 +131,7 @@ struct MemberRow: StoredRow {
     var hasTakenPart = true
     /// What they may read of the time before the floor.
     var earlier = Stretches()
+    var isGuest = false
 
     struct LeftMark: Equatable {
         var seq: EntrySequence
@@ -144,10 +154,11 @@ struct MemberRow: StoredRow {
     var reach: Audience.Reach { Audience.Reach(first: floor, earlier: earlier) }
 
     private static let notTakenPart: UInt8 = 0x80
+    private static let guest: UInt8 = 0x40
 
     static func read(_ reader: inout ByteReader) throws -> Self {
         let roles = try reader.readByte()
-        guard let role = Role(rawValue: roles & ~Self.notTakenPart) else {
+        guard let role = Role(rawValue: roles & ~(notTakenPart | guest)) else {
             throw DecodeError.invalid(offset: 1, what: "role")
         }
         var row = MemberRow(
@@ -157,6 +168,7 @@ struct MemberRow: StoredRow {
             throw DecodeError.invalid(offset: 2, what: "floor")
         }
         row.hasTakenPart = roles & Self.notTakenPart == 0
+        row.isGuest = roles & guest != 0
         let start = reader.offset
         let left = try reader.readByte()
         guard left <= 2 else { throw DecodeError.invalid(offset: start, what: "left") }
@@ -190,7 +202,8 @@ struct MemberRow: StoredRow {
     }
 
     func write(to writer: inout ByteWriter) {
-        writer.write(role.rawValue | (hasTakenPart ? 0 : Self.notTakenPart))
+        writer.write(
+            role.rawValue | (hasTakenPart ? 0 : Self.notTakenPart) | (isGuest ? Self.guest : 0))
         writer.write(varint: joinedSeq)
         writer.write(varint: floor)
         writer.write(varint: joinedM)

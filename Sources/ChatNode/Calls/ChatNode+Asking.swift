@@ -12,7 +12,7 @@ extension ChatNode {
     typealias Queries = ChatQueries<Snapshot>
 
     /// How new the rows must be that a question is answered from.
-    enum Freshness: Sendable {
+    enum Freshness: Equatable, Sendable {
         /// As this node has them.
         case any
         /// Everything that was acknowledged anywhere before, in these shards.
@@ -27,13 +27,16 @@ extension ChatNode {
     /// The shards of identifiers.
     func fresh<Kind>(_ ids: [Identifier<Kind>]) -> Freshness { fresh(.slots(ids.map(\.slot))) }
 
-    /// The shards of a scope, less those that the request of `identity` has confirmed already.
+    /// The shards of a scope, less those that the request of `identity` has confirmed already. A
+    /// socket has confirmed nothing, not even that its account is still open.
     func fresh(_ scope: ReadScope, for identity: Identity? = nil) -> Freshness {
         if cluster.isAlone { return .any }
         var wanted = owners(of: scope)
         if let identity, let confirmed = identity.confirmed {
             wanted.subtract(owners(of: confirmed))
             wanted.remove(shards.shard(of: identity.user.slot))
+        } else if let identity {
+            wanted.insert(shards.shard(of: identity.user.slot))
         }
         return wanted.isEmpty ? .any : .of(wanted.sorted())
     }
@@ -69,13 +72,34 @@ extension ChatNode {
         confirm(freshness) { [self] error in
             if let error { return refuse(answer, error) }
             let isQueued = readers.run(for: asker) { [self] in
-                switch quotas.work.measureOrRefuse(asker, { attempt(body) }) {
+                switch quotas.work.measureOrRefuse(asker, { attempt(for: asker, body) }) {
                 case .success(let value?): answer(.success(value))
                 case .success(nil): next()
                 case .failure(let error): answer(.failure(error))
                 }
             }
             if !isQueued { refuse(answer, .overloaded) }
+        }
+    }
+
+    /// Reads for a call that goes on: a refusal goes to `answer`, what was found to `next`.
+    func read<Found, Value>(
+        _ freshness: Freshness, for asker: Asker, orRefuse answer: @escaping Answer<Value>,
+        _ body: @escaping @Sendable (Queries) throws -> Found,
+        then next: @escaping @Sendable (Found) -> Void
+    ) {
+        read(freshness, for: asker, unlessRefused(answer, next), body)
+    }
+
+    /// An answer for one step of a call: a refusal ends the call.
+    func unlessRefused<Step, Value>(
+        _ answer: @escaping Answer<Value>, _ next: @escaping @Sendable (Step) -> Void
+    ) -> Answer<Step> {
+        { result in
+            switch result {
+            case .success(let step): next(step)
+            case .failure(let error): answer(.failure(error))
+            }
         }
     }
 
@@ -93,12 +117,17 @@ extension ChatNode {
         if !store.confirm(wanted, done: next) { next(.overloaded) }
     }
 
-    /// Runs `body` over the rows as they are now, on the caller's lane.
-    func attempt<Value>(_ body: (Queries) throws -> Value) -> Result<Value, ServiceError> {
+    /// Runs `body` over the rows as they are now, on the caller's lane; not for a closed account.
+    func attempt<Value>(for asker: Asker = .node, _ body: (Queries) throws -> Value) -> Result<
+        Value, ServiceError
+    > {
         do {
             let queries = Queries(
                 store.tree.snapshot(), limits: configuration.limits, tails: tails,
                 shard: { [shards] in UInt16(shards.shard(of: $0)) })
+            if case .user(let user) = asker, try !queries.isActive(user) {
+                return .failure(.accountClosed)
+            }
             return .success(try body(queries))
         } catch let error as ServiceError {
             return .failure(error)
@@ -133,14 +162,22 @@ extension ChatNode {
         }
     }
 
+    /// Proposes commands one after the other, up to the first refusal.
+    func propose<Value>(
+        inTurn commands: [Command], orRefuse answer: @escaping Answer<Value>,
+        _ next: @escaping @Sendable () -> Void
+    ) {
+        guard let first = commands.first else { return next() }
+        propose(first, orRefuse: answer) { [self] _ in
+            propose(inTurn: Array(commands.dropFirst()), orRefuse: answer, next)
+        }
+    }
+
     /// Proposes a command; the answer comes on the apply lane once it is applied, or from another
     /// lane when it could not be proposed.
     func propose(_ command: Command, answer: @escaping Answer<CommandResult>) {
-        var shard = shards.shard(of: command.slot)
-        switch command {
-        case .setMap, .setKey: shard = ShardMap.meta
-        default: break
-        }
+        let shard = command.isMeta ? ShardMap.meta : shards.shard(of: command.slot)
+        if case .people = command, cluster.level < .discreet { return refuse(answer, .olderNodes) }
         if let refusal = refusalOfOutsider ?? storageRefusal(command) {
             return refuse(answer, refusal)
         }

@@ -34,15 +34,17 @@ extension ChatNode {
             return recall(request, user, orRefuse: refusal, answer)
         }
         let needsLookUp = Self.needsLookUp(request)
-        if !needsLookUp, !userQueues.isUnderWay(user) {
+        if !needsLookUp, !userQueues.isUnderWay(user), isKnownOpen(identity) {
             return propose(command(request, user, Found()), answer: answer)
         }
         let isQueued = userQueues.run(user) { [self] done in
-            guard needsLookUp else {
+            let isKnownOpen = isKnownOpen(identity)
+            if !needsLookUp, isKnownOpen {
                 propose(command(request, user, Found()), answer: answer)
                 return done()
             }
-            lookUp(request, user, freshness(for: request)) { [self] looked in
+            let freshness = freshness(for: request, identity, isKnownOpen: isKnownOpen)
+            lookUp(request, user, freshness) { [self] looked in
                 switch looked {
                 case .success(let found):
                     retire(found.erased[...]) { [self] refusal in
@@ -53,6 +55,9 @@ extension ChatNode {
                         }
                         done()
                     }
+                case .failure(.accountClosed):
+                    refuse(answer, .accountClosed)
+                    done()
                 case .failure(let error):
                     recall(request, user, orRefuse: error, answer)
                     done()
@@ -62,15 +67,39 @@ extension ChatNode {
         if !isQueued { refuse(answer, .overloaded) }
     }
 
+    /// Whether the asker's account is open, as far as that is known without the rows.
+    private func isKnownOpen(_ identity: Identity) -> Bool {
+        let leases = machine.leases
+        if identity.confirmed == nil, !cluster.isAlone {
+            let (shard, nowMs) = (shards.shard(of: identity.user.slot), monotonicMs)
+            let (holds, isRenewalDue) = leases.check(shard, nowMs: nowMs)
+            if isRenewalDue {
+                confirm(.of([shard])) { if $0 == nil { leases.renew(shard, from: nowMs) } }
+            }
+            guard holds else { return false }
+        }
+        return !leases.wasClosed(identity.user)
+    }
+
     /// How new the rows must be for the first look-up.
-    private func freshness(for request: ChangeRequest) -> Freshness {
+    private func freshness(
+        for request: ChangeRequest, _ identity: Identity, isKnownOpen: Bool
+    ) -> Freshness {
         // Rows that are still being fetched lack more than what is new.
         guard meters.isCaughtUp.load(ordering: .acquiring) else { return .all }
-        // With an outdated role, an admin would erase a message and leave its files.
-        guard case .message(let message) = request, case .erase = message.change,
-            let conversation = message.conversation
-        else { return .any }
-        return fresh(conversation)
+        var slots = isKnownOpen ? [] : [identity.user.slot]
+        switch request {
+        // Others' blocks and settings decide.
+        case .createDirect, .createGroup, .changeMember(_, _, .some):
+            return fresh(.all, for: identity)
+        case .message(let message):
+            // With an outdated role, an admin would erase a message and leave its files.
+            if case .erase = message.change, let conversation = message.conversation {
+                slots.append(conversation.slot)
+            }
+        case .mark, .setTitle, .setRule, .changeMember: break
+        }
+        return fresh(.slots(slots))
     }
 
     /// Ends the links of uploads before the message that shows them is erased: behind it nobody
@@ -96,11 +125,11 @@ extension ChatNode {
         confirm(freshness) { [self] error in
             if let error { return next(.failure(error)) }
             let isQueued = readers.run(for: .user(user)) { [self] in
+                let isLastTry = freshness == .all || cluster.isAlone
                 let looked = quotas.work.measure(.user(user)) {
-                    attempt { try lookUp(request, user, $0) }
+                    attempt(for: .user(user)) { try lookUp(request, user, $0, isFresh: isLastTry) }
                 }
-                guard case .failure(let error) = looked, error.code == .notFound,
-                    case .any = freshness, !cluster.isAlone
+                guard case .failure(let error) = looked, error.code == .notFound, !isLastTry
                 else { return next(looked) }
                 lookUp(request, user, .all, next)
             }
@@ -147,7 +176,7 @@ extension ChatNode {
 
     private func rateRefusal(_ request: ChangeRequest, _ identity: Identity) -> ServiceError? {
         switch request {
-        case .message, .createGroup, .createDirect, .setTitle, .setHistory:
+        case .message, .createGroup, .createDirect, .setTitle, .setRule:
             messageRefusal(identity.user)
         case .mark, .changeMember: nil
         }
@@ -175,7 +204,7 @@ extension ChatNode {
             objection =
                 message.change.content?.media.lazy
                 .compactMap { ShownName.objection(to: $0.name, field: "media.name") }.first
-        case .mark, .createDirect, .setHistory, .changeMember: objection = nil
+        case .mark, .createDirect, .setRule, .changeMember: objection = nil
         }
         return objection.map { ServiceError(.invalidArgument, $0) }
     }
@@ -190,40 +219,47 @@ extension ChatNode {
                 message.conversation == nil || message.change.content?.media.isEmpty == false
             }
         case .changeMember(_, _, let role): role != nil
-        case .mark, .setTitle, .setHistory: false
+        case .mark, .setTitle, .setRule: false
         }
     }
 
     /// What the command needs; throws when a user or blob is not there for the asker.
     private func lookUp(
-        _ request: ChangeRequest, _ user: UserID, _ queries: Queries
+        _ request: ChangeRequest, _ user: UserID, _ queries: Queries, isFresh: Bool
     ) throws -> Found {
         switch request {
-        case .message(let message): return try lookUp(message, user, queries)
+        case .message(let message): return try lookUp(message, user, queries, isFresh: isFresh)
         case .createDirect(let peer):
-            try requireUsers([peer], queries)
-            return Found(pair: try pair(user, peer, queries))
+            return Found(pair: try pair(user, peer, queries, isFresh: true))
         case .createGroup(let members, _, _):
             guard members.count <= configuration.limits.membersPerCall else {
                 throw ServiceError(
                     .invalidArgument,
                     "members: at most \(configuration.limits.membersPerCall) a call")
             }
-            try requireUsers(members, queries)
-        case .changeMember(_, let member, _): try requireUsers([member], queries)
-        case .mark, .setTitle, .setHistory: break
+            try queries.refuseGuest(user)
+            for member in members { try requireWelcome(user, adding: member, queries) }
+        case .changeMember(let conversation, let member, .some):
+            guard try queries.isMember(user, of: conversation) else {
+                throw ServiceError(.notFound, "no such conversation")
+            }
+            if try queries.isMember(member, of: conversation) {
+                try queries.refuseGuest(member)
+            } else {
+                try requireWelcome(user, adding: member, queries)
+            }
+        case .mark, .setTitle, .setRule, .changeMember: break
         }
         return Found()
     }
 
     private func lookUp(
-        _ message: MessageRequest, _ user: UserID, _ queries: Queries
+        _ message: MessageRequest, _ user: UserID, _ queries: Queries, isFresh: Bool
     ) throws -> Found {
         var found = Found()
         switch message.target {
         case .user(let peer):
-            try requireUsers([peer], queries)
-            found.pair = try pair(user, peer, queries)
+            found.pair = try pair(user, peer, queries, isFresh: isFresh)
         case .conversation(let conversation):
             if case .erase(let target) = message.change {
                 found.erased = try queries.mediaOfErasure(conversation, target, by: user)
@@ -235,17 +271,25 @@ extension ChatNode {
         return found
     }
 
-    /// The direct conversation of two users, that which is there or a new one.
+    /// The direct conversation of two users. Apply checks who may write in one that exists; a new
+    /// one depends on the peer's account, and so on fresh rows.
     private func pair(
-        _ user: UserID, _ peer: UserID, _ queries: Queries
+        _ user: UserID, _ peer: UserID, _ queries: Queries, isFresh: Bool
     ) throws -> ConversationID {
-        try names.pairs(user, peer).first { try queries.change(of: $0) != nil }
-            ?? names.newPair(user, peer)
+        let pair = try queries.pair(user, peer, names)
+        if try queries.change(of: pair) != nil { return pair }
+        guard isFresh else { throw ServiceError(.notFound, "no such conversation") }
+        try queries.requireWelcome(user, at: peer, names, \.writers)
+        return pair
     }
 
-    private func requireUsers(_ users: [UserID], _ queries: Queries) throws {
-        for user in users where try queries.user(user) == nil {
-            throw ServiceError(.notFound, "no user \(user)")
+    /// A call may add many people, so the refusal says who it is.
+    private func requireWelcome(_ user: UserID, adding member: UserID, _ queries: Queries) throws {
+        do {
+            try queries.requireWelcome(user, at: member, names, \.adders)
+        } catch let error as ServiceError where error == .unwelcome {
+            let name = try queries.user(member)?.username ?? "\(member)"
+            throw ServiceError(error.code, "\(name) does not let you add them to groups")
         }
     }
 
@@ -295,8 +339,8 @@ extension ChatNode {
                     members: members.filter { $0 != user }, title: title))
         case .setTitle(let conversation, let title):
             return .setTitle(conversation: conversation, by: user, title: title)
-        case .setHistory(let conversation, let isOpen):
-            return .setHistory(conversation: conversation, by: user, isOpen: isOpen)
+        case .setRule(let conversation, let rule):
+            return .setRule(conversation: conversation, by: user, rule)
         case .changeMember(let conversation, let member, let role):
             return .changeMembers(
                 conversation: conversation, by: user, users: [member], role: role)

@@ -14,7 +14,7 @@ extension ChatNode {
     ) {
         read(fresh(.slots(ids.map(\.slot)), for: identity), for: .user(identity.user), answer) {
             queries in
-            try ids.compactMap { try queries.user($0) }
+            try ids.compactMap { try queries.user($0, asker: identity.user) }
         }
     }
 
@@ -22,7 +22,9 @@ extension ChatNode {
     package func user(
         named name: String, for identity: Identity, answer: @escaping Answer<[UserView]>
     ) {
-        users(names.users(name), for: identity, answer: answer)
+        users(names.users(name), for: identity) { found in
+            answer(found.map { $0.filter { !$0.isDeleted } })
+        }
     }
 
     /// The asker's signed-in devices.
@@ -141,7 +143,7 @@ extension ChatNode {
     package func presence(
         of users: [UserID], for identity: Identity, answer: @escaping Answer<[PresenceView]>
     ) {
-        read(.any, for: .user(identity.user), answer) { [self] queries in
+        read(fresh(.all, for: identity), for: .user(identity.user), answer) { [self] queries in
             let visible = try visiblePresence(of: users, for: identity.user, queries)
             let isQueued = store.run { [machine] in answer(.success(visible.map(machine.show))) }
             if !isQueued { throw ServiceError.overloaded }
@@ -154,12 +156,18 @@ extension ChatNode {
     func visiblePresence(
         of users: [UserID], for asker: UserID, _ queries: Queries
     ) throws -> [VisiblePresence] {
-        let shown = try Set(users).filter { try $0 == asker || queries.showsPresence($0) }
-        let peers = try shown.filter { user in
-            try user == asker
-                || names.pairs(user, asker).contains { try queries.isContact(user, in: $0) }
+        var peers: Set = [asker]
+        var others: Set<UserID> = []
+        for user in Set(users) where try user != asker && queries.showsPresence(user) {
+            let (isFriend, isBlocked) = try queries.standing(of: asker, with: user, names)
+            if isBlocked { continue }
+            if try isFriend || queries.isContact(user, in: queries.pair(asker, user, names)) {
+                peers.insert(user)
+            } else {
+                others.insert(user)
+            }
         }
-        let contacts = try queries.contacts(of: asker, among: shown.subtracting(peers))
+        let contacts = try queries.contacts(of: asker, among: others)
         return try users.map { user in
             let isVisible = peers.contains(user) || contacts.contains(user)
             return VisiblePresence(

@@ -56,7 +56,7 @@ extension ChatNode {
     ) -> Result<SearchView, ServiceError> {
         // Before the rows are looked at: what comes behind this they may lack.
         let unlisted = touches.unlisted.look()
-        return attempt { queries in
+        return attempt(for: .user(asker)) { queries in
             do {
                 var search = try SearchRun(
                     query, cursor, asker: asker, queries: queries, unlisted: unlisted,

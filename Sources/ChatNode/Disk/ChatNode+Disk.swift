@@ -75,11 +75,13 @@ extension Command {
     /// True when users add content by it.
     fileprivate var isAddition: Bool {
         switch self {
-        case .createAccount, .createGroup, .createDirect, .registerBlob: true
+        case .createAccount, .createGroup, .createDirect, .registerBlob, .people(.admit),
+            .people(.setOwn(_, _, .some)):
+            true
         case .message(_, _, _, let change): change.isAddition
         case .openDevice, .useDevice, .revokeDevice, .updateProfile, .touchFeed, .setLastSeen,
-            .retireBlob, .changeMembers, .setTitle, .setHistory, .mark, .clearWork, .setMap,
-            .setKey:
+            .retireBlob, .changeMembers, .setTitle, .setRule, .mark, .clearWork, .setMap,
+            .setKey, .people:
             false
         }
     }
@@ -87,7 +89,9 @@ extension Command {
     /// False when what it frees is more than what it takes.
     fileprivate var needsRoom: Bool {
         switch self {
-        case .message(_, _, _, .erase), .retireBlob, .revokeDevice, .clearWork, .setMap, .setKey:
+        case .message(_, _, _, .erase), .retireBlob, .revokeDevice, .clearWork, .setMap, .setKey,
+            .people(.eraseMessages), .people(.account(_, .delete)), .people(.account(_, .signOut)),
+            .people(.account(_, .setDisabled)):
             false
         default: true
         }

@@ -8,6 +8,7 @@ struct Quotas: Sendable {
     let messages: RateLimiter<UserID>
     /// How often a user is shown typing.
     let typing: RateLimiter<UserID>
+    let reports: RateLimiter<UserID>
     let work: WorkShares
     let uploads: UploadSeats
     let signIns: SignInLimits
@@ -21,6 +22,8 @@ struct Quotas: Sendable {
         }
         messages = limiter(limits.sendsPerWindow)
         typing = limiter(limits.typingsPerWindow)
+        reports = RateLimiter(
+            burst: limits.reportsPerHour, windowMs: 3_600_000, keysMax: NodeLimits.senderBucketsMax)
         work = WorkShares(limits, clock: clock)
         uploads = UploadSeats(count: configuration.openFiles.uploads)
         signIns = SignInLimits(limits)
@@ -31,7 +34,7 @@ struct Quotas: Sendable {
         [
             ("messages", messages.refusals), ("typing", typing.refusals), ("work", work.refusals),
             ("uploads", uploads.refusals), ("accounts", signIns.accountRefusals),
-            ("passwords", signIns.passwordRefusals),
+            ("passwords", signIns.passwordRefusals), ("reports", reports.refusals),
         ]
     }
 }

@@ -31,6 +31,37 @@ extension ChatMachine {
         tell(socket, isClean ? .left : .lost)
     }
 
+    /// Closes the sockets of these users for which the rows have no device any more.
+    func dismissSignedOut(_ users: [UserID]) {
+        if users.isEmpty { return }
+        let queries = ChatQueries(tree.snapshot())
+        for user in users {
+            if (try? queries.isActive(user)) == false {
+                leases.noteClosed(user, nowMs: Self.moment(clock).nowMs)
+                hub.publish(SharedEvent(.accountDisabled(user)), to: user)
+            }
+            guard let devices = try? queries.devices(user).map(\.id) else { continue }
+            for device in hub.endpoints(of: user).compactMap({ sockets[$0]?.identity.device })
+            where !devices.contains(device) {
+                hub.publish(SharedEvent(.deviceRevoked(device)), to: user)
+            }
+        }
+    }
+
+    /// Tells a user of a relation, and stops the other from watching them where it ends that.
+    func tell(_ relation: RelationView, to user: UserID) {
+        hub.publish(SharedEvent(.frame(.relation(relation))), to: user)
+        for (endpoint, watcher) in hub.watchers(of: user) where watcher == relation.user {
+            if relation.isBlocked {
+                hub.unwatch(endpoint, conversations: [], users: [user])
+                let gone = PresenceView(user: user, state: .offline, lastSeenMs: nil)
+                hub.publish(SharedEvent(.frame(.presence(gone))), to: watcher)
+            } else {
+                node?.recheckWatch(endpoint, watcher, [user])
+            }
+        }
+    }
+
     func refresh(_ endpoint: SessionEndpoint, isActive: Bool) {
         guard var socket = sockets[endpoint] else { return }
         let nowMs = Self.moment(clock).nowMs

@@ -1,6 +1,7 @@
 import ChatModel
 import FanOut
 import Session
+import Synchronization
 
 /// What happened, told to those whom it concerns.
 extension ChatMachine {
@@ -91,6 +92,12 @@ extension ChatMachine {
         case .work(let conversation, _, _): node?.hasWork(conversation)
         case .deviceRevoked(let user, let device):
             hub.publish(SharedEvent(.deviceRevoked(device)), to: user)
+        case .accountClosed(let user): hub.publish(SharedEvent(.accountDisabled(user)), to: user)
+        case .relation(let user, let relation):
+            relationChanges.add(1, ordering: .releasing)
+            tell(relation, to: user)
+        case .own(let user, let conversation, let own):
+            hub.publish(SharedEvent(.frame(.mine(conversation, own))), to: user)
         case .map(let map): node?.take(map)
         case .key(let key): node?.take(key)
         case .profile(let user): node?.tellProfile(of: user, hub.onlineUsers())

@@ -39,6 +39,9 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
     let smallGroupMembers: Int
     private var engines: [ChatEngine]
     private var level = ShardLevel.first
+    let leases = AccountLeases()
+    /// Counts them, for those who read relations on another lane.
+    let relationChanges = Atomic<Int>(0)
     var hub = Hub()
     var presence: PresenceTable
     var sockets: [SessionEndpoint: Socket] = [:]
@@ -76,8 +79,15 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
     func apply(_ entry: DecidedBatch) throws {
         let before = tree.snapshot()
         let outcome = try engines[Int(entry.shard)].apply(entry.batch, view: before)
-        let isErasing = outcome.events.contains { event in
-            if case .entry(let entry, _) = event, case .erase = entry.body { true } else { false }
+        var isErasing = false
+        for event in outcome.events {
+            switch event {
+            case .entry(let entry, _): if case .erase = entry.body { isErasing = true }
+            case .accountClosed(let user):
+                leases.noteClosed(user, nowMs: Self.moment(clock).nowMs)
+                isErasing = true
+            default: break
+            }
         }
         entry.write(outcome.batch, timeMs: outcome.innerMs, isErasing: isErasing)
         note(outcome.level)
@@ -96,6 +106,14 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
         if shard == ShardMap.meta { node?.readMeta() }
         if let level = try? ChatQueries(tree.snapshot()).level(of: UInt16(shard)) { note(level) }
         touches.noteInstalled(shard, upTo: index)
+        // So did sign-outs and blocks.
+        let online = hub.onlineUsers()
+        dismissSignedOut(online.filter { shards.shard(of: $0.slot) == shard })
+        for user in online {
+            for (endpoint, watched) in hub.watches(of: user) {
+                node?.recheckWatch(endpoint, user, watched)
+            }
+        }
     }
 
     func didCut() { touches.noteCut() }
@@ -127,7 +145,7 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
                 // A change to an earlier one is looked up.
                 appended[entry.conversation] =
                     entry.body.target == nil ? .some(known.map { $0 + [entry] }) : .some(nil)
-            case .mark(let conversation, _, _):
+            case .mark(let conversation, _, _), .own(_, let conversation, _):
                 if tails.holds(conversation), appended[conversation] == nil {
                     appended[conversation] = .some([])
                 }
@@ -147,6 +165,8 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
 
     /// Each second.
     func tick() {
+        // A busy event loop drops events.
+        dismissSignedOut(leases.lingering(nowMs: Self.moment(clock).nowMs, isOnline: hub.isOnline))
         for change in presence.tick(at: Self.moment(clock)) { announce(change) }
         let rows = presence.takeDirty(max: NodeLimits.lastSeenRowsMax)
         // Every node has seen the user go; the one that leads the user's shard writes it down.

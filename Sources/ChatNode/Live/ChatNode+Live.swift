@@ -6,6 +6,7 @@ import Platform
 import Presence
 package import Session
 import ShardStore
+import Synchronization
 
 /// Live sessions: everything goes to the store's apply lane, in order.
 extension ChatNode {
@@ -64,15 +65,20 @@ extension ChatNode {
             return refuse(answer, ServiceError(.invalidArgument, "watch: at most \(most) at once"))
         }
         let user = identity.user
-        read(.any, for: .user(user), answer) { [self] queries in
+        let changes = machine.relationChanges.load(ordering: .acquiring)
+        read(fresh(.all, for: identity), for: .user(user), answer) { [self] queries in
             for conversation in conversations {
                 guard try queries.isMember(user, of: conversation) else {
                     throw ServiceError(.notFound, "no such conversation")
                 }
             }
             let seen = try visiblePresence(of: users, for: user, queries)
-            let isQueued = store.run { [machine] in
+            let isQueued = store.run { [self] in
                 machine.watch(endpoint, conversations: conversations, users: seen, answer: answer)
+                // A block that came in between found no watch to end.
+                if machine.relationChanges.load(ordering: .acquiring) != changes {
+                    recheckWatch(endpoint, user, users)
+                }
             }
             if !isQueued { throw ServiceError.overloaded }
             return nil

@@ -56,12 +56,7 @@ extension ChatNode {
 
     /// Makes another key for the whole cluster: everybody signs in again.
     package func changeKey(answer: @escaping Answer<Void>) {
-        guard cluster.level >= .discreet else {
-            let error = ServiceError(
-                .unavailable,
-                "not every node runs this release yet: start or upgrade the others first")
-            return refuse(answer, error)
-        }
+        guard cluster.level >= .discreet else { return refuse(answer, .olderNodes) }
         let key = ClusterKey(number: signingKey.number + 1, bytes: seams.random.bytes(32))
         propose(.setKey(key), orRefuse: answer) { _ in answer(.success(())) }
     }

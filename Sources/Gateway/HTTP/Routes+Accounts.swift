@@ -10,6 +10,7 @@ extension Routes {
     var accountCalls: [Call] {
         [
             Call(.post, "/v1/accounts", register),
+            Call(.post, "/v1/guests", registerGuest),
             Call(.get, "/v1/registration", registration),
             Call(.post, "/v1/sessions", signIn),
             Call(.post, "/v1/sessions/current/refresh", refresh),
@@ -33,16 +34,26 @@ extension Routes {
     @Sendable private func register(
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
-        var body = try HTTPBodyDecoder.account(
+        let body = try HTTPBodyDecoder.account(
             try await body(request), try bodyEncoding(request), limits)
+        return try await admit(body, request, context)
+    }
+
+    @Sendable private func registerGuest(
+        _ request: Request, _ context: GatewayContext
+    ) async throws -> Response {
+        try await admit(try await peopleBody(request).guest(), request, context)
+    }
+
+    private func admit(
+        _ body: Registration, _ request: Request, _ context: GatewayContext
+    ) async throws -> Response {
+        var body = body
         body.network = context.caller.network
-        let name = Audit.name(typed: body.username)
-        let signedIn = try await audited("account made", name, context) {
-            let done =
-                reception.policy.registration == .open
-                ? {} : try await host.admit(invite: body.invite)
-            defer { done() }
-            return try await answer { [body] in node.register(body, answer: $0) }
+        body.mode = reception.policy.registration
+        let what = body.isGuest ? "guest admitted" : "account made"
+        let signedIn = try await audited(what, Audit.name(typed: body.username), context) {
+            try await answer { [body] in node.register(body, answer: $0) }
         }
         return session(request, context, .created, signedIn)
     }
@@ -51,12 +62,20 @@ extension Routes {
     @Sendable private func registration(
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
-        let isOpen = reception.policy.registration == .open
-        return Self.text(#"{"open":\#(isOpen)}"#, type: "application/json")
+        reply(request) { $0.registration(reception.policy.registration, provider: nil) }
+    }
+
+    /// As below, for somebody who is signed in or has the operator's token; nil notes nothing.
+    func audited<Value>(
+        _ what: String?, by identity: Identity?, _ context: GatewayContext,
+        _ action: () async throws -> Value
+    ) async throws -> Value {
+        guard let what else { return try await action() }
+        return try await audited(what, identity?.user.description, context, action)
     }
 
     /// Does something with an account and notes it, done or refused.
-    private func audited<Value>(
+    func audited<Value>(
         _ what: String, _ user: String?, _ context: GatewayContext,
         _ action: () async throws -> Value
     ) async throws -> Value {
@@ -91,7 +110,7 @@ extension Routes {
             request, context, .ok, try await answer { node.refresh(identity, answer: $0) })
     }
 
-    private func session(
+    func session(
         _ request: Request, _ context: GatewayContext, _ status: HTTPResponse.Status,
         _ signedIn: SignedIn
     ) -> Response {
@@ -106,7 +125,7 @@ extension Routes {
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
         let identity = try await identity(request)
-        try await audited("signed out", "\(identity.user)", context) {
+        try await audited("signed out", by: identity, context) {
             try await answer { node.signOut(identity, device: identity.device, answer: $0) }
         }
         return Self.noContent
@@ -142,11 +161,15 @@ extension Routes {
         let identity = try await identity(request)
         let change = try HTTPBodyDecoder.profile(
             try await body(request), try bodyEncoding(request), limits)
+        var others: Int?
+        if change.password != nil {
+            others = try await answer { node.devices(identity, answer: $0) }.count - 1
+        }
         let what = change.password == nil ? "profile changed" : "password changed"
-        let user = try await audited(what, "\(identity.user)", context) {
+        let user = try await audited(what, by: identity, context) {
             try await answer { node.updateProfile(identity, change, answer: $0) }
         }
-        return reply(request) { $0.user(user) }
+        return reply(request) { $0.user(user, signedOutDevices: others) }
     }
 
     @Sendable private func devices(
@@ -162,7 +185,7 @@ extension Routes {
     ) async throws -> Response {
         let identity = try await identity(request)
         let device: DeviceID = try context.identifier("device")
-        try await audited("device signed out", "\(identity.user)", context) {
+        try await audited("device signed out", by: identity, context) {
             try await answer { node.signOut(identity, device: device, answer: $0) }
         }
         return Self.noContent
@@ -171,6 +194,9 @@ extension Routes {
     @Sendable private func users(
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
+        if query(request, "query") != nil {
+            return try await people(request, context) { _ in .findUsers(try listing(request)) }
+        }
         // Any shard may have a name.
         let named: [UserID]? = try? identifiers(request, "ids", max: limits.pageMax)
         let scope = named.map { ReadScope.slots($0.map(\.slot)) } ?? .all
@@ -181,7 +207,7 @@ extension Routes {
         } else if let ids: [UserID] = try identifiers(request, "ids", max: limits.pageMax) {
             found = try await answer { node.users(ids, for: identity, answer: $0) }
         } else {
-            throw ServiceError(.invalidArgument, "username: it or ids is missing")
+            throw ServiceError(.invalidArgument, "username: it, ids or query is missing")
         }
         return reply(request) { $0.users(found) }
     }
@@ -200,7 +226,7 @@ extension Routes {
     @Sendable private func presence(
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
-        let identity = try await identity(request)
+        let identity = try await identity(request, reading: .all)
         guard let users: [UserID] = try identifiers(request, "users", max: limits.pageMax) else {
             throw ServiceError(.invalidArgument, "users: is missing")
         }

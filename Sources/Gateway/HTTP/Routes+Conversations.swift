@@ -29,13 +29,10 @@ extension Routes {
     ) async throws -> Response {
         let identity = try await identity(request, reading: .all)
         let limit = try limit(request, max: limits.pageMax, default: limits.pageDefault)
-        let haveLeft = query(request, "left") ?? "false"
-        guard ["true", "false"].contains(haveLeft) else {
-            throw ServiceError(.invalidArgument, "left: true or false")
-        }
+        let haveLeft = try flag(request, "left")
         let list = try await answer {
             node.conversations(
-                for: identity, haveLeft: haveLeft == "true", cursor: query(request, "cursor"),
+                for: identity, haveLeft: haveLeft, cursor: query(request, "cursor"),
                 limit: limit, answer: $0)
         }
         return reply(request, by: identity) { $0.conversations(list) }
@@ -44,7 +41,7 @@ extension Routes {
     @Sendable private func createConversation(
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
-        var identity = try await identity(request)
+        let identity = try await identity(request, reading: .all)
         let change = try HTTPBodyDecoder.conversation(
             try await body(request), try bodyEncoding(request), limits)
         guard
@@ -52,8 +49,6 @@ extension Routes {
         else {
             throw ServiceError(.internal, "the node answered something else")
         }
-        // This node has just applied the change.
-        identity.confirmed = .slots([id.slot])
         let view = try await answer { node.conversation(id, for: identity, answer: $0) }
         return reply(request, isNew ? .created : .ok, by: identity) { $0.conversation(view) }
     }
@@ -78,9 +73,7 @@ extension Routes {
         if let objection = patch.title.flatMap({ ShownName.objection(to: $0, field: "title") }) {
             throw ServiceError(.invalidArgument, objection)
         }
-        if let isOpen = patch.isHistoryOpen {
-            _ = try await submit(.setHistory(id, isOpen: isOpen), by: identity, context)
-        }
+        for rule in patch.rules { _ = try await submit(.setRule(id, rule), by: identity, context) }
         if let title = patch.title {
             _ = try await submit(.setTitle(id, title), by: identity, context)
         }
@@ -117,7 +110,7 @@ extension Routes {
     @Sendable private func putMember(
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
-        let identity = try await identity(request)
+        let identity = try await identity(request, reading: .all)
         let id: ConversationID = try context.identifier("conversation")
         let user: UserID = try context.identifier("user")
         let role = try HTTPBodyDecoder.role(try await body(request), try bodyEncoding(request))
@@ -141,6 +134,15 @@ extension Routes {
         let (identity, id): (_, ConversationID) = try await identity(
             request, context, reading: "conversation")
         let limit = try limit(request, max: limits.pageMax, default: limits.pageDefault)
+        let anchor = try anchor(request)
+        let page = try await answer {
+            node.page(id, anchor, limit: limit, for: identity, answer: $0)
+        }
+        let fitting = page.cut(toBytes: configuration.pageBytesMax, anchor: anchor)
+        return reply(request, by: identity) { $0.page(fitting) }
+    }
+
+    func anchor(_ request: Request) throws -> PageAnchor {
         var anchors: [PageAnchor] = []
         if let seq = try number(request, "before") { anchors.append(.before(seq)) }
         if let seq = try number(request, "after") { anchors.append(.after(seq)) }
@@ -148,12 +150,7 @@ extension Routes {
         guard anchors.count <= 1 else {
             throw ServiceError(.invalidArgument, "before: it excludes after and around")
         }
-        let anchor = anchors.first ?? .newest
-        let page = try await answer {
-            node.page(id, anchor, limit: limit, for: identity, answer: $0)
-        }
-        let fitting = page.cut(toBytes: configuration.pageBytesMax, anchor: anchor)
-        return reply(request, by: identity) { $0.page(fitting) }
+        return anchors.first ?? .newest
     }
 
     @Sendable private func send(

@@ -3,6 +3,7 @@ import HTTPTypes
 import Hummingbird
 import HummingbirdCore
 import NIOCore
+import Session
 import WireProtocol
 
 /// Health, figures, and the files of the web client.
@@ -21,9 +22,6 @@ extension Routes {
             Call(.delete, "/admin/nodes", removeNode),
             Call(.post, "/admin/users", addUser),
             Call(.post, "/admin/key", { try await self.administer(.newKey, $0, $1) }),
-            Call(
-                .post, "/admin/first-account",
-                { try await self.administer(.firstAccount(base: self.baseURL($1)), $0, $1) }),
         ]
     }
 
@@ -125,20 +123,35 @@ extension Routes {
     private func administer(
         _ call: AdminCall, _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
-        let address = context.caller.address
-        do {
-            try requireOperator(request)
-        } catch {
-            // Without what was asked: anybody can ask for anything.
-            audit.note("operator's call", from: address, refusal: error)
-            throw error
+        let asker = try await requireOperator(request, context, orAccount: call.isOpenToAccounts)
+        let answer = try await audited(
+            call.isQuestion ? nil : "operator: \(call)", by: asker, context
+        ) {
+            try await host.administer(call)
         }
+        return Self.text(answer, type: "application/json")
+    }
+
+    /// The operator's account that asks, or nil for the operator's token. Refuses everybody else.
+    func requireOperator(
+        _ request: Request, _ context: GatewayContext, orAccount takesAccounts: Bool
+    ) async throws -> Identity? {
         do {
-            let answer = try await host.administer(call)
-            if !call.isQuestion { audit.note("operator: \(call)", from: address) }
-            return Self.text(answer, type: "application/json")
+            guard takesAccounts, let token = Self.bearerToken(request),
+                !host.isOperator(token: token)
+            else {
+                try requireOperator(request)
+                return nil
+            }
+            let identity = try await identity(request, reading: .all)
+            let own = try await answer { node.people(.account, by: identity, answer: $0) }
+            guard case .account(let view) = own, view.account.isOperator else {
+                throw ServiceError(.permissionDenied, "only operators may do this")
+            }
+            return identity
         } catch let error as ServiceError {
-            audit.note("operator: \(call)", from: address, refusal: error)
+            // Without what was asked: anybody can ask for anything.
+            audit.note("operator's call", from: context.caller.address, refusal: error)
             throw error
         }
     }

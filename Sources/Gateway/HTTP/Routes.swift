@@ -26,7 +26,7 @@ struct Routes: Sendable {
         router.add(middleware: ProblemMiddleware())
         let table =
             accountCalls + userCalls + conversationCalls + searchCalls + mediaCalls
-            + operationCalls
+            + peopleCalls + operatorCalls + operationCalls
         var methods: [(path: RouterPath, methods: [HTTPRequest.Method])] = []
         for call in table {
             router.on(call.path, method: call.method, use: call.handler)
@@ -155,6 +155,14 @@ struct Routes: Sendable {
     /// A query parameter.
     func query(_ request: Request, _ name: String) -> String? {
         FormQuery(request.uri.query)[name]
+    }
+
+    /// A query parameter that is true or false; false if it is absent.
+    func flag(_ request: Request, _ name: String) throws(ServiceError) -> Bool {
+        guard let flag = Bool(query(request, name) ?? "false") else {
+            throw ServiceError(.invalidArgument, "\(name): true or false")
+        }
+        return flag
     }
 
     /// A query parameter that counts.

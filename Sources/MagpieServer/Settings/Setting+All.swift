@@ -1,3 +1,4 @@
+import ChatModel
 import Gateway
 import Logging
 
@@ -25,9 +26,9 @@ extension Setting {
             "Addresses of proxies whose word counts for where a client comes from."),
         Setting(
             "registration", flag: "registration",
-            .choice(GatewayPolicy.Registration.allCases.map(\.rawValue)), \.registration,
+            .choice(Registration.Mode.allCases.map(\.rawValue)), \.registration,
             default: "open", isReloadable: true,
-            "Whether everybody may make an account, or only those whom the operator lets in."),
+            "Who may make an account: everybody, the invited, or those whom an operator invites."),
         Setting(
             "rateLimits", flag: "rate-limits", .toggle, \.isRateLimited, default: true,
             "Limits on what users, and strangers of one network, may ask for."),

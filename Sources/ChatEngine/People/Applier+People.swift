@@ -1,0 +1,163 @@
+import ChatModel
+import LSMTree
+
+/// The life of an account: admitted, changed, disabled, deleted.
+extension Applier {
+    /// The call that changes an account does its chores at once. The leader does them again after
+    /// this time: the caller may have died, and commands that were under way have landed by then.
+    private static var choreDelayMs: Milliseconds { 30_000 }
+
+    mutating func perform(_ command: PeopleCommand) throws -> CommandResult {
+        guard level >= .discreet else { throw ServiceError.olderNodes }
+        switch command {
+        case .admit(let new, let account): try admit(new, account)
+        case .account(let user, let change): try self.change(user, change)
+        case .relate(let pair, let user, let peer, let change):
+            try relate(pair, by: user, peer: peer, change)
+        case .join(let user, let admission, let isGuest):
+            try join(user, admission, isGuest: isGuest)
+        case .setOwn(let conversation, let user, let settings):
+            try setOwn(conversation, user, settings)
+        case .eraseMessages(let conversation, let user): try eraseMessages(conversation, of: user)
+        case .server(let change): try self.change(change)
+        }
+        return .done
+    }
+
+    private mutating func admit(_ new: NewAccount, _ wanted: Account) throws {
+        let isRepeat = try rows.get(.accounts, KeySchema.profile(new.user)) != nil
+        // Accounts without a password all have the same empty credential.
+        if isRepeat, try rows.account(new.user).kind != wanted.kind {
+            throw ServiceError(.conflict, "username: is taken")
+        }
+        _ = try createAccount(new)
+        if isRepeat { return }
+        var account = wanted
+        schedule(new.user, &account, at: stampMs &+ Self.choreDelayMs)
+        rows.put(.accounts, KeySchema.account(new.user), account)
+        // The provider's people get a device only together with a grant.
+        if case .provider = account.kind {
+            rows.delete(.accounts, KeySchema.device(new.user, new.device))
+        }
+    }
+
+    private mutating func change(_ user: UserID, _ change: AccountChange) throws {
+        let profile = try profile(user)
+        let before = try rows.account(user)
+        var account = before
+        switch change {
+        case .finishChores(let dueMs):
+            guard account.choreDueMs == dueMs else { return }
+            account.admissions = []
+            schedule(user, &account, at: account.isDeleted ? nil : account.guestUntilMs)
+        case .delete(let erasesMessages):
+            try delete(user, &account, profile, shownAs: "Deleted account")
+            if erasesMessages || before.status == .erased { account.status = .erased }
+        case _ where account.isDeleted: throw ServiceError(.notFound, "no such user")
+        case .endGuest:
+            guard let untilMs = account.guestUntilMs, untilMs <= stampMs else {
+                throw ServiceError(.conflict, "this is no guest whose time is over")
+            }
+            try delete(user, &account, profile, shownAs: profile.displayName)
+        case .setPassword(let credential, let device):
+            try setPassword(user, account, credential, keeping: device)
+        case .signOut: try signOut(user)
+        case .setDisabled(let isDisabled):
+            account.status = isDisabled ? .disabled : .active
+            if isDisabled { try close(user) }
+        case .setOperator(let isOperator):
+            if account.isGuest { throw ServiceError(.conflict, "a guest cannot be an operator") }
+            account.isOperator = isOperator
+        case .setWriters(let circle):
+            account.writers = circle
+            schedule(user, &account, at: stampMs &+ Self.choreDelayMs)
+        case .setAdders(let circle): account.adders = circle
+        case .list: relist(user, from: nil, to: profile)
+        case .signIn(let device, let name, let grant):
+            _ = try openDevice(user, device, name: name)
+            try setGrant(user, grant)
+        case .renewGrant(let grant, let dueMs):
+            guard try rows.grant(user)?.dueMs == dueMs else { return }
+            if let grant { try setGrant(user, grant) } else { try signOut(user) }
+        }
+        if account != before { rows.put(.accounts, KeySchema.account(user), account) }
+    }
+
+    private mutating func setPassword(
+        _ user: UserID, _ account: Account, _ credential: [UInt8], keeping device: DeviceID?
+    ) throws {
+        guard account.kind == .password else {
+            throw ServiceError(.conflict, "guests and the provider's accounts have no password")
+        }
+        // A thief's change must not overtake the reset that threw them out.
+        if let device, try rows.get(.accounts, KeySchema.device(user, device)) == nil {
+            throw ServiceError(.unauthenticated, "this device was signed out")
+        }
+        rows.put(.accounts, KeySchema.credential(user), credential)
+        try signOut(user, keeping: device)
+    }
+
+    private mutating func signOut(_ user: UserID, keeping kept: DeviceID? = nil) throws {
+        for (device, _) in try rows.devices(user) where device != kept { revoke(user, device) }
+        try setGrant(user, nil)
+    }
+
+    private mutating func close(_ user: UserID) throws {
+        // First, so that sockets close with the code of the account and not that of the device.
+        events.append(.accountClosed(user: user))
+        events.append(.hidden(user: user))
+        try signOut(user)
+    }
+
+    /// The profile's row stays, without the name: its id keeps the name from being given away.
+    private mutating func delete(
+        _ user: UserID, _ account: inout Account, _ profile: ProfileRow, shownAs name: String
+    ) throws {
+        try close(user)
+        relist(user, from: profile, to: nil)
+        var empty = ProfileRow(
+            name: "", displayName: name, isLastSeenVisible: false, changedMs: profile.changedMs)
+        noteProfile(user, &empty)
+        rows.put(.accounts, KeySchema.profile(user), empty)
+        rows.delete(.accounts, KeySchema.credential(user))
+        rows.delete(.presence, KeySchema.lastSeen(user))
+        account.status = .deleted
+        account.isOperator = false
+        account.admissions = []
+        schedule(user, &account, at: stampMs &+ Self.choreDelayMs)
+    }
+
+    private func schedule(_ user: UserID, _ account: inout Account, at dueMs: Milliseconds?) {
+        var dueMs = dueMs
+        if let untilMs = account.guestUntilMs, !account.isDeleted {
+            dueMs = min(dueMs ?? untilMs, untilMs)
+        }
+        move(user, in: .chores, from: account.choreDueMs, to: dueMs)
+        account.choreDueMs = dueMs
+    }
+
+    private func setGrant(_ user: UserID, _ grant: Grant?) throws {
+        let before = try rows.grant(user)
+        move(user, in: .grants, from: before?.dueMs, to: grant?.dueMs)
+        if let grant {
+            rows.put(.accounts, KeySchema.grant(user), grant)
+        } else if before != nil {
+            rows.delete(.accounts, KeySchema.grant(user))
+        }
+    }
+
+    private func move(
+        _ user: UserID, in table: ShardTable, from old: Milliseconds?, to new: Milliseconds?
+    ) {
+        if let old { rows.delete(.meta, table.key(at: old, user.bytes, in: shard)) }
+        if let new { rows.put(.meta, table.key(at: new, user.bytes, in: shard), []) }
+    }
+}
+
+extension RowView {
+    func account(_ user: UserID) throws -> Account {
+        try row(.accounts, KeySchema.account(user)) ?? Account()
+    }
+
+    func grant(_ user: UserID) throws -> Grant? { try row(.accounts, KeySchema.grant(user)) }
+}

@@ -1,0 +1,94 @@
+import ChatModel
+import LSMTree
+
+/// Invitations, reports and the operator's choices, in the meta shard.
+extension Applier {
+    static var defaultGroupsMax: Int { 50 }
+    private static var usesMax: Int { 10_000 }
+
+    func change(_ change: ServerChange) throws {
+        switch change {
+        case .invite(let invitation): try invite(invitation)
+        case .useInvitation(let id, let user): try use(id, by: user)
+        case .revokeInvitation(let id): try forget(id)
+        case .report(let id, let report): rows.put(.meta, ShardTable.reports.key(id.bytes), report)
+        case .closeReport(let id): rows.delete(.meta, ShardTable.reports.key(id.bytes))
+        case .letMembersInvite(let isOn): set(ShardTable.membersMayInvite.key(), isOn)
+        case .setDefaultGroup(let group, let isOn):
+            let others = try rows.defaultGroups().filter { $0 != group }
+            guard !isOn || others.count < Self.defaultGroupsMax else {
+                throw ServiceError(
+                    .conflict, "new accounts join at most \(Self.defaultGroupsMax) groups")
+            }
+            set(ShardTable.defaultGroups.key(group.bytes), isOn)
+        case .bind(let subject, let user):
+            rows.put(.meta, ShardTable.subjects.key(subject.bytes), user)
+        }
+    }
+
+    private func set(_ key: [UInt8], _ isThere: Bool) {
+        if isThere { rows.put(.meta, key, []) } else { rows.delete(.meta, key) }
+    }
+
+    /// Each new invitation clears away some expired ones, so they cannot pile up.
+    private func invite(_ invitation: Invitation) throws {
+        guard invitation.terms.uses <= Self.usesMax else {
+            throw ServiceError(.invalidArgument, "uses: at most \(Self.usesMax), or 0 for no limit")
+        }
+        guard try rows.invitation(invitation.id) == nil else { return }
+        let expired: [InvitationID] = try rows.due(.invitationEnds, before: stampMs, limit: 4)
+        for id in expired { try forget(id) }
+        rows.put(.meta, ShardTable.invitations.key(invitation.id.bytes), invitation)
+        index(invitation, true)
+    }
+
+    private func use(_ id: InvitationID, by user: UserID) throws {
+        guard var invitation = try rows.invitation(id),
+            try rows.admits(invitation, user, nowMs: stampMs)
+        else { throw ServiceError.invitationOver }
+        let key = ShardTable.invitationUses.key(id.bytes + user.bytes)
+        guard try rows.get(.meta, key) == nil else { return }
+        if invitation.terms.uses > 0 { set(key, true) }
+        invitation.used &+= 1
+        rows.put(.meta, ShardTable.invitations.key(id.bytes), invitation)
+    }
+
+    private func forget(_ id: InvitationID) throws {
+        guard let invitation = try rows.invitation(id) else { return }
+        let uses: [TableRow<UserKind>] = try rows.rows(
+            of: .invitationUses, prefix: id.bytes, limit: Self.usesMax)
+        for use in uses { rows.delete(.meta, use.key) }
+        rows.delete(.meta, ShardTable.invitations.key(id.bytes))
+        index(invitation, false)
+    }
+
+    private func index(_ invitation: Invitation, _ isThere: Bool) {
+        let id = invitation.id.bytes
+        set(ShardTable.invitationEnds.key(at: invitation.terms.expiresMs, id), isThere)
+        if let maker = invitation.maker {
+            set(ShardTable.invitationMakers.key(maker.bytes + id), isThere)
+        }
+    }
+}
+
+extension RowView {
+    func invitation(_ id: InvitationID) throws -> Invitation? {
+        try row(.meta, ShardTable.invitations.key(id.bytes))
+    }
+
+    /// Whether an invitation has time and a use left for a user; nil: for somebody new.
+    func admits(_ invitation: Invitation, _ user: UserID?, nowMs: Milliseconds) throws -> Bool {
+        let terms = invitation.terms
+        guard nowMs < terms.expiresMs else { return false }
+        if terms.uses == 0 || invitation.used < terms.uses { return true }
+        guard let user else { return false }
+        return try get(.meta, ShardTable.invitationUses.key(invitation.id.bytes + user.bytes))
+            != nil
+    }
+
+    func defaultGroups() throws -> [ConversationID] {
+        let found: [TableRow<ConversationKindTag>] = try rows(
+            of: .defaultGroups, limit: Applier.defaultGroupsMax)
+        return found.map(\.id)
+    }
+}

@@ -1,0 +1,133 @@
+package import ChatModel
+import LSMTree
+
+/// Chores: what the state of an account still asks of other partitions. They follow from the rows
+/// alone, so any node can do them, any number of times.
+extension ChatQueries {
+    /// About so many commands are found at once.
+    private static var choresMax: Int { 64 }
+
+    /// The next commands for an account; none when all is done. `unlisted` are conversations that
+    /// may not have reached the user's list yet.
+    package func chores(of user: UserID, besides unlisted: [ConversationID] = []) throws
+        -> [Command]
+    {
+        let account = try account(user)
+        var chores: [Command] = []
+        for admission in account.admissions
+        where try view.anyMember(admission.conversation, user) == nil {
+            chores.append(.people(.join(user, admission, isGuest: account.isGuest)))
+        }
+        for table in account.isDeleted ? [ShardTable.unanswered, .friends] : [.unanswered] {
+            for shard in dataShards where chores.count < Self.choresMax {
+                try view.scan(.meta, prefix: table.key(user.bytes, in: shard)) { rest, value in
+                    guard let peer = UserID(bytes: rest) else { return true }
+                    let pair: ConversationID = try view.row(.meta, rest, value: value)
+                    chores += try self.chores(of: user, account, with: peer, in: pair)
+                    return chores.count < Self.choresMax
+                }
+            }
+        }
+        guard account.isDeleted else { return chores }
+        try view.scan(.feeds, prefix: KeySchema.list(user)) { rest, _ in
+            guard let conversation = ConversationID(bytes: rest) else { return true }
+            chores += try farewell(of: user, account, in: conversation)
+            return chores.count < Self.choresMax
+        }
+        for conversation in unlisted.sorted()
+        where try chores.count < Self.choresMax
+            && view.get(.feeds, KeySchema.feed(user, conversation)) == nil
+        {
+            chores += try farewell(of: user, account, in: conversation)
+        }
+        return chores
+    }
+
+    /// The command that brings a user's setting to one pair, if it matters there and is missing.
+    package func chore(
+        of user: UserID, ifUnansweredIn pair: ConversationID, with peer: UserID
+    ) throws -> PeopleCommand? {
+        guard try view.member(pair, user)?.hasTakenPart == false,
+            case .people(let chore)? = try chores(of: user, account(user), with: peer, in: pair)
+                .first
+        else { return nil }
+        return chore
+    }
+
+    /// A deleted account blocks its peers, which ends friendships and direct conversations.
+    private func chores(
+        of user: UserID, _ account: Account, with peer: UserID, in pair: ConversationID
+    ) throws -> [Command] {
+        let own = try view.relation(pair, of: user)?.own ?? RelationRow.Side(user: user)
+        if account.isDeleted ? own.blocks : own.writers == account.writers { return [] }
+        let change: RelationChange = account.isDeleted ? .block(true) : .setWriters(account.writers)
+        return [.people(.relate(pair: pair, by: user, peer: peer, change))]
+    }
+
+    /// What a deleted account has left to do in a conversation.
+    private func farewell(
+        of user: UserID, _ account: Account, in conversation: ConversationID
+    ) throws -> [Command] {
+        guard let (head, member) = try place(of: user, in: conversation) else { return [] }
+        var chores: [Command] = []
+        if head.kind == .direct {
+            for peer in try view.audience(conversation).members where peer != user {
+                chores += try self.chores(of: user, account, with: peer, in: conversation)
+            }
+        } else if member.left == nil {
+            chores.append(
+                .changeMembers(conversation: conversation, by: user, users: [user], role: nil))
+        }
+        if try ownSettings(of: user, in: conversation) != nil {
+            chores.append(.people(.setOwn(conversation, user, nil)))
+        }
+        let areNotes = head.kind == .direct && head.memberCount == 1
+        let erased = try view.row(
+            .conversations, KeySchema.erasedUpTo(conversation, user), UInt64.self)
+        if account.status == .erased || areNotes, erased ?? 0 < member.left?.seq ?? head.seq {
+            chores.append(.people(.eraseMessages(conversation, of: user)))
+        }
+        return chores
+    }
+
+    /// The first users of a shard whose chores are due.
+    package func usersWithChores(in shard: UInt16, nowMs: Milliseconds) throws -> [UserID] {
+        try view.due(.chores, in: shard, before: nowMs, limit: Self.choresMax)
+    }
+
+    /// The first grants of a shard about which the provider is to be asked.
+    package func dueGrants(
+        in shard: UInt16, nowMs: Milliseconds
+    ) throws -> [(user: UserID, grant: Grant)] {
+        let users: [UserID] = try view.due(.grants, in: shard, before: nowMs, limit: Self.choresMax)
+        return try users.compactMap { user in try view.grant(user).map { (user, $0) } }
+    }
+
+    /// Accounts of the first release that the directory lacks, among a bounded number of rows
+    /// from the key `first` on; and the key at which to go on, if any.
+    package func unlistedUsers(
+        slots: ClosedRange<Slot>, from first: [UInt8]?
+    ) throws -> (users: [UserID], next: [UInt8]?) {
+        let bounds = KeySchema.bounds(slots: slots)
+        var users: [UserID] = []
+        var next: [UInt8]?
+        var left = 4_096
+        try view.scan(.accounts, from: first ?? bounds.lower, to: bounds.upper, isReversed: false) {
+            key, value in
+            left -= 1
+            guard left > 0, users.count < Self.choresMax else {
+                next = [UInt8](key)
+                return false
+            }
+            guard let user = UserID(bytes: key.dropFirst(2).prefix(16)),
+                key.elementsEqual(KeySchema.profile(user))
+            else { return true }
+            let profile: ProfileRow = try view.row(.accounts, key, value: value)
+            let listed = ShardTable.usernames.key(
+                Array(profile.name.utf8) + [0] + user.bytes, in: shard(user.slot))
+            if !profile.name.isEmpty, try view.get(.meta, listed) == nil { users.append(user) }
+            return true
+        }
+        return (users, next)
+    }
+}

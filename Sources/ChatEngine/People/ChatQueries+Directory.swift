@@ -1,0 +1,109 @@
+package import ChatModel
+import LSMTree
+import Secrets
+
+/// Accounts and open groups, by name.
+extension ChatQueries {
+    /// What an account is and may do; the defaults if there is none.
+    package func account(_ user: UserID) throws -> Account { try view.account(user) }
+
+    /// False for disabled and deleted accounts.
+    package func isActive(_ user: UserID) throws -> Bool { try account(user).status == .active }
+
+    /// Whether anybody has ever registered.
+    package func hasAccounts() throws -> Bool {
+        let all = KeySchema.bounds(slots: Slot(rawValue: 0)...Slot(rawValue: .max))
+        var isFound = false
+        try view.scan(.accounts, from: all.lower, to: all.upper, isReversed: false) { _, _ in
+            isFound = true
+            return false
+        }
+        return isFound
+    }
+
+    /// An account as its owner and operators see it; nil if there is none.
+    package func accountView(_ user: UserID) throws -> AccountView? {
+        guard let profile: ProfileRow = try view.row(.accounts, KeySchema.profile(user)),
+            let shown = try self.user(user)
+        else { return nil }
+        return AccountView(
+            user: shown, account: try account(user), isLastSeenVisible: profile.isLastSeenVisible,
+            mayInvite: try mayInvite(user), devices: try view.devices(user).count)
+    }
+
+    /// All accounts that are not deleted, for operators.
+    package func accounts(_ listing: Listing) throws -> ListView<AccountView> {
+        try find(listing, all: .usernames, terms: .userTerms, accountView)
+    }
+
+    /// The people whom a user finds: no guests, no closed accounts, nobody who blocks them.
+    package func users(_ listing: Listing, asker: UserID, _ names: Names) throws -> ListView<
+        UserView
+    > {
+        try find(listing, all: .usernames, terms: .userTerms) { (user: UserID) in
+            let account = try account(user)
+            guard account.status == .active, !account.isGuest,
+                try !standing(of: asker, with: user, names).isBlocked
+            else { return nil }
+            return try self.user(user)
+        }
+    }
+
+    /// The open groups.
+    package func groups(_ listing: Listing, asker: UserID) throws -> ListView<GroupView> {
+        try find(listing, all: .groupTitles, terms: .groupTerms) { try group($0, asker: asker) }
+    }
+
+    /// An open group; nil for every other conversation.
+    package func group(_ id: ConversationID, asker: UserID?) throws -> GroupView? {
+        guard let head = try view.head(id), head.isOpen else { return nil }
+        return GroupView(
+            id: id, title: head.title, memberCount: head.memberCount,
+            hasJoined: try asker.map { try isMember($0, of: id) } ?? false)
+    }
+
+    private func find<Kind, Item>(
+        _ listing: Listing, all: ShardTable, terms: ShardTable,
+        _ item: (Identifier<Kind>) throws -> Item?
+    ) throws -> ListView<Item> {
+        if listing.query.isEmpty {
+            return try list(all, in: dataShards, listing) { try item($0.id) }
+        }
+        let prefix = NameTerms.whole(listing.query)
+        if prefix.isEmpty { return ListView(items: [], cursor: nil) }
+        // A name can match by several terms, so a second part would repeat items of the first.
+        var seen: Set<Identifier<Kind>> = []
+        let found = try list(terms, in: dataShards, prefix: prefix, listing) {
+            (row: TableRow<Kind>) in
+            seen.insert(row.id).inserted ? try item(row.id) : nil
+        }
+        return ListView(items: found.items, cursor: nil)
+    }
+
+    /// Part of a table. It passes over a bounded number of rows for which `item` gives nil, so a
+    /// part may be short and still have a cursor.
+    func list<Kind, Item>(
+        _ table: ShardTable, in shards: [UInt16] = [0], prefix: [UInt8] = [], _ listing: Listing,
+        _ item: (TableRow<Kind>) throws -> Item?
+    ) throws -> ListView<Item> {
+        var last = try listing.cursor.map { cursor in
+            guard let place = Base64URL.decode(cursor), place.starts(with: prefix) else {
+                throw ServiceError(.invalidArgument, "cursor: is not one of ours")
+            }
+            return place
+        }
+        let count = clamp(listing.limit)
+        var items: [Item] = []
+        reading: for _ in 0..<16 {
+            let rows: [TableRow<Kind>] = try view.rows(
+                of: table, in: shards, prefix: prefix, after: last, limit: count + 1)
+            for row in rows {
+                if items.count == count { break reading }
+                if let item = try item(row) { items.append(item) }
+                last = [UInt8](row.place)
+            }
+            if rows.count <= count { return ListView(items: items, cursor: nil) }
+        }
+        return ListView(items: items, cursor: last.map(Base64URL.encode))
+    }
+}

@@ -1,0 +1,67 @@
+package import ChatModel
+import LSMTree
+
+/// Who may reach whom.
+extension ChatQueries {
+    /// The partition of two users: that of their direct conversation, or of a new one.
+    package func pair(_ user: UserID, _ peer: UserID, _ names: Names) throws -> ConversationID {
+        let pairs = names.pairs(user, peer)
+        return try pairs.dropLast().first { try view.head($0) != nil } ?? pairs[pairs.count - 1]
+    }
+
+    /// Whether two are friends, and whether `peer` blocks `user`.
+    package func standing(
+        of user: UserID, with peer: UserID, _ names: Names
+    ) throws -> (isFriend: Bool, isBlocked: Bool) {
+        let relation = try view.relation(try pair(user, peer, names), of: user)
+        return (relation?.areFriends ?? false, relation?.other.blocks ?? false)
+    }
+
+    /// A user's friends, and those who ask or were asked.
+    package func friends(of user: UserID, _ listing: Listing) throws -> ListView<RelationView> {
+        try list(.friends, in: dataShards, prefix: user.bytes, listing) {
+            (row: TableRow<UserKind>) in
+            let pair: ConversationID? = try view.row(.meta, row.key)
+            return try pair.flatMap { try view.relation($0, of: user)?.view }
+        }
+    }
+
+    /// Those whom a user blocks.
+    package func blocks(of user: UserID, _ listing: Listing) throws -> ListView<UserView> {
+        try list(.blocks, in: dataShards, prefix: user.bytes, listing) { try self.user($0.id) }
+    }
+
+    /// A user as the asker may see them: a guest knows only the people of their conversation.
+    package func user(_ user: UserID, asker: UserID) throws -> UserView? {
+        if user != asker, case .guest(let conversation, _) = try account(asker).kind {
+            guard let known = try view.anyMember(conversation, user),
+                let sight = try view.sight(of: asker, in: conversation),
+                known.joinedSeq <= sight.last
+            else { return nil }
+        }
+        return try self.user(user)
+    }
+
+    /// Throws for a guest.
+    package func refuseGuest(_ user: UserID) throws {
+        if try account(user).isGuest {
+            throw ServiceError(.permissionDenied, "a guest takes part in one conversation only")
+        }
+    }
+
+    /// Throws unless `peer` exists and lets `user` approach them; `circle` picks the setting.
+    package func requireWelcome(
+        _ user: UserID, at peer: UserID, _ names: Names, _ circle: (Account) -> Circle
+    ) throws {
+        try refuseGuest(user)
+        guard let shown = try self.user(peer), !shown.isDeleted else {
+            throw ServiceError(.notFound, "no user \(peer)")
+        }
+        if user == peer { return }
+        try refuseGuest(peer)
+        let account = try account(peer)
+        let (isFriend, isBlocked) = try standing(of: user, with: peer, names)
+        guard account.status == .active, !isBlocked, circle(account).includes(isFriend: isFriend)
+        else { throw ServiceError.unwelcome }
+    }
+}

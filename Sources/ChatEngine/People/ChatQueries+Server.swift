@@ -1,0 +1,96 @@
+package import ChatModel
+import LSMTree
+
+/// Invitations, reports and the operator's choices.
+extension ChatQueries {
+    /// Whether the operator lets everyone but guests invite.
+    package func membersMayInvite() throws -> Bool {
+        try view.get(.meta, ShardTable.membersMayInvite.key()) != nil
+    }
+
+    /// The groups that the operator chose for new accounts; their owners may have closed some.
+    package func defaultGroups() throws -> [ConversationID] { try view.defaultGroups() }
+
+    /// The account of a person at the provider, if they have signed in before.
+    package func user(of subject: SubjectID) throws -> UserID? {
+        try view.row(.meta, ShardTable.subjects.key(subject.bytes))
+    }
+
+    func mayInvite(_ user: UserID) throws -> Bool {
+        let account = try account(user)
+        guard account.status == .active, !account.isGuest else { return false }
+        return try account.isOperator || membersMayInvite()
+    }
+
+    /// Throws if a user may not take an admission.
+    package func check(_ admission: Admission, of user: UserID) throws {
+        _ = try view.group(for: admission, of: user)
+    }
+
+    /// Shows an invitation, or throws if its maker could not make it now.
+    package func vet(_ invitation: Invitation) throws -> InvitationView {
+        if let maker = invitation.maker, try !mayInvite(maker) {
+            throw ServiceError(.permissionDenied, "only operators invite on this server")
+        }
+        if invitation.terms.isFirstAccount, try hasAccounts() {
+            throw ServiceError(
+                .conflict, "there are accounts already; 'magpie admin invite create' invites more")
+        }
+        let group = try invitation.admission.map { try view.group(for: $0, of: nil) }
+        return InvitationView(
+            invitation: invitation, maker: try invitation.maker.flatMap { try user($0) },
+            title: group?.title ?? "")
+    }
+
+    /// An invitation as it is stored, whether it works or not.
+    package func invitation(_ id: InvitationID) throws -> Invitation? { try view.invitation(id) }
+
+    /// An invitation that works now, under the cluster's present key, for a user or somebody new.
+    package func validInvitation(
+        _ id: InvitationID, for user: UserID? = nil, nowMs: Milliseconds
+    ) throws -> InvitationView? {
+        guard let invitation = try view.invitation(id),
+            try invitation.key == view.clusterKey()?.number ?? 0,
+            try view.admits(invitation, user, nowMs: nowMs)
+        else { return nil }
+        do {
+            return try vet(invitation)
+        } catch is ServiceError {
+            return nil
+        }
+    }
+
+    /// The invitations that work now: of one maker, or all.
+    package func invitations(
+        by maker: UserID?, _ listing: Listing, nowMs: Milliseconds
+    ) throws -> ListView<InvitationView> {
+        try list(
+            maker == nil ? .invitations : .invitationMakers, prefix: maker?.bytes ?? [], listing
+        ) {
+            try validInvitation($0.id, nowMs: nowMs)
+        }
+    }
+
+    /// The open reports, oldest first.
+    package func reports(_ listing: Listing) throws -> ListView<ReportView> {
+        try list(.reports, listing) { (row: TableRow<Report>) in
+            guard let report: Report = try view.row(.meta, row.key),
+                let reporter = try user(report.reporter), let user = try user(report.user)
+            else { return nil }
+            return ReportView(
+                id: row.id, reporter: reporter, user: user, reason: report.reason,
+                entry: try message(of: report))
+        }
+    }
+
+    /// The reported message, if the reporter may read it and the reported user wrote it.
+    package func message(of report: Report) throws -> Entry? {
+        guard let conversation = report.conversation,
+            let entry = try page(
+                of: conversation, asker: report.reporter, anchor: .around(report.seq), limit: 1)?
+                .entries.first,
+            entry.seq == report.seq, entry.from == report.user, case .message = entry.body
+        else { return nil }
+        return entry
+    }
+}

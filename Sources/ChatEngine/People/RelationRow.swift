@@ -1,0 +1,83 @@
+import Bytes
+import ChatModel
+import LSMTree
+
+/// What two users have decided about each other. It lies with their direct conversation, so that a
+/// block and a message have one order.
+struct RelationRow: StoredRow {
+    struct Side: Equatable {
+        var user: UserID
+        var wantsFriend = false
+        var blocks = false
+        var writers = Circle.everyone
+    }
+
+    var own: Side
+    var other: Side
+
+    var flipped: RelationRow { RelationRow(own: other, other: own) }
+    var areFriends: Bool { own.wantsFriend && other.wantsFriend }
+
+    var view: RelationView {
+        let state: FriendState? =
+            switch (own.wantsFriend, other.wantsFriend) {
+            case (true, true): .friends
+            case (true, false): .asked
+            case (false, true): .asking
+            case (false, false): nil
+            }
+        return RelationView(user: other.user, state: state, isBlocked: own.blocks)
+    }
+
+    /// Why nothing passes between the two; nil without a block.
+    var block: ServiceError? {
+        if own.blocks {
+            return ServiceError(
+                .permissionDenied, "you have blocked this person: unblock them first")
+        }
+        return other.blocks ? .unwelcome : nil
+    }
+
+    static func read(_ reader: inout ByteReader) throws -> Self {
+        func side() throws -> Side {
+            Side(
+                user: try reader.readID(), wantsFriend: try reader.readFlag(),
+                blocks: try reader.readFlag(), writers: try reader.readCase())
+        }
+        return RelationRow(own: try side(), other: try side())
+    }
+
+    func write(to writer: inout ByteWriter) {
+        for side in [own, other] {
+            writer.write(id: side.user)
+            writer.write(flag: side.wantsFriend)
+            writer.write(flag: side.blocks)
+            writer.write(side.writers.rawValue)
+        }
+    }
+}
+
+extension RowView {
+    /// The relation of a pair as one of the two sees it; nil if neither has decided anything.
+    func relation(_ pair: ConversationID, of user: UserID) throws -> RelationRow? {
+        let row: RelationRow? = try row(.conversations, KeySchema.relation(pair))
+        return row?.own.user == user ? row : row?.flipped
+    }
+
+    /// Why a user may not write in a direct conversation; nil if they may.
+    func objection(toWriter user: UserID, in pair: ConversationID) throws -> ServiceError? {
+        guard let relation = try relation(pair, of: user) else { return nil }
+        if let block = relation.block { return block }
+        if relation.other.writers.includes(isFriend: relation.areFriends) { return nil }
+        return try member(pair, relation.other.user)?.hasTakenPart == true ? nil : .unwelcome
+    }
+
+    /// Why a member may not send or edit; nil if they may.
+    func objection(
+        toWriter user: UserID, _ member: MemberRow, in conversation: ConversationID, _ head: HeadRow
+    ) throws -> ServiceError? {
+        if head.kind == .direct { return try objection(toWriter: user, in: conversation) }
+        guard head.isAdminsOnly, member.role < .admin else { return nil }
+        return ServiceError(.permissionDenied, "only admins write in this group")
+    }
+}

@@ -1,0 +1,27 @@
+/// A switch that the owners of a group set.
+package enum GroupRule: Equatable, Sendable {
+    /// Newcomers read what is said from now on.
+    case openHistory(Bool)
+    /// Everyone but guests can find, read and join the group.
+    case open(Bool)
+    /// Only admins and owners write.
+    case adminsOnly(Bool)
+
+    /// Twice the number of the switch, plus 1 if it is on.
+    var byte: UInt8 {
+        switch self {
+        case .openHistory(let isOn): isOn ? 1 : 0
+        case .open(let isOn): isOn ? 3 : 2
+        case .adminsOnly(let isOn): isOn ? 5 : 4
+        }
+    }
+
+    init?(byte: UInt8) {
+        switch byte {
+        case 0, 1: self = .openHistory(byte == 1)
+        case 2, 3: self = .open(byte == 3)
+        case 4, 5: self = .adminsOnly(byte == 5)
+        default: return nil
+        }
+    }
+}

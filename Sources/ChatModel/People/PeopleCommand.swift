@@ -1,0 +1,94 @@
+import Bytes
+
+/// A ``Command`` about who is in and who may reach whom. All need ``ShardLevel/discreet``.
+package enum PeopleCommand: Equatable, Sendable {
+    /// Registers a user whose account differs from the defaults. Partition: the user.
+    case admit(NewAccount, Account)
+    /// Partition: the user.
+    case account(UserID, AccountChange)
+    /// Partition: the pair.
+    case relate(pair: ConversationID, by: UserID, peer: UserID, RelationChange)
+    /// Partition: the group.
+    case join(UserID, Admission, isGuest: Bool)
+    /// Changes a member's own settings; nil forgets them. Partition: the conversation.
+    case setOwn(ConversationID, UserID, OwnSettings?)
+    /// Erases the next messages of a deleted account. Partition: the conversation.
+    case eraseMessages(ConversationID, of: UserID)
+    /// The meta shard's.
+    case server(ServerChange)
+
+    var slot: Slot {
+        switch self {
+        case .admit(let new, _): new.user.slot
+        case .account(let user, _): user.slot
+        case .join(_, let admission, _): admission.conversation.slot
+        case .relate(let conversation, _, _, _), .setOwn(let conversation, _, _),
+            .eraseMessages(let conversation, _):
+            conversation.slot
+        case .server: Slot(rawValue: 0)
+        }
+    }
+
+    init(from reader: inout ByteReader) throws(DecodeError) {
+        switch try reader.readByte() {
+        case 1: self = .admit(try CommandCodec.readAccount(&reader), try Account(from: &reader))
+        case 2: self = .account(try reader.readID(), try AccountChange(from: &reader))
+        case 3:
+            self = .relate(
+                pair: try reader.readID(), by: try reader.readID(), peer: try reader.readID(),
+                try RelationChange(from: &reader))
+        case 4:
+            self = .join(
+                try reader.readID(), try Admission(from: &reader), isGuest: try reader.readFlag())
+        case 5:
+            self = .setOwn(
+                try reader.readID(), try reader.readID(),
+                try reader.readFlag() ? try OwnSettings(from: &reader) : nil)
+        case 6: self = .eraseMessages(try reader.readID(), of: try reader.readID())
+        case 7: self = .server(try ServerChange(from: &reader))
+        default: throw .invalid(offset: reader.offset - 1, what: "people command")
+        }
+    }
+
+    private var kind: UInt8 {
+        switch self {
+        case .admit: 1
+        case .account: 2
+        case .relate: 3
+        case .join: 4
+        case .setOwn: 5
+        case .eraseMessages: 6
+        case .server: 7
+        }
+    }
+
+    func write(to writer: inout ByteWriter) {
+        writer.write(kind)
+        switch self {
+        case .admit(let new, let account):
+            CommandCodec.write(new, to: &writer)
+            account.write(to: &writer)
+        case .account(let user, let change):
+            writer.write(id: user)
+            change.write(to: &writer)
+        case .relate(let pair, let user, let peer, let change):
+            writer.write(id: pair)
+            writer.write(id: user)
+            writer.write(id: peer)
+            change.write(to: &writer)
+        case .join(let user, let admission, let isGuest):
+            writer.write(id: user)
+            admission.write(to: &writer)
+            writer.write(flag: isGuest)
+        case .setOwn(let conversation, let user, let settings):
+            writer.write(id: conversation)
+            writer.write(id: user)
+            writer.write(flag: settings != nil)
+            settings?.write(to: &writer)
+        case .eraseMessages(let conversation, let user):
+            writer.write(id: conversation)
+            writer.write(id: user)
+        case .server(let change): change.write(to: &writer)
+        }
+    }
+}

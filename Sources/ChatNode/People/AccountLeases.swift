@@ -1,0 +1,57 @@
+import ChatModel
+import Replication
+import Synchronization
+
+/// Lets a socket's sends into the log without reading whether its account is still open.
+///
+/// An account and a conversation lie in different shards, so apply cannot check. A read barrier
+/// for each send would double its latency. Instead, one barrier on a shard vouches for all of its
+/// accounts for ``lengthMs``, and whoever closes an account in a cluster waits longer than that
+/// before answering. By then each node has either applied the change or has no lease.
+final class AccountLeases: Sendable {
+    static let lengthMs: Milliseconds = 2_000
+    /// With room for clocks that run at different speeds.
+    static let wait = Duration.milliseconds(lengthMs + lengthMs / 10)
+
+    private struct Lease {
+        var endMs: Milliseconds = 0
+        var renewalMs: Milliseconds = 0
+    }
+
+    private struct State {
+        var leases: [GroupID: Lease] = [:]
+        /// Accounts that were closed, and when. Their sends take the way through the rows.
+        var closed: [UserID: Milliseconds] = [:]
+    }
+
+    private let state = Mutex(State())
+
+    /// Whether a shard's lease holds, and whether the caller is to renew it. Times are monotonic.
+    func check(_ shard: GroupID, nowMs: Milliseconds) -> (holds: Bool, isRenewalDue: Bool) {
+        state.withLock { state in
+            let lease = state.leases[shard] ?? Lease()
+            let isDue = nowMs >= lease.renewalMs
+            if isDue { state.leases[shard, default: lease].renewalMs = nowMs + Self.lengthMs / 2 }
+            return (nowMs < lease.endMs, isDue)
+        }
+    }
+
+    /// A read barrier that began at a time has passed.
+    func renew(_ shard: GroupID, from startMs: Milliseconds) {
+        state.withLock { $0.leases[shard, default: Lease()].endMs = startMs + Self.lengthMs }
+    }
+
+    func wasClosed(_ user: UserID) -> Bool { state.withLock { $0.closed[user] != nil } }
+
+    func noteClosed(_ user: UserID, nowMs: Milliseconds) {
+        state.withLock { $0.closed[user] = nowMs }
+    }
+
+    /// Answers the closed accounts that still have sockets, and forgets the others after a minute.
+    func lingering(nowMs: Milliseconds, isOnline: (UserID) -> Bool) -> [UserID] {
+        state.withLock { state in
+            state.closed = state.closed.filter { nowMs < $1 + 60_000 || isOnline($0) }
+            return state.closed.keys.filter(isOnline).sorted()
+        }
+    }
+}

@@ -1,0 +1,66 @@
+import Bytes
+import ChatEngine
+package import ChatModel
+import Platform
+import ShardStore
+
+/// Accounts for which the organisation's provider vouches. They are found by subject alone: an equal
+/// name never opens somebody else's account.
+extension ChatNode {
+    /// Signs a device in. The first time it makes the account, whatever the mode of registration.
+    package func signIn(vouched request: ProviderSignIn, answer: @escaping Answer<SignedIn>) {
+        let subject = names.subject(request.subject)
+        let device = DeviceID(hash: seams.random.bytes(16))
+        let open = AccountChange.signIn(device, name: shownName(request.deviceName), request.grant)
+        read(.all, for: .node, orRefuse: answer) { [self] queries -> (UserID, [PeopleCommand]) in
+            if let user = try queries.user(of: subject), try !queries.account(user).isDeleted {
+                return (user, [])
+            }
+            let name = try freeName(like: request.username, for: subject, queries)
+            let shown = shownName(request.displayName)
+            let new = NewAccount(
+                user: names.newUser(name), name: name, displayName: shown.isEmpty ? name : shown,
+                credential: [], device: device, deviceName: "")
+            var account = try newAccount(nil, queries)
+            account.kind = .provider(subject)
+            return (new.user, [.admit(new, account), .server(.bind(subject, to: new.user))])
+        } then: { [self] (user, making) in
+            let commands = (making + [.account(user, open)]).map(Command.people)
+            propose(inTurn: commands, orRefuse: answer) { [self] in
+                doChores(of: user) { [self] _ in signedIn(user, device, answer: answer) }
+            }
+        }
+    }
+
+    /// The name, or the name with a number. One that an interrupted try has taken counts as free.
+    private func freeName(like text: String, for subject: SubjectID, _ queries: Queries) throws
+        -> String
+    {
+        let base = UserName.suggestion(from: text)
+        for name in [base] + (2...20).map({ "\(base)\($0)" }) {
+            guard let user = try names.users(name).first(where: { try queries.user($0) != nil })
+            else { return name }
+            let account = try queries.account(user)
+            if account.kind == .provider(subject), !account.isDeleted { return name }
+        }
+        return base + "-" + Hex.encode(seams.random.bytes(3))
+    }
+
+    /// The first grants that are due in each shard that this node leads.
+    package func dueGrants(answer: @escaping Answer<[(user: UserID, grant: Grant)]>) {
+        let (led, nowMs) = (
+            shards.all.filter(store.leadership.leads), seams.clock.wallMilliseconds()
+        )
+        // Providers take an outdated refresh token for a stolen one.
+        read(led.isEmpty ? .any : .of(led), for: .node, answer) { queries in
+            try led.flatMap { try queries.dueGrants(in: UInt16($0), nowMs: nowMs) }
+        }
+    }
+
+    /// Replaces a grant that was due; nil signs the user out everywhere.
+    package func renew(
+        _ old: Grant, of user: UserID, by new: Grant?, answer: @escaping Answer<Void>
+    ) {
+        change(user, .renewGrant(new, dueMs: old.dueMs), answer: answer)
+    }
+}

@@ -1,0 +1,60 @@
+import ChatModel
+
+/// What the audit log says about people; nil for questions, and for what is nobody else's business.
+/// Never a code or a password.
+extension Audit {
+    static func words(for request: PeopleRequest) -> String? {
+        switch request {
+        case .deleteAccount(_, let erases):
+            erases ? "account and messages deleted" : "account deleted"
+        case .report: "report made"
+        case .invite: "invitation made"
+        case .revoke: "invitation revoked"
+        case .accept: "invitation accepted"
+        case .join(let group): "joined group \(group)"
+        case .account, .findUsers, .friends, .blocks, .relate, .invitations, .groups, .visit,
+            .setOwn:
+            nil
+        }
+    }
+
+    static func words(for request: OperatorRequest) -> String? {
+        let words: String? =
+            switch request {
+            case .change(let name, let change): "\(verb(for: change)) \(account(name))"
+            case .resetPassword(let name): "reset the password of \(account(name))"
+            case .invite(let terms):
+                terms.isFirstAccount ? "make a link for the first account" : "make an invitation"
+            case .revoke: "revoke an invitation"
+            case .closeReport(let id): "close report \(id)"
+            case .settings(let changes):
+                changes.isEmpty ? nil : changes.map(setting).joined(separator: ", ")
+            case .accounts, .account, .invitations, .reports: nil
+            }
+        return words.map { "operator: \($0)" }
+    }
+
+    private static func account(_ text: String) -> String {
+        UserID(text)?.description ?? name(typed: String(text.trimmingPrefix("@")))
+            ?? "an invalid name"
+    }
+
+    private static func verb(for change: AccountChange) -> String {
+        switch change {
+        case .signOut: "sign out"
+        case .setDisabled(let isOn): isOn ? "disable" : "enable"
+        case .setOperator(let isOn): isOn ? "give operator rights to" : "take operator rights from"
+        case .delete(let erases): erases ? "delete, with messages," : "delete"
+        default: "change"
+        }
+    }
+
+    private static func setting(_ change: ServerChange) -> String {
+        switch change {
+        case .letMembersInvite(let isOn): isOn ? "let members invite" : "let only operators invite"
+        case .setDefaultGroup(let group, let isOn):
+            "\(isOn ? "add" : "remove") default group \(group)"
+        default: "change a setting"
+        }
+    }
+}

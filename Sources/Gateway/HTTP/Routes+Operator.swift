@@ -1,0 +1,68 @@
+import ChatModel
+import HTTPTypes
+import Hummingbird
+import HummingbirdCore
+import Session
+import WireProtocol
+
+/// What operators do about people, with their token or their account.
+extension Routes {
+    var operatorCalls: [Call] {
+        [
+            operate(.get, "/admin/settings") { _, _ in .settings([]) },
+            operate(.patch, "/admin/settings") { request, _ in
+                .settings(try await peopleBody(request).serverChanges())
+            },
+            operate(.get, "/admin/users") { request, _ in .accounts(try listing(request)) },
+            operate(.get, "/admin/users/:name") { .account($1.name) },
+            operate(.delete, "/admin/users/:name") {
+                .change($1.name, .delete(erasesMessages: try flag($0, "eraseMessages")))
+            },
+            operate(.post, "/admin/users/:name/reset-password") { .resetPassword($1.name) },
+            change("/admin/users/:name/sign-out", .signOut),
+            change("/admin/users/:name/disable", .setDisabled(true)),
+            change("/admin/users/:name/enable", .setDisabled(false)),
+            change("/admin/users/:name/make-admin", .setOperator(true)),
+            change("/admin/users/:name/remove-admin", .setOperator(false)),
+            operate(.post, "/admin/first-account") { _, _ in
+                var terms = Invitation.Terms()
+                terms.isFirstAccount = true
+                return .invite(terms)
+            },
+            operate(.post, "/admin/invites") { request, _ in
+                .invite(try await peopleBody(request).terms())
+            },
+            operate(.get, "/admin/invites") { request, _ in .invitations(try listing(request)) },
+            operate(.delete, "/admin/invites/:code") { .revoke(try $1.identifier("code")) },
+            operate(.get, "/admin/reports") { request, _ in .reports(try listing(request)) },
+            operate(.delete, "/admin/reports/:report") {
+                .closeReport(try $1.identifier("report"))
+            },
+        ]
+    }
+
+    private func change(_ path: RouterPath, _ change: AccountChange) -> Call {
+        operate(.post, path) { .change($1.name, change) }
+    }
+
+    private func operate(
+        _ method: HTTPRequest.Method, _ path: RouterPath,
+        _ read: @escaping @Sendable (Request, GatewayContext) async throws -> OperatorRequest
+    ) -> Call {
+        Call(method, path) { request, context in
+            let identity = try await requireOperator(request, context, orAccount: true)
+            let asked = try await read(request, context)
+            let found = try await audited(Audit.words(for: asked), by: identity, context) {
+                try await answer { node.operate(asked, by: identity, answer: $0) }
+            }
+            return reply(found, to: request, context, by: identity)
+        }
+    }
+}
+
+extension GatewayContext {
+    /// The account in the path, with its escapes undone.
+    fileprivate var name: String {
+        FormQuery("name=" + (parameters.get("name") ?? ""))["name"] ?? ""
+    }
+}

@@ -1,0 +1,120 @@
+package import ChatModel
+internal import SwiftProtobuf
+
+/// Answers about people, to bytes.
+extension HTTPAnswerEncoder {
+    /// `GET /v1/registration`.
+    package func registration(_ mode: Registration.Mode, provider: String?) -> [UInt8] {
+        var wire = WireRegistration()
+        wire.open = mode == .open
+        wire.mode = mode.rawValue
+        if let provider { wire.provider = provider }
+        return WireCodec.encode(wire, encoding)
+    }
+
+    /// - Parameter base: the URL with which invitations begin.
+    package func people(_ answer: PeopleAnswer, base: String) -> [UInt8] {
+        WireCodec.encode(message(answer, base), encoding)
+    }
+
+    private func message(_ answer: PeopleAnswer, _ base: String) -> any SwiftProtobuf.Message {
+        switch answer {
+        case .done: return WireDone()
+        case .account(let view): return account(view)
+        case .invitation(let view): return invite(view, base)
+        case .page(let page): return writer.page(page)
+        case .conversation(let view): return writer.conversation(view)
+        case .own(let conversation, let own): return WireMine(own, in: conversation)
+        case .password(let username, let password):
+            var wire = WireNewSession()
+            wire.username = username
+            wire.password = password
+            return wire
+        case .accounts(let list):
+            var wire = WireAccounts()
+            wire.accounts = list.items.map(account)
+            if let cursor = list.cursor { wire.cursor = cursor }
+            return wire
+        case .users(let list):
+            var wire = WireUsers()
+            wire.users = list.items.map(writer.user)
+            if let cursor = list.cursor { wire.cursor = cursor }
+            return wire
+        case .friends(let list):
+            var wire = WireFriends()
+            wire.friends = list.items.map { WireRelation($0) }
+            if let cursor = list.cursor { wire.cursor = cursor }
+            return wire
+        case .invitations(let list):
+            var wire = WireInvites()
+            wire.invites = list.items.map { invite($0, base) }
+            if let cursor = list.cursor { wire.cursor = cursor }
+            return wire
+        case .groups(let list):
+            var wire = WireGroups()
+            wire.groups = list.items.map(group)
+            if let cursor = list.cursor { wire.cursor = cursor }
+            return wire
+        case .reports(let list):
+            var wire = WireReports()
+            wire.reports = list.items.map(report)
+            if let cursor = list.cursor { wire.cursor = cursor }
+            return wire
+        case .settings(let membersMayInvite, let groups):
+            var wire = WireServerSettings()
+            wire.membersMayInvite = membersMayInvite
+            wire.defaultGroups = groups.map(group)
+            return wire
+        }
+    }
+
+    private func account(_ view: AccountView) -> WireAccount {
+        var wire = WireAccount()
+        wire.user = writer.user(view.user)
+        wire.disabled = view.account.status == .disabled
+        wire.operator = view.account.isOperator
+        wire.provider = if case .provider = view.account.kind { true } else { false }
+        wire.mayInvite = view.mayInvite
+        if let untilMs = view.account.guestUntilMs { wire.guestUntilMs = untilMs }
+        wire.lastSeenVisibility = view.isLastSeenVisible ? .contacts : .nobody
+        wire.whoMayWrite = view.account.writers.wire
+        wire.whoMayAdd = view.account.adders.wire
+        wire.devices = UInt32(clamping: view.devices)
+        return wire
+    }
+
+    private func invite(_ view: InvitationView, _ base: String) -> WireInvite {
+        let terms = view.invitation.terms
+        var wire = WireInvite()
+        wire.code = view.invitation.id.description
+        wire.url = "\(base)/#invite=\(wire.code)"
+        if let maker = view.maker { wire.by = writer.user(maker) }
+        wire.conversation = terms.conversation?.description ?? ""
+        wire.title = view.title
+        wire.uses = UInt32(clamping: terms.uses)
+        wire.used = UInt32(clamping: view.invitation.used)
+        wire.expiresMs = terms.expiresMs
+        if let untilMs = terms.guestUntilMs { wire.guestUntilMs = untilMs }
+        return wire
+    }
+
+    private func group(_ view: GroupView) -> WireGroup {
+        var wire = WireGroup()
+        wire.id = view.id.description
+        wire.title = view.title
+        wire.memberCount = view.memberCount
+        wire.joined = view.hasJoined
+        return wire
+    }
+
+    private func report(_ view: ReportView) -> WireReport {
+        var wire = WireReport()
+        wire.id = view.id.description
+        wire.by = writer.user(view.reporter)
+        wire.user = writer.user(view.user)
+        wire.reason = view.reason
+        wire.atMs = view.id.high
+        if let entry = view.entry { wire.entry = writer.entry(entry) }
+        return wire
+    }
+}

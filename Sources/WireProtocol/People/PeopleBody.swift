@@ -1,0 +1,93 @@
+package import ChatModel
+internal import SwiftProtobuf
+
+/// The body of a call about people. Refusals name the field; no body is one without fields.
+package struct PeopleBody: Sendable {
+    private let bytes: [UInt8]
+    private let encoding: WireEncoding
+    private let limits: Limits
+
+    /// A body that is not read yet.
+    package init(_ bytes: [UInt8], _ encoding: WireEncoding, _ limits: Limits) {
+        self.bytes = bytes
+        self.encoding = encoding
+        self.limits = limits
+    }
+
+    private func parse<Body: SwiftProtobuf.Message>(_ type: Body.Type) throws(ServiceError) -> Body
+    {
+        bytes.isEmpty ? Body() : try FieldReader.parse(type, bytes, encoding, what: "body")
+    }
+
+    /// `POST /v1/guests`.
+    package func guest() throws(ServiceError) -> Registration {
+        let wire = try parse(WireNewAccount.self)
+        guard !wire.displayName.allSatisfy(\.isWhitespace) else {
+            throw FieldReader.refusal("displayName", "is missing")
+        }
+        var guest = Registration(
+            username: "", password: "", displayName: wire.displayName,
+            deviceName: try FieldReader.text(wire.device, "device", max: limits.nameBytes),
+            invite: try FieldReader.text(wire.invite, "invite", max: limits.nameBytes))
+        guest.isGuest = true
+        return guest
+    }
+
+    /// `DELETE /v1/me`.
+    package func deletion() throws(ServiceError) -> PeopleRequest {
+        let wire = try parse(WireAccountDeletion.self)
+        return .deleteAccount(password: wire.password, erasesMessages: wire.eraseMessages)
+    }
+
+    /// `POST /v1/invites`.
+    package func terms() throws(ServiceError) -> Invitation.Terms {
+        let wire = try parse(WireInvite.self)
+        var terms = Invitation.Terms()
+        if !wire.conversation.isEmpty {
+            terms.conversation = try FieldReader.identifier(wire.conversation, "conversation")
+        }
+        if wire.hasUses { terms.uses = UInt64(wire.uses) }
+        if wire.hasExpiresMs { terms.expiresMs = wire.expiresMs }
+        if wire.hasGuestUntilMs { terms.guestUntilMs = wire.guestUntilMs }
+        return terms
+    }
+
+    /// `POST /v1/reports`.
+    package func report(by reporter: UserID) throws(ServiceError) -> Report {
+        let wire = try parse(WireNewReport.self)
+        var report = Report(
+            reporter: reporter, user: try FieldReader.identifier(wire.user, "user"),
+            reason: try FieldReader.text(wire.reason, "reason", max: limits.textBytes))
+        if !wire.conversation.isEmpty || wire.seq > 0 {
+            report.conversation = try FieldReader.identifier(wire.conversation, "conversation")
+            report.seq = try FieldReader.sequence(wire.seq, "seq")
+        }
+        return report
+    }
+
+    /// `PATCH /v1/conversations/{id}/mine`.
+    package func ownSettings() throws(ServiceError) -> OwnSettings {
+        let wire = try parse(WireMine.self)
+        guard wire.draft.utf8.count <= limits.textBytes else {
+            throw ServiceError(.tooLarge, "draft: longer than \(limits.textBytes) bytes")
+        }
+        return wire.settings
+    }
+
+    /// `PATCH /admin/settings`.
+    package func serverChanges() throws(ServiceError) -> [ServerChange] {
+        let wire = try parse(WireServerSettingsPatch.self)
+        var changes: [ServerChange] = []
+        if wire.hasRemoveGroup {
+            changes.append(
+                .setDefaultGroup(try FieldReader.identifier(wire.removeGroup, "removeGroup"), false)
+            )
+        }
+        if wire.hasAddGroup {
+            changes.append(
+                .setDefaultGroup(try FieldReader.identifier(wire.addGroup, "addGroup"), true))
+        }
+        if wire.hasMembersMayInvite { changes.append(.letMembersInvite(wire.membersMayInvite)) }
+        return changes
+    }
+}

@@ -1,0 +1,42 @@
+internal import ChatModel
+
+/// Own settings, in both directions.
+extension WireMine {
+    init(_ own: OwnSettings, in conversation: ConversationID) {
+        self.init()
+        self.conversation = conversation.description
+        revision = own.revision
+        if let untilMs = own.mutedUntilMs { mutedUntilMs = untilMs }
+        if let isPinned = own.isPinned { pinned = isPinned }
+        if let isArchived = own.isArchived { archived = isArchived }
+        if let isMarked = own.isMarkedUnread { markedUnread = isMarked }
+        if let text = own.draft { draft = text }
+    }
+
+    var settings: OwnSettings {
+        var own = OwnSettings()
+        own.revision = revision
+        if hasMutedUntilMs { own.mutedUntilMs = mutedUntilMs }
+        if hasPinned { own.isPinned = pinned }
+        if hasArchived { own.isArchived = archived }
+        if hasMarkedUnread { own.isMarkedUnread = markedUnread }
+        if hasDraft { own.draft = draft }
+        return own
+    }
+}
+
+/// Relations, in both directions.
+extension WireRelation {
+    init(_ view: RelationView) {
+        self.init()
+        user = view.user.description
+        state = view.state?.wire ?? .unspecified
+        blocked = view.isBlocked
+    }
+
+    func view() throws(ServiceError) -> RelationView {
+        RelationView(
+            user: try FieldReader.identifier(user, "relation.user"), state: FriendState(state),
+            isBlocked: blocked)
+    }
+}
