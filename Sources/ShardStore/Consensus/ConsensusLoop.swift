@@ -128,23 +128,15 @@ final class ConsensusLoop: @unchecked Sendable {
     /// Takes a batch of inputs, in order.
     func take(_ inputs: [Input]) {
         var commandGroups: [GroupID: [CommandGroup]] = [:]
-        var order: [GroupID] = []
-        var bytes = 0
-        func add(_ commandGroup: CommandGroup, _ shard: GroupID) {
-            if commandGroups[shard] == nil { order.append(shard) }
-            commandGroups[shard, default: []].append(commandGroup)
-        }
+        var own: [GroupID: [Proposal]] = [:]
         for input in inputs {
             switch input {
-            case .proposal(let proposal):
-                bytes += proposal.command.count
-                let deadline = tickCount + StoreLimits.commandTicks
-                add(
-                    Self.commandGroup(forwarding.batch([proposal], deadline: deadline)),
-                    proposal.shard)
+            case .proposal(let proposal): own[proposal.shard, default: []].append(proposal)
             case .read(let barrier): open(barrier)
             case .peer(let event):
-                if let (shard, commandGroup) = take(event) { add(commandGroup, shard) }
+                if let (shard, commandGroup) = take(event) {
+                    commandGroups[shard, default: []].append(commandGroup)
+                }
             case .logTurn(let completion):
                 replicator.completed(completion)
                 endTurn()
@@ -158,11 +150,27 @@ final class ConsensusLoop: @unchecked Sendable {
             case .stop: isStopped = true
             }
         }
-        if bytes > 0 { meters.tookCommands(bytes: bytes) }
-        for shard in order { propose(commandGroups[shard] ?? [], to: shard) }
+        for shard in Set(own.keys).union(commandGroups.keys).sorted() {
+            propose(group(own[shard] ?? []) + (commandGroups[shard] ?? []), to: shard)
+        }
         drain()
         if replicator.isWriting, turnStart == nil { turnStart = clock.monotonicNanoseconds() }
         if isStopped { abandon() }
+    }
+
+    /// Commands that came together wait together, as many as an entry takes: a group for each
+    /// would cost three arrays and a deadline a command.
+    private func group(_ proposals: [Proposal]) -> [CommandGroup] {
+        meters.tookCommands(bytes: Forwarding.bytes(proposals))
+        let batch = forwarding.batch(proposals, deadline: tickCount + StoreLimits.commandTicks)
+        var groups: [CommandGroup] = []
+        var first = 0
+        while first < proposals.count {
+            let next = proposals.endOfEntry(from: first) { $0.command.count }
+            groups.append(Self.commandGroup(batch[first..<next]))
+            first = next
+        }
+        return groups
     }
 
     /// Notes how long the log's turn took, once it is over.
