@@ -38,6 +38,8 @@ final class WriteWindow: @unchecked Sendable {
     private let limit: Int
     private let underWay = Atomic<Int>(0)
     private let isWaiting = Atomic<Bool>(false)
+    /// The count for which the writer waits.
+    private let awaited = Atomic<Int>(0)
     private let ticket = CommitTicket()
 
     init(limit: Int) { self.limit = limit }
@@ -50,6 +52,7 @@ final class WriteWindow: @unchecked Sendable {
 
     /// Returns when at most `count` writes are under way. One thread calls it.
     func wait(until count: Int) throws {
+        awaited.store(count, ordering: .sequentiallyConsistent)
         while underWay.load(ordering: .sequentiallyConsistent) > count {
             isWaiting.store(true, ordering: .sequentiallyConsistent)
             if underWay.load(ordering: .sequentiallyConsistent) <= count { break }
@@ -59,7 +62,8 @@ final class WriteWindow: @unchecked Sendable {
 
     /// Gives places back.
     func leave(_ count: Int, isGood: Bool) {
-        underWay.subtract(count, ordering: .sequentiallyConsistent)
+        let left = underWay.subtract(count, ordering: .sequentiallyConsistent).newValue
+        if isGood, left > awaited.load(ordering: .sequentiallyConsistent) { return }
         if isWaiting.exchange(false, ordering: .sequentiallyConsistent) {
             ticket.post(isGood: isGood)
         }
