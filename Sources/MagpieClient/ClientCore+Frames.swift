@@ -167,9 +167,9 @@ extension ClientCore {
     ) -> [Action] {
         guard var known = followed[conversation] else { return [] }
         known.head = max(known.head, head)
-        defer { followed[conversation] = known }
+        followed[conversation] = known
         guard !known.isPulling, known.head > known.seq else { return [] }
-        known.isPulling = true
+        followed[conversation]?.isPulling = true
         return [ask(.pull(conversation, .after(known.seq), limit: 200), .hole(conversation))]
     }
 

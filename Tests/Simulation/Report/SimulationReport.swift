@@ -82,7 +82,9 @@ package struct SimulationReport: Sendable, Codable {
         faults += other.faults
         for (place, count) in other.marks.enumerated() { marks[place] += count }
         lastOptions = other.lastOptions ?? lastOptions
-        if let found = other.failure, found.seed <= failure?.seed ?? .max { failure = found }
+        guard let found = other.failure else { return }
+        if let failure, failure.seed < found.seed { return }
+        failure = found
     }
 
     /// Marks that no seed reached.
