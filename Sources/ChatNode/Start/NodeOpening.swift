@@ -228,7 +228,7 @@ struct NodeOpening {
         #endif
         options.replication.seed = superblock.incarnation
         options.replication.hasPeers = hasPeers
-        options.erasableKeyspaces = [.entries, .dedup]
+        options.erasableKeyspaces = [.entries, .dedup, .accounts, .meta]
         options.tick = configuration.tick
         let hello = PeerHello(
             node: superblock.number, incarnation: superblock.incarnation,
