@@ -62,12 +62,13 @@ struct ContactTests {
         #expect(node.whatIsAwaited == "leaves the cluster")
         cluster.pass(seconds: 10)
         #expect(Self.voters(cluster, seenBy: 1).allSatisfy { $0 == [1, 2, 3] })
-        #expect(try #require(cluster.call(3) { $0.hasAccounts(answer: $1) }).get() == false)
+        #expect(
+            try #require(cluster.call(3) { $0.devices(Self.somebody, answer: $1) }).get().isEmpty)
         node.tell(.detach(isClean: true), from: socket)
         #expect(cluster.run { cluster.node(1)?.cluster.map.nodes.map(\.number) == [1, 2] })
         // Nobody waits for an answer that can't come.
         let before = cluster.scheduler.clock.monotonicNanoseconds()
-        let late = cluster.call(3) { $0.hasAccounts(answer: $1) }
+        let late = cluster.call(3) { $0.devices(Self.somebody, answer: $1) }
         #expect(throws: ServiceError.self) { try late?.get() }
         #expect(cluster.scheduler.clock.monotonicNanoseconds() - before < 100_000_000)
     }

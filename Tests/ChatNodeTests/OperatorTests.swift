@@ -10,14 +10,6 @@ import Testing
 
 /// What a node has for the person who runs it.
 @Suite("A node and its operator") struct OperatorTests {
-    @Test("Whether there are accounts is known on every node")
-    func accounts() throws {
-        let cluster = SimulatedCluster.started(seed: 41)
-        for number in cluster.numbers { #expect(try hasAccounts(cluster, number) == false) }
-        try cluster.register("first", at: 2)
-        for number in cluster.numbers { #expect(try hasAccounts(cluster, number)) }
-    }
-
     @Test("A secret is the same on all nodes, and another for each purpose and cluster")
     func secrets() throws {
         let cluster = SimulatedCluster.started(seed: 42)
@@ -78,9 +70,5 @@ import Testing
     private static func mode(_ path: String) -> mode_t {
         var status = stat()
         return stat(path, &status) == 0 ? status.st_mode & 0o777 : 0o777
-    }
-
-    private func hasAccounts(_ cluster: SimulatedCluster, _ number: NodeNumber) throws -> Bool {
-        try #require(cluster.call(number) { $0.hasAccounts(answer: $1) }).get()
     }
 }

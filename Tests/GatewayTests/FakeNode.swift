@@ -72,7 +72,35 @@ final class FakeNode: NodePort {
         guard request.username != "taken" else {
             return reply(answer, .failure(ServiceError(.conflict, "username: is taken")))
         }
+        guard request.mode == .open || request.invite == "welcome" else {
+            return reply(
+                answer, .failure(ServiceError(.permissionDenied, "registration is closed")))
+        }
         reply(answer, .success(signedIn(request.username)))
+    }
+
+    /// Only `boss` is an operator.
+    func people(
+        _ request: PeopleRequest, by identity: Identity, answer: @escaping Answer<PeopleAnswer>
+    ) {
+        var account = Account()
+        account.isOperator = identity.user == Self.user("boss")
+        let own = AccountView(
+            user: view(identity.user), account: account, isLastSeenVisible: true, mayInvite: false,
+            devices: 1)
+        reply(answer, .success(request == .account ? .account(own) : .done))
+    }
+
+    func operate(
+        _ request: OperatorRequest, by identity: Identity?, answer: @escaping Answer<PeopleAnswer>
+    ) {
+        reply(answer, .success(.settings(membersMayInvite: false, defaultGroups: [])))
+    }
+
+    func invitation(
+        _ id: InvitationID, from network: String, answer: @escaping Answer<InvitationView>
+    ) {
+        reply(answer, .failure(.invitationOver))
     }
 
     func charge(_ user: UserID, microseconds: Int) -> Milliseconds? {

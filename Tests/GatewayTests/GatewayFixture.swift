@@ -22,12 +22,7 @@ struct FakeHost: GatewayHost {
     func administer(_ call: AdminCall) async throws -> String { "{}" }
     func randomSeed() -> UInt64 { 42 }
     func isOperator(token: String) -> Bool { token == "operator" }
-    func admit(invite: String?) async throws(ServiceError) -> @Sendable () -> Void {
-        guard invite == "welcome" else {
-            throw ServiceError(.permissionDenied, "registration is closed here")
-        }
-        return {}
-    }
+    var outsideURL: String? { nil }
     func answer(toChallenge token: String) -> String? { token + ".thumbprint" }
 }
 

@@ -44,14 +44,27 @@ struct OperatorTests {
         "operators' calls need their token, also from this machine",
         arguments: [
             ("GET", "/admin/nodes"), ("GET", "/admin/shards"), ("DELETE", "/admin/nodes?node=4"),
-            ("POST", "/admin/transfer?shard=1&node=2"), ("POST", "/admin/users?name=ada"),
-            ("POST", "/admin/first-account"),
+            ("POST", "/admin/transfer?shard=1&node=2"), ("POST", "/admin/key"),
         ])
     func needsProof(method: String, path: String) async throws {
         try await withGateway { gateway in
-            for (token, status) in [(nil, 401), ("good-ada", 401), ("operator", 200)] {
+            for (token, status) in [(nil, 401), ("good-boss", 401), ("operator", 200)] {
                 let answer = try await gateway.request(method, path, token: token)
                 #expect(answer.status == status, "\(token ?? "none")")
+            }
+        }
+    }
+
+    @Test(
+        "operators' accounts manage people",
+        arguments: ["/admin/users?name=ada", "/admin/users/ada/disable", "/admin/first-account"])
+    func accounts(path: String) async throws {
+        try await withGateway { gateway in
+            #expect(try await gateway.request("POST", path).status == 401)
+            for (token, status) in ["bad": 401, "good-ada": 403, "good-boss": 200, "operator": 200]
+            {
+                let answer = try await gateway.request("POST", path, token: token)
+                #expect(answer.status == status, "\(token)")
             }
         }
     }
@@ -130,7 +143,8 @@ struct OperatorTests {
     func closedRegistration() async throws {
         try await withGateway(configure: { $0.policy.registration = .closed }) { gateway in
             #expect(
-                try await gateway.request("GET", "/v1/registration").text == #"{"open":false}"#)
+                try await gateway.request("GET", "/v1/registration").text
+                    == #"{"open":false,"mode":"closed"}"#)
             let stranger = try await gateway.request(
                 "POST", "/v1/accounts", json: #"{"username":"eve","password":"12345678"}"#)
             #expect(stranger.status == 403)
@@ -139,7 +153,9 @@ struct OperatorTests {
                 json: #"{"username":"ada","password":"12345678","invite":"welcome"}"#)
             #expect(invited.status == 201)
             gateway.gateway.apply(GatewayPolicy())
-            #expect(try await gateway.request("GET", "/v1/registration").text == #"{"open":true}"#)
+            #expect(
+                try await gateway.request("GET", "/v1/registration").text
+                    == #"{"open":true,"mode":"open"}"#)
             let anybody = try await gateway.request(
                 "POST", "/v1/accounts", json: #"{"username":"eve","password":"12345678"}"#)
             #expect(anybody.status == 201)

@@ -72,8 +72,8 @@ extension ChatNode {
         }
     }
 
-    /// Every few seconds while this node leads a shard: the chores that are due. Once in the life of
-    /// the process, it also enters accounts of the first release in the directory.
+    /// Every few seconds while this node leads a shard: the chores that are due. Once in the life
+    /// of the process, it also enters accounts of the first release in the directory.
     func lookAfterAccounts(of shard: GroupID, isListed: Bool = false) {
         later(after: .seconds(isListed ? 5 : 1)) { [weak self] in
             guard let self, !meters.isStopping.load(ordering: .relaxed) else { return }
