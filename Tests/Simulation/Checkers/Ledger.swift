@@ -15,7 +15,7 @@ struct Ledger {
             case edit
             case erase(EntrySequence)
             case membership(UserID, MembershipChange, Role)
-            case settings(String?, isHistoryOpen: Bool?)
+            case settings(String?, GroupRule?)
             case annotation(EntrySequence)
         }
 
@@ -29,8 +29,7 @@ struct Ledger {
                 case .edit: .edit
                 case .erase(let target): .erase(target)
                 case .membership(let user, let change, let role): .membership(user, change, role)
-                case .settings(let title, let isOpen):
-                    .settings(title, isHistoryOpen: isOpen)
+                case .settings(let title, let rule): .settings(title, rule)
                 case .annotation(let target, _): .annotation(target)
                 }
         }

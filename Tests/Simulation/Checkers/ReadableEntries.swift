@@ -14,7 +14,7 @@ package struct ReadableEntries {
         var openSince: EntrySequence?
         for entry in entries {
             switch entry.body {
-            case .settings(_, let isOpen?): openSince = isOpen ? entry.seq : nil
+            case .settings(_, .openHistory(let isOpen)): openSince = isOpen ? entry.seq : nil
             case .membership(user, .joined, _) where since == nil:
                 if let openSince, openSince < entry.seq {
                     ranges.append(openSince...(entry.seq - 1))

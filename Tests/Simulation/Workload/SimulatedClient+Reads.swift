@@ -95,7 +95,7 @@ extension SimulatedClient {
         guard room.kind == .group, room.founders.first == user,
             let member = world.pick(world.serving)
         else { return }
-        let request = ChangeRequest.setHistory(room.id, isOpen: world.isDrawn(2))
+        let request = ChangeRequest.setRule(room.id, .openHistory(world.isDrawn(2)))
         submit(request, to: member) { [world] _ in world.marks.reach(.historyOpened) }
     }
 

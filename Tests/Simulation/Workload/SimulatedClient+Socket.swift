@@ -91,7 +91,7 @@ extension SimulatedClient {
             self.feed = max(self.feed, feed)
             if isDraining { drainPings += 1 }
         case .error(let error): refused(error, id)
-        case .hello, .typing, .presence, .user, .done, .results, .closing: break
+        case .hello, .typing, .presence, .user, .done, .results, .closing, .mine, .relation: break
         }
     }
 
