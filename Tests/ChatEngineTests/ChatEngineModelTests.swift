@@ -74,7 +74,7 @@ import Testing
                     conversation: id, by: user, users: [number(0...1) == 0 ? user : self.user()],
                     role: nil)
             case 13 where number(0...2) == 0:
-                return .setHistory(conversation: id, by: user, isOpen: number(0...2) > 0)
+                return .setRule(conversation: id, by: user, .openHistory(number(0...2) > 0))
             case 13:
                 return .setTitle(conversation: id, by: user, title: "title \(number(0...9))")
             case 16...18:

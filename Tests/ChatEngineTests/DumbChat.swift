@@ -148,7 +148,7 @@ struct DumbChat {
         case .mark(let id, let user, let delivered, let read):
             return mark(id, user, delivered, read)
         case .setTitle(let id, let by, let title): return setTitle(id, by, title)
-        case .setHistory(let id, let by, let isOpen): return setHistory(id, by, isOpen)
+        case .setRule(let id, let by, .openHistory(let isOpen)): return setHistory(id, by, isOpen)
         default: return .done
         }
     }
@@ -441,7 +441,7 @@ extension DumbChat {
         }
         if isOpen == (conversation.openSince != nil) { return .done }
         log(&conversation, id, user: by, nil) { _ in
-            .settings(title: nil, isHistoryOpen: isOpen)
+            .settings(title: nil, rule: .openHistory(isOpen))
         }
         conversation.openSince = isOpen ? conversation.head : nil
         conversations[id] = conversation

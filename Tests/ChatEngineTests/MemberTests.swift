@@ -113,11 +113,11 @@ import Testing
         let group = try world.group(Array(users[..<2]))
         try world.send("private", by: users[0], to: group)
         func open(_ user: Int, _ isOpen: Bool) -> Command {
-            .setHistory(conversation: group, by: users[user], isOpen: isOpen)
+            .setRule(conversation: group, by: users[user], .openHistory(isOpen))
         }
         #expect(try world.run(open(1, true)).code == .permissionDenied)
         #expect(try world.run(open(0, true)) == .done)
-        #expect(world.told.map(\.entry.body) == [.settings(title: nil, isHistoryOpen: true)])
+        #expect(world.told.map(\.entry.body) == [.settings(title: nil, rule: .openHistory(true))])
         #expect(world.told.first?.audience == users[..<2].sorted())
         #expect(try world.ask.conversation(group, asker: users[1])?.isHistoryOpen == true)
         let open1 = try world.send("for all", by: users[0], to: group)

@@ -62,7 +62,7 @@ enum Samples {
                 ])),
         .setKey(ClusterKey(number: 300, bytes: (0...31).map { $0 })),
         .useDevice(user: id(1), device: id(2)),
-        .setHistory(conversation: id(5), by: id(1), isOpen: true),
+        .setRule(conversation: id(5), by: id(1), .openHistory(true)),
         .retireBlob(id(3)),
         .message(
             in: id(5), peer: nil, by: Author(user: id(1), cid: id(6)),
@@ -82,7 +82,8 @@ enum Samples {
             .membership(user: id(2), change: .removed, role: .owner),
             .settings(title: "new"),
             .settings(title: nil),
-            .settings(title: nil, isHistoryOpen: false), .settings(title: "", isHistoryOpen: true),
+            .settings(title: nil, rule: .openHistory(false)),
+            .settings(title: "", rule: .openHistory(true)),
             .annotation(target: 12, .reaction("❤️", isRemoved: false)),
             .annotation(target: 12, .pin(isRemoved: false)),
         ]

@@ -80,7 +80,7 @@ struct DataFixture {
 extension SimulatedFileSystem {
     /// Runs `body` and gives the lines it reported and how many of them were corruption.
     func inspect(
-        json: Bool = false, _ body: (Places, Report) throws -> Void
+        json: Bool = false, _ body: (Places, MagpieDump::Report) throws -> Void
     ) throws -> (lines: [String], problems: Int) {
         var lines: [String] = []
         let report = Report(isJSON: json) { lines.append($0) }
