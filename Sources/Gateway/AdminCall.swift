@@ -1,5 +1,9 @@
+package import ChatModel
+
 /// What an operator asks of a node.
 package enum AdminCall: Equatable, Sendable {
+    /// Version, storage, last backup and warnings, under the registration that is in force.
+    case server(Registration.Mode)
     /// All nodes as this one sees them.
     case nodes
     /// All shards as this node has them.
@@ -18,12 +22,17 @@ package enum AdminCall: Equatable, Sendable {
     case addUser(name: String, displayName: String?)
 
     /// Operators' accounts may ask it, too. The cluster and its key need the operator's token.
-    var isOpenToAccounts: Bool { if case .addUser = self { true } else { false } }
+    var isOpenToAccounts: Bool {
+        switch self {
+        case .server, .addUser: true
+        case .nodes, .shards, .transfer, .addNode, .replaceNode, .removeNode, .newKey: false
+        }
+    }
 
     /// It only looks.
     var isQuestion: Bool {
         switch self {
-        case .nodes, .shards: true
+        case .server, .nodes, .shards: true
         case .transfer, .addNode, .replaceNode, .removeNode, .addUser, .newKey: false
         }
     }
@@ -34,6 +43,7 @@ extension AdminCall: CustomStringConvertible {
     /// In the words of the log.
     package var description: String {
         switch self {
+        case .server: "look at the server"
         case .nodes: "look at nodes"
         case .shards: "look at shards"
         case .transfer(let shard, let node): "give shard \(shard) to node \(node)"

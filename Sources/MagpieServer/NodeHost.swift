@@ -85,6 +85,7 @@ final class NodeHost: GatewayHost {
 
     func administer(_ call: AdminCall) async throws -> String {
         switch call {
+        case .server(let registration): return await overview(registration).json
         case .nodes: return ClusterStatus.json(node.nodeReports())
         case .shards: return ClusterStatus.json(node.shardReports())
         case .transfer(let shard, let number):
@@ -103,6 +104,13 @@ final class NodeHost: GatewayHost {
             try await answer { node.changeKey(answer: $0) }
         }
         return #"{"done":true}"#
+    }
+
+    private func overview(_ registration: Registration.Mode) async -> ServerOverview {
+        let storage = node.storageReport()
+        return ServerOverview(
+            nowMs: wallMilliseconds(), registration: registration, nodes: node.nodeReports(),
+            disk: storage.disk, damagedTables: storage.quarantined.count)
     }
 
     /// An account whose owner is to change the password. The device that comes with it is nobody's.

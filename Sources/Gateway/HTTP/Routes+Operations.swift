@@ -14,6 +14,9 @@ extension Routes {
             Call(.get, "/readyz", ready),
             Call(.get, "/status", status),
             Call(.get, "/metrics", metrics),
+            Call(.get, "/admin/server") {
+                try await self.administer(.server(reception.policy.registration), $0, $1)
+            },
             Call(.get, "/admin/nodes", { try await self.administer(.nodes, $0, $1) }),
             Call(.get, "/admin/shards", { try await self.administer(.shards, $0, $1) }),
             Call(.post, "/admin/transfer", transfer),
