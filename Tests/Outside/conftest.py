@@ -10,7 +10,8 @@ import pytest
 from people import Site
 from playwright.sync_api import Browser, expect, sync_playwright
 from proxies import Certificate
-from servers import Program, Server
+from rooms import Caller
+from servers import Cluster, Program, Server, Service
 
 Serve = Callable[..., Server]
 Keep = Callable[[Program], None]
@@ -49,6 +50,33 @@ def server(folder: Path) -> Iterator[Server]:
 def site(server: Server) -> Site:
     """The same server as clients see it."""
     return Site(server.url)
+
+
+@pytest.fixture(scope="session")
+def cluster(folder: Path) -> Iterator[Cluster]:
+    """Three nodes for tests that leave them running and put their settings back."""
+    cluster = Cluster(folder / "cluster")
+    yield cluster
+    cluster.stop()
+
+
+@pytest.fixture(scope="module", params=["server", "cluster"], ids=["one node", "three nodes"])
+def service(request: pytest.FixtureRequest) -> Service:
+    """The shared server, then the shared cluster."""
+    service: Service = request.getfixturevalue(request.param)
+    return service
+
+
+@pytest.fixture(scope="module")
+def sites(service: Service) -> list[Site]:
+    """Three ways in."""
+    return service.sites
+
+
+@pytest.fixture(scope="module")
+def operator(service: Service) -> Caller:
+    """The holder of the operator's token, at the first of the `sites`."""
+    return Caller(service.sites[0], service.operator_token)
 
 
 @pytest.fixture

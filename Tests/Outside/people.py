@@ -9,9 +9,10 @@ import uuid
 from contextlib import ExitStack
 from dataclasses import dataclass
 from email.message import Message
-from typing import Any
+from typing import Any, Self
 from urllib.parse import urlsplit
 
+from websockets.exceptions import ConnectionClosed
 from websockets.sync.client import connect
 from websockets.typing import Subprotocol
 
@@ -73,6 +74,11 @@ class Site:
         finally:
             connection.close()
 
+    def register(self, **fields: str) -> Answer:
+        """What signing up answers; the user name is a new one unless it is given."""
+        body = {"username": "u" + secrets.token_hex(6), "password": PASSWORD, **fields}
+        return self.call("POST", "/v1/accounts", body)
+
     def sign_in(self, name: str, password: str, headers: dict[str, str] | None = None) -> Answer:
         """What a sign-in answers."""
         body = {"username": name, "password": password}
@@ -80,13 +86,13 @@ class Site:
 
 
 class Person:
-    """A new user with a device that is signed in."""
+    """A device that is signed in: that of `answer`, or that of a new user."""
 
-    def __init__(self, site: Site) -> None:
-        self.site, self.name = site, "u" + secrets.token_hex(6)
-        answer = site.call("POST", "/v1/accounts", {"username": self.name, "password": PASSWORD})
+    def __init__(self, site: Site, answer: Answer | None = None) -> None:
+        answer = answer or site.register()
         assert answer.status == 201, answer
-        self.session = answer.json()
+        self.site, self.session = site, answer.json()
+        self.name: str = self.session["user"]["username"]
         self.id: str = self.session["user"]["id"]
         self.token: str = self.session["token"]
 
@@ -120,7 +126,13 @@ class LiveSocket:
         self.all_told = ""
         assert "hello" in self._receive(10)
         proof = {"token": token, **({"resume": resume} if resume else {})}
-        assert "ready" in self.ask({"auth": proof})
+        self.ready = self.ask({"auth": proof})["ready"]
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
 
     def _receive(self, seconds: float) -> dict[str, Any]:
         text = self._socket.recv(timeout=seconds)
@@ -153,6 +165,25 @@ class LiveSocket:
                 if kind in frame:
                     return self._pushed.pop(index)[kind]
             self._pushed.append(self._receive(max(0.01, end - time.monotonic())))
+
+    def attempt(self, kind: str, **fields: object) -> str:
+        """What becomes of a send, an edit or the like: "sent", or the code of the error."""
+        answer = self.ask({kind: {"cid": str(uuid.uuid4()), **fields}})
+        return "sent" if "sent" in answer else str(answer["error"]["code"])
+
+    def told(self) -> str:
+        """All frames so far, after a ping has brought those that were due."""
+        self.ask({"ping": {}})
+        return self.all_told
+
+    def close_code(self) -> int:
+        """Waits until the server has announced the end and closed with the same code."""
+        code = int(self.hears("closing")["code"])
+        try:
+            raise AssertionError(f"a frame after closing: {self._receive(10)}")
+        except ConnectionClosed as closed:
+            assert closed.rcvd and closed.rcvd.code == code
+        return code
 
     def close(self) -> None:
         """Says goodbye."""

@@ -10,8 +10,7 @@ from pathlib import Path
 from typing import Any, Self
 
 from people import Answer, LiveSocket, Person, Site
-from servers import wait_until
-from test_canary import Cluster
+from servers import Cluster, wait_until
 
 KINDS = ["one node", "three nodes"]
 
@@ -29,8 +28,11 @@ def nodes(kind: str, folder: Path, alone: Site) -> Iterator[list[Site]]:
         cluster.stop()
 
 
-class Member(Person):
-    """Somebody who talks to others."""
+class Caller:
+    """Whoever has a token: a user or the operator."""
+
+    def __init__(self, site: Site, token: str) -> None:
+        self.site, self.token = site, token
 
     def at(self, site: Site) -> Self:
         """The same person, at another node."""
@@ -60,6 +62,25 @@ class Member(Person):
         answer = self.call(method, path, body)
         assert answer.status in (200, 201, 204), (method, path, body, answer)
         return answer.json() if answer.body else None
+
+    def status(self, method: str, path: str, body: object = None) -> int:
+        """The status with which a request is answered."""
+        return self.call(method, path, body).status
+
+    def every(self, path: str, field: str, limit: int = 200) -> list[Any]:
+        """A whole list, page by page."""
+        items, cursor = [], ""
+        while True:
+            page = self.get(f"{path}?limit={limit}{cursor}")
+            assert len(page.get(field, [])) <= limit
+            items += page.get(field, [])
+            if "cursor" not in page:
+                return items
+            cursor = f"&cursor={page['cursor']}"
+
+
+class Member(Person, Caller):
+    """Somebody who talks to others."""
 
     def group(self, *others: Person, title: str = "") -> str:
         """A new group of their own."""

@@ -10,6 +10,8 @@ from collections.abc import Callable
 from pathlib import Path
 from urllib.parse import urlsplit
 
+from people import Site
+
 ROOT = Path(__file__).resolve().parents[2]
 BINARIES = Path(os.environ.get("MAGPIE_BIN", ROOT / ".build" / "release"))
 
@@ -81,7 +83,21 @@ class Program:
             self.process.stdout.close()
 
 
-class Server(Program):
+class Service(Program):
+    """Magpie on one node or on three: three ways in, and the data directory of the first."""
+
+    sites: list[Site]
+    data: Path
+
+    @property
+    def operator_token(self) -> str:
+        """The token for /admin."""
+        file = self.data / "operator-token"
+        wait_until(file.exists, "the operator's token")
+        return file.read_text().strip()
+
+
+class Server(Service):
     """A node alone. `descriptors` are its limits of open files, SOFT:HARD as prlimit takes them."""
 
     def __init__(self, folder: Path, *options: str, descriptors: str | None = None) -> None:
@@ -95,8 +111,32 @@ class Server(Program):
         word, self.url = self.first_line().split()
         assert word == "ready"
         self.port = urlsplit(self.url).port or 0
+        self.sites = [Site(self.url)] * 3
 
     def stop(self) -> None:
         """Ends it and removes its data."""
         super().stop()
         shutil.rmtree(self.data, ignore_errors=True)
+
+
+class Cluster(Service):
+    """Three nodes on this machine."""
+
+    def __init__(self, folder: Path) -> None:
+        folder.mkdir(parents=True, exist_ok=True)
+        self.data = folder / "node-1"
+        while True:
+            first = free_port()
+            try:
+                for node in range(3):
+                    # Nodes talk to each other 1,000 ports above.
+                    for port in (first + node, first + node + 1_000):
+                        socket.create_server(("127.0.0.1", port)).close()
+                break
+            except (OSError, OverflowError):
+                continue
+        command = [str(BINARIES / "magpie"), "cluster", "--nodes", "3", "--rate-limits", "off"]
+        super().__init__([*command, "--data", str(folder), "--port", str(first)], folder)
+        while not self.first_line().startswith("ready"):
+            pass
+        self.sites = [Site(f"http://127.0.0.1:{first + node}") for node in range(3)]

@@ -2,47 +2,11 @@
 
 import json
 import re
-import socket
 import uuid
-from collections.abc import Iterator
-from pathlib import Path
 from typing import Any
 
-import pytest
 from people import LiveSocket, Person, Site
-from servers import BINARIES, Program, free_port, wait_until
-
-
-class Cluster(Program):
-    """Three nodes on this machine."""
-
-    def __init__(self, folder: Path) -> None:
-        while True:
-            first = free_port()
-            try:
-                for node in range(3):
-                    # Nodes talk to each other 1,000 ports above.
-                    for port in (first + node, first + node + 1_000):
-                        socket.create_server(("127.0.0.1", port)).close()
-                break
-            except (OSError, OverflowError):
-                continue
-        command = [str(BINARIES / "magpie"), "cluster", "--nodes", "3", "--rate-limits", "off"]
-        super().__init__([*command, "--data", str(folder), "--port", str(first)], folder)
-        while not self.first_line().startswith("ready"):
-            pass
-        self.sites = [Site(f"http://127.0.0.1:{first + node}") for node in range(3)]
-
-
-@pytest.fixture(params=["one node", "three nodes"])
-def sites(request: pytest.FixtureRequest, own_folder: Path, site: Site) -> Iterator[list[Site]]:
-    """Three ways in."""
-    if request.param == "one node":
-        yield [site] * 3
-        return
-    cluster = Cluster(own_folder)
-    yield cluster.sites
-    cluster.stop()
+from servers import wait_until
 
 
 class Curious:

@@ -2,7 +2,7 @@
 
 import re
 import uuid
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from pathlib import Path
 from urllib.parse import quote, unquote
 
@@ -10,17 +10,10 @@ import pytest
 from conftest import Keep
 from people import Site
 from proxies import Nginx
-from rooms import KINDS, Member, nodes
+from rooms import Member
 from servers import Server, free_port
 
 PICTURE = b"\x89PNG\r\n\x1a\nno picture, but bytes"
-
-
-@pytest.fixture(scope="module", params=KINDS)
-def sites(request: pytest.FixtureRequest, folder: Path, site: Site) -> Iterator[list[Site]]:
-    """Three ways in."""
-    with nodes(request.param, folder, site) as sites:
-        yield sites
 
 
 def statuses(sites: list[Site], link: str) -> list[int]:

@@ -1,19 +1,9 @@
 """What people may read of a group, what counts as unread, and the order of their conversations."""
 
-from collections.abc import Iterator
-from pathlib import Path
-
 import pytest
 from people import Site
-from rooms import KINDS, Member, nodes
+from rooms import Member
 from servers import wait_until
-
-
-@pytest.fixture(scope="module", params=KINDS)
-def sites(request: pytest.FixtureRequest, folder: Path, site: Site) -> Iterator[list[Site]]:
-    """Three ways in."""
-    with nodes(request.param, folder, site) as sites:
-        yield sites
 
 
 def texts(person: Member, room: str, limit: int = 200) -> list[str]:

@@ -1,21 +1,11 @@
 """Who is called what, who hears of it, and notes to oneself."""
 
 import uuid
-from collections.abc import Iterator
-from pathlib import Path
 from urllib.parse import quote
 
 import pytest
 from people import Site
-from rooms import KINDS, Member, nodes
-
-
-@pytest.fixture(scope="module", params=KINDS)
-def sites(request: pytest.FixtureRequest, folder: Path, site: Site) -> Iterator[list[Site]]:
-    """Three ways in."""
-    with nodes(request.param, folder, site) as sites:
-        yield sites
-
+from rooms import Member
 
 NAMES = {
     "French": "Renée d'Aubigné",

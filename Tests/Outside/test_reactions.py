@@ -1,20 +1,10 @@
 """Emoji on messages."""
 
 import uuid
-from collections.abc import Iterator
-from pathlib import Path
 from typing import Any
 
-import pytest
 from people import Site
-from rooms import KINDS, Member, nodes
-
-
-@pytest.fixture(scope="module", params=KINDS)
-def sites(request: pytest.FixtureRequest, folder: Path, site: Site) -> Iterator[list[Site]]:
-    """Three ways in."""
-    with nodes(request.param, folder, site) as sites:
-        yield sites
+from rooms import Member
 
 
 def react(person: Member, room: str, seq: int, emoji: str, *, remove: bool = False) -> Any:

@@ -1,21 +1,12 @@
 """What people type, paste and mean, and what a search finds of it."""
 
-from collections.abc import Iterator
 from datetime import UTC, date, datetime, timedelta
-from pathlib import Path
 from typing import Any
 from urllib.parse import urlencode
 
 import pytest
 from people import Site
-from rooms import KINDS, Member, nodes
-
-
-@pytest.fixture(scope="module", params=KINDS)
-def sites(request: pytest.FixtureRequest, folder: Path, site: Site) -> Iterator[list[Site]]:
-    """Three ways in."""
-    with nodes(request.param, folder, site) as sites:
-        yield sites
+from rooms import Member
 
 
 @pytest.fixture(scope="module")
