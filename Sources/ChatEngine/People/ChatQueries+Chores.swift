@@ -95,6 +95,9 @@ extension ChatQueries {
         try view.due(.chores, in: shard, before: nowMs, limit: Self.choresMax)
     }
 
+    /// The grant of a provider's account; nil while it is signed out.
+    package func grant(of user: UserID) throws -> Grant? { try view.grant(user) }
+
     /// The first grants of a shard about which the provider is to be asked.
     package func dueGrants(
         in shard: UInt16, nowMs: Milliseconds
