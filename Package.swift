@@ -122,6 +122,7 @@ let package = Package(
         library("RecordLog", ["Bytes", "Platform"]),
         library("SortedTable", ["Bytes", "Platform"]),
         library("BlobStore", ["Bytes", "Platform"]),
+        library("Outbound", ["Bytes", asyncHTTPClient, nioCore, nioHTTP1, nioSSL]),
         // Rank 2
         library("LSMTree", ["Bytes", "Platform", "RecordLog", "SortedTable"]),
         library("Replication", ["Bytes", "Platform", "RecordLog", "RaftCore"]),
@@ -155,7 +156,8 @@ let package = Package(
         library(
             "ACME",
             [
-                "Bytes", "Platform", "Secrets", asyncHTTPClient, nioCore, nioHTTP1, nioSSL, logging,
+                "Bytes", "Platform", "Secrets", "Outbound", asyncHTTPClient, nioCore, nioHTTP1,
+                logging,
             ]),
         // Rank 5
         library(

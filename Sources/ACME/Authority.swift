@@ -1,8 +1,8 @@
 import AsyncHTTPClient
-import Bytes
 import Foundation
 import NIOCore
 import NIOHTTP1
+import Outbound
 
 /// A conversation with an authority: requests that are signed, each with a fresh nonce
 /// (RFC 8555 §6). Whatever the authority answers, every call ends within minutes.
@@ -124,27 +124,11 @@ struct Authority {
         guard url.hasPrefix(scheme) else {
             throw ACMEError("the authority names \"\(url.forPeople)\": expected \(scheme)…")
         }
-        // A connection for each request: when a server answers too early on one that is to be used
-        // again, and closes it, AsyncHTTPClient 1.37 ends the process.
-        var headers = HTTPHeaders([
-            ("User-Agent", "Magpie/\(Release.version)"), ("Connection", "close"),
-        ])
-        if body != nil { headers.add(name: "Content-Type", value: "application/jose+json") }
         do {
-            let request = try HTTPClient.Request(
-                url: url, method: method, headers: headers, body: body.map { .bytes($0) })
-            let task = client.execute(
-                request: request,
-                delegate: ResponseAccumulator(request: request, maxBodySize: Self.answerBytesMax),
-                deadline: .now() + .seconds(30))
-            let response = try await withTaskCancellationHandler {
-                try await task.get()
-            } onCancel: {
-                task.cancel()
-            }
-            return Answer(
-                url: url, status: Int(response.status.code), headers: response.headers,
-                body: response.body.map { [UInt8]($0.readableBytesView) } ?? [])
+            let (status, headers, bytes) = try await client.ask(
+                method, url, headers: body == nil ? [:] : ["Content-Type": "application/jose+json"],
+                body: body, within: .seconds(30), bytesMax: Self.answerBytesMax)
+            return Answer(url: url, status: status, headers: headers, body: bytes)
         } catch {
             let reason = "\(error)".forPeople
             throw ACMEError(

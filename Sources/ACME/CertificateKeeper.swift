@@ -2,7 +2,7 @@ import AsyncHTTPClient
 import Foundation
 package import Logging
 package import NIOCore
-import NIOSSL
+import Outbound
 import Platform
 import Secrets
 
@@ -216,21 +216,14 @@ package final class CertificateKeeper: Sendable {
     }
 
     private func clientConfiguration() async throws -> HTTPClient.Configuration {
-        var tls = TLSConfiguration.makeClientConfiguration()
-        if let file = configuration.authorityFile {
-            do {
-                tls.trustRoots = .certificates(
-                    try await blocking { try NIOSSLCertificate.fromPEMFile(file) })
-            } catch {
-                throw ACMEError("\(file) has no certificates in PEM that could be read: \(error)")
-            }
+        guard let file = configuration.authorityFile else {
+            return try .bounded(authorityFile: nil)
         }
-        var client = HTTPClient.Configuration(
-            tlsConfiguration: tls, redirectConfiguration: .disallow,
-            timeout: .init(connect: .seconds(10), read: .seconds(30)))
-        client.httpVersion = .http1Only
-        client.connectionPool.retryConnectionEstablishment = false
-        return client
+        do {
+            return try await blocking { try .bounded(authorityFile: file) }
+        } catch {
+            throw ACMEError("\(file) has no certificates in PEM that could be read: \(error)")
+        }
     }
 
     private static func inWords(_ seconds: Int64) -> String {

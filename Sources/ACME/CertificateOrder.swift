@@ -1,4 +1,5 @@
 import NIOHTTP1
+import Outbound
 import Secrets
 
 /// The way from names to a certificate (RFC 8555 §7.4).

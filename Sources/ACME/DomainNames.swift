@@ -1,4 +1,5 @@
 import Foundation
+import Outbound
 import Secrets
 
 /// The names that a certificate may be for: full DNS names that http-01 can prove.

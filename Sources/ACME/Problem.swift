@@ -1,3 +1,5 @@
+import Outbound
+
 /// What an authority says when it refuses (RFC 7807, RFC 8555 §6.7).
 struct Problem: Decodable {
     struct Part: Decodable {

@@ -1,3 +1,5 @@
+import Outbound
+
 // What an authority answers (RFC 8555 §7.1), as far as it is used here.
 
 struct Directory: Decodable {

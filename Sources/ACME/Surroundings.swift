@@ -1,4 +1,5 @@
 import NIOCore
+import Outbound
 import Platform
 
 /// What the keeper has of the machine beside files and sockets: time, randomness, and waiting.
@@ -13,12 +14,7 @@ struct Surroundings: Sendable {
 
     static func machine(_ group: any EventLoopGroup) -> Surroundings {
         Surroundings(clock: LinuxClock(), random: SystemRandom()) { seconds in
-            let timer = group.next().scheduleTask(in: .seconds(seconds)) {}
-            try await withTaskCancellationHandler {
-                try await timer.futureResult.get()
-            } onCancel: {
-                timer.cancel()
-            }
+            try await group.pause(.seconds(seconds))
         }
     }
 }

@@ -24,6 +24,7 @@ enum House {
         "RaftCore": room(0),
         "BlobStore": room(1, ["Platform"]),
         "ChatModel": room(1),
+        "Outbound": room(1, [], ["AsyncHTTPClient", "NIOCore", "NIOHTTP1", "NIOSSL"]),
         "RecordLog": room(1, ["Platform"]),
         "Secrets": room(1, [], ["CCrypto"]),
         "SortedTable": room(1, ["Platform"]),
@@ -39,8 +40,8 @@ enum House {
         "ShardStore": room(
             3, ["Platform", "RaftCore", "ChatModel", "RecordLog", "LSMTree", "Replication"]),
         "ACME": room(
-            4, ["Platform", "Secrets"],
-            ["AsyncHTTPClient", "Foundation", "Logging", "NIOCore", "NIOHTTP1", "NIOSSL"]),
+            4, ["Platform", "Secrets", "Outbound"],
+            ["AsyncHTTPClient", "Foundation", "Logging", "NIOCore", "NIOHTTP1"]),
         "ChatSearch": room(
             4,
             [
