@@ -179,9 +179,8 @@ let package = Package(
             [
                 "Bytes", "Platform", "ChatModel", "RecordLog", "LSMTree", "Replication",
                 "ShardStore", "ChatSearch", "ChatNode", "Session", "Secrets", "Gateway",
-                "PeerLink", "ACME", "CZlib", configuration, yams, logging, lifecycle, nioCore,
-                nioPosix, nioSSL,
-                signals,
+                "PeerLink", "ACME", "Outbound", "CZlib", asyncHTTPClient, configuration, yams,
+                logging, lifecycle, nioCore, nioHTTP1, nioPosix, nioSSL, signals,
             ],
             resources: webClient.map { .embedInCode("Web/" + $0) }),
         // Rank 7

@@ -16,6 +16,8 @@ package struct GatewayConfiguration: Sendable {
     package var plain: (host: String, port: Int)?
     /// The web client by path (`/index.html`); `/` shows `/index.html`.
     package var staticFiles: [String: StaticFile] = [:]
+    /// The organisation's sign-in, if it has one; asked only once the node is open.
+    package var provider: @Sendable () -> (any SignInProvider)? = { nil }
 
     /// By how many times the limits of one network are higher than usual; nil: it has none.
     package var rateFactor: Int? = 1

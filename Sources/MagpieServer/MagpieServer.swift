@@ -50,8 +50,9 @@ package struct MagpieServer: Sendable {
             configuration, openFilesMax: ProcessLimits.raiseOpenFiles(), group: group,
             logger: logger, onFailure: onFailure)
         let certificate = try TLSCertificates(configuration, opener.seams, logger)
+        let provider = try ProviderService(configuration, opener.seams, group, logger)
         let gateway = Gateway(
-            gatewayConfiguration(opener, certificate), group: group, logger: logger,
+            gatewayConfiguration(opener, certificate, provider), group: group, logger: logger,
             opening: { opener.progress })
         let announcement = Announcement { url in
             manager.ready("serves \(url)")
@@ -76,11 +77,14 @@ package struct MagpieServer: Sendable {
                 node: node, seams: opener.seams, gateway: gateway, certificate: certificate,
                 outsideURL: configuration.outsideURL)
             host.keepOperatorToken(in: configuration.data, logger)
+            let checking = provider.start(for: node)
             gateway.open(node, host)
             announcement.isOpen()
             let keeping = Task { await certificate?.keep(for: node, on: group) }
             let end = await iterator.next()
             keeping.cancel()
+            checking.cancel()
+            await checking.value
             await opener.close(node)
             try? await group.shutdownGracefully()
             if case .served(let result) = end { try result.get() }
@@ -123,7 +127,7 @@ package struct MagpieServer: Sendable {
     private static var eventLoops: Int { max(1, System.coreCount / 2) }
 
     private func gatewayConfiguration(
-        _ opener: NodeOpener, _ certificate: TLSCertificates?
+        _ opener: NodeOpener, _ certificate: TLSCertificates?, _ provider: ProviderService
     ) -> GatewayConfiguration {
         var gateway = GatewayConfiguration(
             host: ListenAddress.here(configuration.host), port: configuration.port)
@@ -137,6 +141,7 @@ package struct MagpieServer: Sendable {
         gateway.connectionsMax = min(gateway.connectionsMax, opener.connectionsMax)
         gateway.waitingBytesMax = (configuration.memoryMegabytes << 20) / 4
         gateway.staticFiles = WebClient.files
+        gateway.provider = { provider.flow }
         return gateway
     }
 

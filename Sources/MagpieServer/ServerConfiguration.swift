@@ -29,6 +29,8 @@ package struct ServerConfiguration: Sendable, Equatable {
     package var deviceDays: Int
     /// Seconds after which a silent user is offline.
     package var presenceSeconds: Int
+    /// Sign-in by OpenID Connect.
+    var provider: ProviderSettings
     /// The certificate for clients with its chain, a PEM file; nil: they speak plain HTTP, or the
     /// server gets certificates for `domains`.
     package var tlsCertificate: String?
@@ -98,6 +100,7 @@ extension ServerConfiguration {
         rateFactor = try values.requiredInt(forKey: "rateFactor")
         deviceDays = try values.requiredInt(forKey: "deviceDays")
         presenceSeconds = try values.requiredInt(forKey: "presenceTtl")
+        provider = try ProviderSettings(values)
         tlsCertificate = values.string(forKey: "tlsCertificate")
         tlsKey = values.string(forKey: "tlsKey")
         domains = try values.requiredStringArray(forKey: "domains")

@@ -18,6 +18,16 @@ struct ServerOptions: ParsableArguments {
     @Option("rateFactor") var rateFactor: String?
     @Option("deviceDays") var deviceDays: String?
     @Option("presenceTtl") var presenceTtl: String?
+    @Option("oidcIssuer") var oidcIssuer: String?
+    @Option("oidcClientId") var oidcClientId: String?
+    @Option("oidcClientSecret") var oidcClientSecret: String?
+    @Option("oidcClientSecretFile") var oidcClientSecretFile: String?
+    @Option("oidcName") var oidcName: String?
+    @Option("oidcScopes") var oidcScopes: [String]
+    @Option("oidcParameters") var oidcParameters: [String]
+    @Option("oidcRequire") var oidcRequire: [String]
+    @Option("oidcAuthority") var oidcAuthority: String?
+    @Option("oidcCheckSeconds") var oidcCheckSeconds: String?
     @Option("tlsCertificate") var tlsCertificate: String?
     @Option("tlsKey") var tlsKey: String?
     @Option("domains") var domains: [String]

@@ -70,11 +70,11 @@ enum House {
             6,
             [
                 "Platform", "ChatModel", "RecordLog", "Secrets", "LSMTree", "Session", "ShardStore",
-                "ACME", "ChatSearch", "Gateway", "PeerLink", "ChatNode",
+                "Outbound", "ACME", "ChatSearch", "Gateway", "PeerLink", "ChatNode",
             ],
             [
-                "CZlib", "Configuration", "Foundation", "Logging", "NIOCore", "NIOPosix",
-                "ServiceLifecycle", "UnixSignals", "Yams",
+                "AsyncHTTPClient", "CZlib", "Configuration", "Foundation", "Logging", "NIOCore",
+                "NIOHTTP1", "NIOPosix", "ServiceLifecycle", "UnixSignals", "Yams",
             ]),
         "MagpieBench": room(
             7,

@@ -4,8 +4,8 @@ package import ChatModel
 import Platform
 import ShardStore
 
-/// Accounts for which the organisation's provider vouches. They are found by subject alone: an equal
-/// name never opens somebody else's account.
+/// Accounts for which the organisation's provider vouches. They are found by subject alone: an
+/// equal name never opens somebody else's account.
 extension ChatNode {
     /// Signs a device in. The first time it makes the account, whatever the mode of registration.
     package func signIn(vouched request: ProviderSignIn, answer: @escaping Answer<SignedIn>) {
@@ -46,18 +46,30 @@ extension ChatNode {
         return base + "-" + Hex.encode(seams.random.bytes(3))
     }
 
-    /// The first grants that are due in each shard that this node leads.
+    /// The first grants that are due in each shard that this node leads. They may be outdated:
+    /// ``claim(_:of:untilMs:answer:)`` finds out.
     package func dueGrants(answer: @escaping Answer<[(user: UserID, grant: Grant)]>) {
-        let (led, nowMs) = (
-            shards.all.filter(store.leadership.leads), seams.clock.wallMilliseconds()
-        )
-        // Providers take an outdated refresh token for a stolen one.
-        read(led.isEmpty ? .any : .of(led), for: .node, answer) { queries in
+        let led = shards.all.filter(store.leadership.leads)
+        let nowMs = seams.clock.wallMilliseconds()
+        read(.any, for: .node, answer) { queries in
             try led.flatMap { try queries.dueGrants(in: UInt16($0), nowMs: nowMs) }
         }
     }
 
-    /// Replaces a grant that was due; nil signs the user out everywhere.
+    /// Postpones a due grant, so that no other leader uses it meanwhile: providers take a refresh
+    /// token that comes twice for a stolen one. Nil if somebody else has changed it first.
+    package func claim(
+        _ due: Grant, of user: UserID, untilMs: Milliseconds, answer: @escaping Answer<Grant?>
+    ) {
+        // The random part tells the claims of two nodes apart.
+        let claimed = Grant(token: due.token, dueMs: untilMs + seams.random.word() % 60_000)
+        let change = AccountChange.renewGrant(claimed, dueMs: due.dueMs)
+        propose(.people(.account(user, change)), orRefuse: answer) { [self] _ in
+            read(.any, for: .node, answer) { try $0.grant(of: user) == claimed ? claimed : nil }
+        }
+    }
+
+    /// Replaces a grant, unless a sign-in has done so; nil signs the user out everywhere.
     package func renew(
         _ old: Grant, of user: UserID, by new: Grant?, answer: @escaping Answer<Void>
     ) {

@@ -62,7 +62,9 @@ extension Routes {
     @Sendable private func registration(
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
-        reply(request) { $0.registration(reception.policy.registration, provider: nil) }
+        reply(request) {
+            $0.registration(reception.policy.registration, provider: configuration.provider()?.name)
+        }
     }
 
     /// As below, for somebody who is signed in or has the operator's token; nil notes nothing.

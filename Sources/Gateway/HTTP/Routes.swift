@@ -26,7 +26,7 @@ struct Routes: Sendable {
         router.add(middleware: ProblemMiddleware())
         let table =
             accountCalls + userCalls + conversationCalls + searchCalls + mediaCalls
-            + peopleCalls + operatorCalls + operationCalls
+            + peopleCalls + providerCalls + operatorCalls + operationCalls
         var methods: [(path: RouterPath, methods: [HTTPRequest.Method])] = []
         for call in table {
             router.on(call.path, method: call.method, use: call.handler)

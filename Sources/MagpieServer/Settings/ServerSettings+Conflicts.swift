@@ -46,6 +46,27 @@ extension ServerSettings {
             // It begins with the name of the setting.
             conflicts.append(place("cluster") + objection.dropFirst("cluster".count))
         }
+        return conflicts + providerConflicts
+    }
+
+    private var providerConflicts: [String] {
+        var conflicts: [String] = []
+        for (given, missing) in [("oidcIssuer", "oidcClientId"), ("oidcClientId", "oidcIssuer")]
+        where isGiven(given) && !isGiven(missing) {
+            conflicts.append("\(place(given)) needs \(name(missing, beside: given)) beside it")
+        }
+        if isGiven("oidcClientSecret"), isGiven("oidcClientSecretFile") {
+            conflicts.append(
+                "\(place("oidcClientSecret")) stands beside a file with the secret; leave out one "
+                    + "of them")
+        }
+        if let issuer = reader.string(forKey: "oidcIssuer"),
+            !ProviderEndpoints.isSafe(issuer, for: issuer)
+        {
+            conflicts.append(
+                "\(place("oidcIssuer")) must begin with https://, unless the provider runs on "
+                    + "this machine")
+        }
         return conflicts
     }
 

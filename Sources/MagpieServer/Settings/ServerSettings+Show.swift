@@ -41,7 +41,7 @@ extension ServerSettings {
     }
 
     /// A configuration file that says the same: what was given as it is, and everything else as
-    /// comments with its default or an example.
+    /// comments with its default or an example. Secrets must be filled in again.
     package var commentedFile: String {
         let encoder = YAMLEncoder()
         encoder.options.width = -1
@@ -53,7 +53,7 @@ extension ServerSettings {
 
             """
         for setting in Setting.all {
-            let isGiven = origin(of: setting) != .standard
+            let isGiven = origin(of: setting) != .standard && !setting.isSecret
             let value = value(of: setting)
             let example = value ?? setting.sample
             let yaml = (try? encoder.encode([setting.key: example])) ?? ""

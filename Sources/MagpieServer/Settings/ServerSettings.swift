@@ -79,9 +79,10 @@ package struct ServerSettings: Sendable {
         layers.lazy.compactMap { $0.origins[setting.key] }.first ?? .standard
     }
 
-    /// What a setting is; nil: nobody gave it, and it has no default.
+    /// What a setting is, for people; nil: nobody gave it, and it has no default.
     func value(of setting: Setting) -> SettingValue? {
         layers.lazy.compactMap { $0.values[setting.key] }.first
+            .map { setting.isSecret ? "(hidden)" : $0 }
     }
 
     /// What was given and is no default, for the log; of a cluster its name.

@@ -4,7 +4,9 @@ import Logging
 
 extension Setting {
     /// All settings, in the order in which people see them.
-    package static let all: [Setting] = clients + certificates + resources + logs + [cluster]
+    package static let all: [Setting] = [
+        clients, provider, certificates, resources, logs, [cluster],
+    ].flatMap(\.self)
 
     private static let clients = [
         Setting(
@@ -41,6 +43,44 @@ extension Setting {
         Setting(
             "presenceTtl", flag: "presence-ttl", .number(1...86_400, of: "seconds"),
             \.presenceSeconds, default: 300, "Seconds after which a silent user is offline."),
+    ]
+
+    private static let provider = [
+        Setting(
+            "oidcIssuer", flag: "oidc-issuer", .url, \.provider.issuer,
+            sample: "https://login.example.org",
+            "The organisation's OpenID Connect provider, by its issuer URL; needs oidcClientId."),
+        Setting(
+            "oidcClientId", flag: "oidc-client-id", .text, \.provider.clientID, sample: "magpie",
+            "This server's client ID at the provider."),
+        Setting(
+            "oidcClientSecret", flag: "oidc-client-secret", .secret, \.provider.secret,
+            sample: "from the provider",
+            "The client secret. Other users can see options: prefer a file or the variable."),
+        Setting(
+            "oidcClientSecretFile", flag: "oidc-client-secret-file", .path, \.provider.secretFile,
+            sample: "/etc/magpie/oidc-secret", "A file that holds the client secret."),
+        Setting(
+            "oidcName", flag: "oidc-name", .text, \.provider.name, default: "your organisation",
+            "What the sign-in button calls the provider."),
+        Setting(
+            "oidcScopes", flag: "oidc-scope", .list(.text), \.provider.scopes,
+            default: ["profile", "email", "offline_access"],
+            "Scopes to ask the provider for, besides openid."),
+        Setting(
+            "oidcParameters", flag: "oidc-parameter", .list(.pair), \.provider.parameters,
+            default: [], "Further parameters for the provider's sign-in page, as prompt=consent."),
+        Setting(
+            "oidcRequire", flag: "oidc-require", .list(.pair), \.provider.required, default: [],
+            "Claims of which a person needs one, as groups=chat or email=@example.org."),
+        Setting(
+            "oidcAuthority", flag: "oidc-authority", .path, \.provider.authorityFile,
+            sample: "/etc/magpie/authority.pem",
+            "Whom to trust for the provider's HTTPS, a PEM file; for private authorities."),
+        Setting(
+            "oidcCheckSeconds", flag: "oidc-check-seconds", .number(1...1_800, of: "seconds"),
+            \.provider.checkSeconds, default: 900,
+            "Seconds between checks that an account is still open at the provider."),
     ]
 
     private static let certificates = [

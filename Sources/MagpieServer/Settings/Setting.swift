@@ -47,6 +47,11 @@ package struct Setting: Sendable {
         if case .list = form { true } else { false }
     }
 
+    /// Whether its value stays out of logs and listings.
+    var isSecret: Bool {
+        if case .secret = form { true } else { false }
+    }
+
     /// What holds when nobody gives it, for people; nil: nothing.
     package var defaultText: String? {
         standard.map { "\($0)" }.flatMap { $0.isEmpty ? nil : $0 }

@@ -13,8 +13,10 @@ extension SettingForm {
             break
         case .objectOrOff:
             if ["off", "false", "no"].contains(word) { return false }
-        case .text:
+        case .text, .secret:
             return .text(text)
+        case .pair:
+            if ProviderSettings.Pair(text) != nil { return .text(text) }
         case .path:
             return .text(try Self.path(text))
         case .addressOrOff where ["off", "false", "no"].contains(word):

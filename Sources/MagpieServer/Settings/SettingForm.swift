@@ -3,6 +3,10 @@ import Yams
 /// What a setting takes.
 indirect enum SettingForm: Sendable {
     case text
+    /// A text that is never shown.
+    case secret
+    /// NAME=VALUE.
+    case pair
     /// A file or directory.
     case path
     /// HOST:PORT to listen on.
@@ -37,7 +41,8 @@ indirect enum SettingForm: Sendable {
     /// What stands for a value in a command's help.
     var placeholder: String {
         switch self {
-        case .text: "text"
+        case .text, .secret: "text"
+        case .pair: "name=value"
         case .path: "path"
         case .address, .peer: "host:port"
         case .addressOrOff: "host:port|off"
@@ -55,7 +60,8 @@ indirect enum SettingForm: Sendable {
     /// What is asked for, with an example where words are not enough.
     var expectation: String {
         switch self {
-        case .text: "a text"
+        case .text, .secret: "a text"
+        case .pair: "NAME=VALUE"
         case .path: "a path, as /srv/magpie"
         case .address, .peer: "HOST:PORT, as 127.0.0.1:8080"
         case .addressOrOff: "HOST:PORT, as 0.0.0.0:80, or off"

@@ -1,0 +1,76 @@
+import AsyncHTTPClient
+import ChatNode
+import Foundation
+import Logging
+import NIOCore
+import Outbound
+import Synchronization
+
+/// Wires up sign-in by OpenID Connect. Without an issuer it connects to nobody, and only signs out
+/// those whom an earlier provider let in.
+final class ProviderService: Sendable {
+    let trouble: ProviderTrouble
+    private let settings: ProviderSettings
+    private let connections: HTTPClient.Configuration
+    private let limits: RedemptionLimits?
+    private let seams: NodeSeams
+    private let group: any EventLoopGroup
+    private let logger: Logger
+    private let started = Mutex<SignInFlow?>(nil)
+
+    /// Throws when the operator's files cannot be used.
+    init(
+        _ configuration: ServerConfiguration, _ seams: NodeSeams, _ group: any EventLoopGroup,
+        _ logger: Logger
+    ) throws(ConfigurationError) {
+        var settings = configuration.provider
+        if let file = settings.secretFile {
+            settings.secret = String(decoding: try SettingsFile.bytes(of: file), as: UTF8.self)
+                .trimmingCharacters(in: .whitespacesAndNewlines)
+            if settings.secret == "" {
+                throw ConfigurationError("\(file) is empty; write the client secret in it")
+            }
+        }
+        guard
+            var connections = try? HTTPClient.Configuration.bounded(
+                authorityFile: settings.authorityFile)
+        else {
+            throw ConfigurationError("oidcAuthority: name a readable file of certificates in PEM")
+        }
+        // Checks leave as many for people who sign in.
+        connections.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit =
+            2 * GrantChecker.width
+        self.connections = connections
+        self.settings = settings
+        self.seams = seams
+        self.group = group
+        self.logger = logger
+        limits =
+            configuration.isRateLimited ? RedemptionLimits(factor: configuration.rateFactor) : nil
+        trouble = ProviderTrouble(logger: logger, clock: seams.clock)
+    }
+
+    /// Nil without an issuer, and before the start.
+    var flow: SignInFlow? { started.withLock { $0 } }
+
+    /// Cancel the task and await it before the node closes.
+    func start(for node: ChatNode) -> Task<Void, Never> {
+        let http =
+            settings.issuer.isEmpty
+            ? nil : HTTPClient(eventLoopGroup: group, configuration: connections)
+        let client = http.map { ProviderClient(settings, http: $0, clock: seams.clock) }
+        let flow = client.map {
+            SignInFlow(
+                client: $0, node: node, seams: seams, group: group, limits: limits, trouble: trouble
+            )
+        }
+        started.withLock { $0 = flow }
+        let checker = GrantChecker(
+            client: client, checkMs: settings.checkMs, node: node, clock: seams.clock, group: group,
+            trouble: trouble, logger: logger)
+        return Task {
+            await checker.run()
+            try? await http?.shutdown()
+        }
+    }
+}
