@@ -63,7 +63,7 @@ struct LogLine {
 extension String {
     /// With escapes, as JSON has them, for all that would change how a terminal or an editor shows
     /// the text around it: line breaks, control characters, and marks that reverse the writing.
-    var escaped: String {
+    package var escaped: String {
         guard unicodeScalars.contains(where: \.changesItsLine) else { return self }
         var text = ""
         for scalar in unicodeScalars {
