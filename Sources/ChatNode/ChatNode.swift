@@ -32,7 +32,8 @@ package final class ChatNode: NodePort {
     package let links: any MediaLinks
     /// What the node counts.
     package let meters = NodeMeters()
-    let configuration: NodeConfiguration
+    /// What the node was opened with.
+    package let configuration: NodeConfiguration
     let seams: NodeSeams
     /// Rows and log.
     package let store: ShardStore

@@ -4,7 +4,7 @@ import Synchronization
 /// The certificate that the front end shows. It may be replaced at any time: connections that
 /// are open keep theirs, new ones get the new one.
 package final class ServerCertificate: Sendable {
-    private let current = Mutex<NIOSSLContext?>(nil)
+    private let current = Mutex<(context: NIOSSLContext, own: NIOSSLCertificate?)?>(nil)
 
     /// Without a certificate yet: TLS handshakes fail until there is one.
     package init() {}
@@ -24,9 +24,14 @@ package final class ServerCertificate: Sendable {
         ]
         configuration.applicationProtocols = ["http/1.1"]
         let context = try NIOSSLContext(configuration: configuration)
-        current.withLock { $0 = context }
+        current.withLock { $0 = (context, chain.first) }
     }
 
     /// What a new connection uses; nil while there is no certificate.
-    var context: NIOSSLContext? { current.withLock { $0 } }
+    var context: NIOSSLContext? { current.withLock { $0?.context } }
+
+    /// The seconds since 1970 between which it holds; nil while there is no certificate.
+    package var validity: (from: Int64, until: Int64)? {
+        current.withLock { $0?.own }.map { (Int64($0.notValidBefore), Int64($0.notValidAfter)) }
+    }
 }

@@ -110,7 +110,9 @@ final class NodeHost: GatewayHost {
         let storage = node.storageReport()
         return ServerOverview(
             nowMs: wallMilliseconds(), registration: registration, nodes: node.nodeReports(),
-            disk: storage.disk, damagedTables: storage.quarantined.count)
+            disk: storage.disk, damagedTables: storage.quarantined.count,
+            lastBackupMs: await ServerOverview.lastBackupMs(in: node.configuration.directory),
+            certificate: certificate?.shown.validity)
     }
 
     /// An account whose owner is to change the password. The device that comes with it is nobody's.

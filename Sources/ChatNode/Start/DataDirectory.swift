@@ -73,7 +73,9 @@ final class DataDirectory: Sendable {
         let names = try files.list(path)
         let own = names.filter(Self.isOwn)
         for name in own { try files.takeRightsOfOthers("\(path)/\(name)", isDeep: true) }
-        let isShared = names.contains { !Self.isOwn($0) && $0 != "lost+found" }
+        // Root makes these two, so their rights are not the node's to change.
+        let ofRoot = ["lost+found", "last-backup"]
+        let isShared = names.contains { !Self.isOwn($0) && !ofRoot.contains($0) }
         if !isShared { try files.takeRightsOfOthers(path, isDeep: false) }
     }
 
