@@ -13,11 +13,13 @@ enum Fetch {
         case anybody
     }
 
-    /// Calls with an empty body; throws when nobody answers. Redirects are answers: a token is not
+    static let usualSeconds: Int64 = 10
+
+    /// Throws when nobody answers. `body` is JSON. Redirects are answers: a token is not
     /// carried elsewhere. `address` is where to connect instead of looking the host up.
     static func ask(
-        _ url: URL, method: String = "GET", token: String? = nil,
-        trust: Trust = .certified, address: String? = nil, seconds: Int64 = 10
+        _ url: URL, method: String = "GET", body: Data? = nil, token: String? = nil,
+        trust: Trust = .certified, address: String? = nil, seconds: Int64 = usualSeconds
     ) async throws -> (status: Int, body: Data) {
         var security = TLSConfiguration.makeClientConfiguration()
         if trust == .anybody { security.certificateVerification = .none }
@@ -29,6 +31,8 @@ enum Fetch {
         var request = HTTPClientRequest(url: url.absoluteString)
         request.method = named(method) ?? request.method
         request.headers = fields(token: token)
+        // Without a Content-Type the server reads JSON.
+        request.body = body.map { .bytes(ByteBuffer(bytes: $0)) }
         let call = request
         return try await HTTPClient.withHTTPClient(configuration: configuration) { client in
             let response = try await client.execute(call, timeout: .seconds(seconds))

@@ -43,3 +43,8 @@ struct MagpieCommand: AsyncParsableCommand {
             Serve.self, Setup.self, Config.self, Cluster.self, Admin.self, Certificates.self,
         ])
 }
+
+/// Progress and questions go to standard error: standard output has the result.
+func say(_ message: String) {
+    FileHandle.standardError.write(Data("\(message)\n".utf8))
+}

@@ -143,9 +143,12 @@ struct OperatorAccess: Sendable {
     }
 
     /// The body of a good answer; throws one line when there is none or the server refuses.
-    func ask(_ path: String, method: String = "GET") async throws -> Data {
-        let (status, body) = try await answer(path, method: method)
-        guard status != 200, status != 201 else { return body }
+    func ask(
+        _ path: String, method: String = "GET", body: Data? = nil,
+        seconds: Int64 = Fetch.usualSeconds
+    ) async throws -> Data {
+        let (status, body) = try await answer(path, method: method, body: body, seconds: seconds)
+        if (200..<300).contains(status) { return body }
         let reason = Self.reason(status, body)
         let lacksProof = token == nil && !isProven && [401, 403, 404].contains(status)
         throw CommandFailure(lacksProof ? "\(reason); \(Self.remedy)" : reason)
@@ -155,11 +158,13 @@ struct OperatorAccess: Sendable {
     static func reason(_ status: Int, _ body: Data) -> String {
         if (300..<400).contains(status) { return "the server sends on to https: give that URL" }
         let problem = try? JSONDecoder().decode(Problem.self, from: body)
-        return problem?.detail ?? "the server answers \(status)"
+        return problem?.detail.escaped ?? "the server answers \(status)"
     }
 
     /// Whatever the server answers; throws one line when nobody does.
-    func answer(_ path: String, method: String) async throws -> (status: Int, body: Data) {
+    func answer(
+        _ path: String, method: String, body: Data? = nil, seconds: Int64 = Fetch.usualSeconds
+    ) async throws -> (status: Int, body: Data) {
         guard let address = URL(string: url + path) else {
             throw ValidationError("--url \(url): expected http://HOST:PORT")
         }
@@ -167,8 +172,9 @@ struct OperatorAccess: Sendable {
             // The name may have a second address, where somebody else listens.
             let isLocalhost = isProven && address.host() == "localhost"
             return try await Fetch.ask(
-                address, method: method, token: token, trust: isProven ? .anybody : .certified,
-                address: isLocalhost ? "127.0.0.1" : nil)
+                address, method: method, body: body, token: token,
+                trust: isProven ? .anybody : .certified,
+                address: isLocalhost ? "127.0.0.1" : nil, seconds: seconds)
         } catch {
             let isCertified = address.scheme == "https" && !isProven
             let isOthers = url == Self.usualURL && !isProven && geteuid() != 0

@@ -319,8 +319,3 @@ private struct Launch {
             """)
     }
 }
-
-/// Progress goes to standard error: standard output has the link.
-private func say(_ message: String) {
-    FileHandle.standardError.write(Data("\(message)\n".utf8))
-}

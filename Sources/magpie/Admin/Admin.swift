@@ -10,34 +10,21 @@ struct Admin: AsyncParsableCommand {
             Run it on the machine of a node, as root or as the user who runs the node: it finds \
             the server and the proof that you are its operator. From another machine give --url \
             and --token-file, a copy of the file operator-token in the node's data directory. \
-            docs/OPERATIONS.md tells how to restart, replace and lose nodes.
+            docs/PEOPLE.md covers accounts and invitations, docs/OPERATIONS.md nodes.
 
             Examples:
               magpie admin status
-              magpie admin user add bea
+              magpie admin invite create
+              magpie admin user reset-password bea
               magpie admin status --url http://127.0.0.1:8081
               magpie admin shards --url http://127.0.0.1:8081 --json
               magpie admin transfer --shard 3 --node 2 --url http://127.0.0.1:8081
             """,
         subcommands: [
-            Status.self, Nodes.self, Shards.self, Transfer.self, AddNode.self, RemoveNode.self,
-            ReplaceNode.self, User.self, NewKey.self,
+            Server.self, User.self, Invite.self, Report.self, Settings.self, Status.self,
+            Nodes.self, Shards.self, Transfer.self, AddNode.self, RemoveNode.self, ReplaceNode.self,
+            NewKey.self,
         ])
-
-    /// Where the node is, and how to show its answer.
-    struct Target: ParsableArguments {
-        @OptionGroup var access: OperatorAccess.Options
-
-        @Flag(help: "Print the node's answer as it is.")
-        var json = false
-
-        /// The node's answer; throws one line when there is none or it refuses.
-        func ask(_ path: String, method: String = "GET") async throws -> Data {
-            let body = try await access.find().ask(path, method: method)
-            if json { print(String(decoding: body, as: UTF8.self)) }
-            return body
-        }
-    }
 
     struct NodeLine: Decodable {
         let node: Int
@@ -193,8 +180,8 @@ extension Admin {
             abstract:
                 "Make all tokens and links worthless, after a data directory got into wrong hands.",
             discussion: """
-                The server signs with a new key from now on. Everybody signs in again with their \
-                password, and links to files and for the first account are over. A node that is \
+                The server signs with a new key from now on. Everybody signs in again, guests \
+                need a new link, and invitations and links to files stop working. A node that is \
                 away takes the new key when it comes back. Copy the file operator-token anew to \
                 where copies of it are used.
 
@@ -280,10 +267,6 @@ extension Admin {
         ]
         _ = try await target.ask("/admin/nodes\(query.string ?? "")", method: method)
     }
-}
-
-private func column(_ text: String, _ width: Int) -> String {
-    text.count >= width ? text + " " : text + String(repeating: " ", count: width - text.count)
 }
 
 private func list(_ numbers: [Int]) -> String { numbers.map { "\($0)" }.joined(separator: ",") }

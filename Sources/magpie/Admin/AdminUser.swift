@@ -1,0 +1,267 @@
+import ArgumentParser
+import Foundation
+import MagpieServer
+
+extension Admin {
+    /// `magpie admin user`: accounts, as their operator sees them.
+    struct User: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "List, make, disable and delete accounts, and reset passwords.",
+            discussion: """
+                Examples:
+                  magpie admin user list
+                  magpie admin user reset-password bea
+                """,
+            subcommands: [
+                List.self, Show.self, Add.self, ResetPassword.self, SignOut.self, Disable.self,
+                Enable.self, Delete.self, MakeAdmin.self, RemoveAdmin.self,
+            ])
+    }
+}
+
+extension Admin.User {
+    /// The account that a command is about.
+    struct Named: ParsableArguments {
+        @Argument(help: "The user name, or the account's id.") var name: String
+        @OptionGroup var target: Admin.Target
+
+        var path: String { "/admin/users/\(name.percentEncoded)" }
+
+        func validate() throws {
+            if name.isEmpty { throw ValidationError("the user name is empty") }
+        }
+
+        func change(_ action: String, saying result: String) async throws {
+            try await target.change(
+                "\(path)/\(action)", method: "POST", saying: "\(name) \(result)")
+        }
+    }
+
+    struct List: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "List accounts by user name, or find some.",
+            discussion: """
+                Examples:
+                  magpie admin user list
+                  magpie admin user list ray --json
+                """)
+        @Argument(help: "The beginning of a word in the user name or the shown name.")
+        var query: String?
+        @OptionGroup var target: Admin.Target
+
+        func run() async throws {
+            let count = try await target.list(
+                AccountLine.self, "/admin/users", key: "accounts", query: query ?? "",
+                heading: AccountLine.heading)
+            if query?.isEmpty == false, count == Admin.Target.pageMax {
+                say("these are the first \(count) matches: type more of the name")
+            }
+        }
+    }
+
+    struct Show: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Show one account.",
+            discussion: """
+                Example:
+                  magpie admin user show bea
+                """)
+        @OptionGroup var account: Named
+
+        func run() async throws {
+            try await account.target.show(Account.self, account.path)
+        }
+    }
+
+    struct Add: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Make an account, whatever the mode of registration.",
+            discussion: """
+                Prints the account's first password, only this once. Give it to the person, who \
+                can change it in the web client.
+
+                Examples:
+                  magpie admin user add bea
+                  magpie admin user add bea --display-name "Bea Ray" --json
+                """)
+        @Argument(help: "The user name.") var name: String
+        @Option(help: "The name that others see.") var displayName: String?
+        @OptionGroup var target: Admin.Target
+
+        func run() async throws {
+            var path = "/admin/users?name=\(name.percentEncoded)"
+            if let displayName { path += "&displayName=\(displayName.percentEncoded)" }
+            try await target.show(Password.self, path, method: "POST")
+        }
+    }
+
+    struct ResetPassword: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Give an account a new password, and sign its devices out.",
+            discussion: """
+                Prints the password, only this once.
+
+                Example:
+                  magpie admin user reset-password bea
+                """)
+        @OptionGroup var account: Named
+
+        func run() async throws {
+            try await account.target.show(
+                Password.self, account.path + "/reset-password", method: "POST")
+        }
+    }
+
+    struct SignOut: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Sign all devices of an account out.",
+            discussion: """
+                The password stays valid.
+
+                Example:
+                  magpie admin user sign-out bea
+                """)
+        @OptionGroup var account: Named
+
+        func run() async throws {
+            try await account.change("sign-out", saying: "is signed out on all devices")
+        }
+    }
+
+    struct Disable: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Sign an account out, and keep it from signing in.",
+            discussion: """
+                Its messages and groups stay. 'enable' lets the person in again.
+
+                Example:
+                  magpie admin user disable bea
+                """)
+        @OptionGroup var account: Named
+
+        func run() async throws {
+            try await account.change("disable", saying: "is disabled and signed out")
+        }
+    }
+
+    struct Enable: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Let a disabled account sign in again.",
+            discussion: """
+                Example:
+                  magpie admin user enable bea
+                """)
+        @OptionGroup var account: Named
+
+        func run() async throws {
+            try await account.change("enable", saying: "can sign in")
+        }
+    }
+
+    struct Delete: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Delete an account for good.",
+            discussion: """
+                Its name, picture, password and devices go, and it leaves its groups. Its \
+                messages stay under "Deleted account" unless you erase them, which can take \
+                minutes. Nobody can take the user name again. On a terminal, the command asks \
+                first.
+
+                Examples:
+                  magpie admin user delete bea
+                  magpie admin user delete bea --erase-messages --yes
+                """)
+        @Flag(help: "Erase all its messages, too.") var eraseMessages = false
+        @Flag(help: "Do not ask.") var yes = false
+        @OptionGroup var account: Named
+
+        func run() async throws {
+            let what = account.name + (eraseMessages ? " and all their messages" : "")
+            if !yes, isatty(STDIN_FILENO) == 1 {
+                say("Delete \(what.escaped)? This cannot be undone. [y/N]")
+                let reply = readLine()?.trimmingCharacters(in: .whitespaces).lowercased()
+                guard reply == "y" || reply == "yes" else {
+                    throw CommandFailure("nothing was deleted")
+                }
+            }
+            // The server answers once it has been through all of the account's conversations.
+            try await account.target.change(
+                "\(account.path)?eraseMessages=\(eraseMessages)", method: "DELETE", seconds: 86_400,
+                saying: "deleted \(what)")
+        }
+    }
+
+    struct MakeAdmin: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Make an account an operator.",
+            discussion: """
+                Operators get the Server page in the web client. They can reset anybody's \
+                password, and so enter that account.
+
+                Example:
+                  magpie admin user make-admin bea
+                """)
+        @OptionGroup var account: Named
+
+        func run() async throws {
+            try await account.change("make-admin", saying: "is an operator")
+        }
+    }
+
+    struct RemoveAdmin: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Take an operator's rights from an account.",
+            discussion: """
+                Example:
+                  magpie admin user remove-admin bea
+                """)
+        @OptionGroup var account: Named
+
+        func run() async throws {
+            try await account.change("remove-admin", saying: "is not an operator")
+        }
+    }
+}
+
+private struct Account: ShownAnswer {
+    let user: ShownUser
+    let disabled: Bool?
+    let `operator`: Bool?
+    let provider: Bool?
+    let guestUntilMs: ShownTime?
+    let devices: Int?
+
+    var role: String { `operator` == true ? "operator" : guestUntilMs == nil ? "member" : "guest" }
+    var state: String {
+        user.deleted == true ? "deleted" : disabled == true ? "disabled" : "active"
+    }
+
+    var lines: [String] {
+        labelled([
+            "user": user.username, "name": user.displayName, "id": user.id, "role": role,
+            "state": state, "guest until": guestUntilMs,
+            "signs in with": provider == true ? "OpenID Connect" : nil, "devices": devices ?? 0,
+        ])
+    }
+}
+
+private struct AccountLine: ShownAnswer {
+    static let heading = "user                role      state     devices  name"
+    let lines: [String]
+
+    init(from decoder: any Decoder) throws {
+        let account = try Account(from: decoder)
+        let cells = [
+            column("\(account.user)", 20), column(account.role, 10), column(account.state, 10),
+            column("\(account.devices ?? 0)", 9), account.user.displayName ?? "",
+        ]
+        lines = [cells.joined()]
+    }
+}
+
+private struct Password: ShownAnswer {
+    let username: String
+    let password: String
+
+    var lines: [String] { ["The password of \(username), shown this once:", "", password] }
+}
