@@ -9,8 +9,8 @@ struct Setup: AsyncParsableCommand {
         discussion: """
             For a machine of your own with the package installed, and a name that points at it. \
             Run it as root. It checks both, writes /etc/magpie/magpie.yaml, starts the service, \
-            waits for its certificate, and prints a link with which you make your account. \
-            Nobody else can sign up. Run it again at any time: it changes nothing that is right.
+            waits for its certificate, and prints a link for your account as operator. \
+            Others need an invitation. Run it again at any time: it changes nothing that is right.
 
             Examples:
               magpie setup chat.example.org
@@ -282,7 +282,7 @@ private struct Launch {
         let url: String
     }
 
-    /// Prints the link for the first account, or how accounts are made once there is one.
+    /// Prints the link for the first account, or how to go on if there are accounts.
     func showLink() async throws {
         guard let server = service.server, let access = await OperatorAccess(to: server) else {
             throw CommandFailure("the server has ended; see \(service.logCommand)")
@@ -299,9 +299,10 @@ private struct Launch {
         guard status != 409 else {
             print(
                 """
-                https://\(name) is set up. Another account:
+                https://\(name) is set up. Operators invite people on its Server page.
+                If no account is an operator yet, as after an upgrade, choose one:
 
-                magpie admin user add NAME
+                magpie admin user make-admin NAME
                 """)
             return
         }
@@ -314,7 +315,7 @@ private struct Launch {
 
             \(try JSONDecoder().decode(FirstAccount.self, from: body).url)
 
-            Nobody else can sign up. For others: magpie admin user add NAME
+            That account is an operator: invite others on the Server page of the web client.
             Settings are in \(InstalledService.settings), the log: \(service.logCommand)
             """)
     }

@@ -35,7 +35,7 @@ import Testing
                 # domains: [chat.example.org]
                 domains: [chat.example.org]
                 # registration: open
-                registration: closed
+                registration: invite
                 origins:
                 - https://a.example.org
                 cluster: {name: c}
@@ -50,7 +50,7 @@ import Testing
     func empty() throws {
         #expect(
             try change("").text
-                == "data: /var/lib/magpie\nregistration: closed\ndomains: [chat.example.org]\n")
+                == "data: /var/lib/magpie\nregistration: invite\ndomains: [chat.example.org]\n")
     }
 
     @Test("What the operator decided stays")
@@ -71,7 +71,7 @@ import Testing
         #expect(
             authority.text == """
                 data: d
-                registration: closed
+                registration: invite
                 acmeDirectory: https://127.0.0.1:14000/dir
                 acmeAuthority: "/a b.pem"
                 domains: [chat.example.org]
@@ -81,7 +81,7 @@ import Testing
         #expect(
             own.text == """
                 data: d
-                registration: closed
+                registration: invite
                 tlsCertificate: /c.pem
                 tlsKey: /k.pem
                 listen: "[::]:443"
@@ -93,16 +93,16 @@ import Testing
         #expect(try change(own.text) == own)
         let proxy = try change(own.text, .behindProxy)
         #expect(
-            proxy.text == "data: d\nregistration: closed\npublicUrl: https://chat.example.org\n")
+            proxy.text == "data: d\nregistration: invite\npublicUrl: https://chat.example.org\n")
         #expect(proxy.mode == .behindProxy && proxy.ports == [8080])
         #expect(try change(proxy.text) == proxy)
-        let below = "data: d\nregistration: closed\npublicUrl: https://chat.example.org/talk\n"
+        let below = "data: d\nregistration: invite\npublicUrl: https://chat.example.org/talk\n"
         #expect(try change(below).text == below && change(below, .behindProxy).text == below)
         let back = try change(proxy.text, .acme(directory: nil, authority: nil, email: "a@b.org"))
         #expect(
             back.text == """
                 data: d
-                registration: closed
+                registration: invite
                 acmeEmail: a@b.org
                 domains: [chat.example.org]
 
@@ -112,7 +112,7 @@ import Testing
     @Test(
         "A file that cannot be changed safely is refused with what to write",
         arguments: [
-            ("{data: d}", "write \"registration: closed\" into it"),
+            ("{data: d}", "write \"registration: invite\" into it"),
             ("memory: [", "line 2, column 1: did not find"),
             ("just words", "KEY: VALUE"),
         ])

@@ -82,8 +82,9 @@ def main() -> None:
         if invite is None:
             sys.exit(f"no invitation in {options.link}")
         body = {"username": "ann", "password": PASSWORD, "invite": invite[1]}
-        server.expect("POST", "/v1/accounts", body)
-        print("ann has an account")
+        token = server.expect("POST", "/v1/accounts", body)["token"]
+        server.expect("GET", "/admin/server", token=token)
+        print("ann has an account, and is an operator")
     elif options.act == "stranger":
         status, answer = server.call(
             "POST", "/v1/accounts", {"username": "eve", "password": PASSWORD}

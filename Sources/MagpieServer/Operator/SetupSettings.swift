@@ -67,7 +67,7 @@ package struct SetupSettings: Equatable {
     /// Puts the domain into the settings. Without a choice the mode stays what it was.
     package mutating func apply(_ choice: Choice?) throws(ConfigurationError) {
         if file["data"] == nil { try file.set("data", .text(Self.usualData)) }
-        if file["registration"] == nil { try file.set("registration", .text("closed")) }
+        if file["registration"] == nil { try file.set("registration", .text("invite")) }
         switch choice {
         case .acme(let directory, let authority, let email):
             try remove("tlsCertificate", "tlsKey")
