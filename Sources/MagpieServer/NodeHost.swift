@@ -18,13 +18,14 @@ final class NodeHost: GatewayHost {
     private let gateway: Gateway
     private let certificate: TLSCertificates?
     let outsideURL: String?
+    private let providerWarning: @Sendable () -> String?
     private var operatorToken: String { Base64URL.encode(node.secret(for: "operator")) }
     private let startedMs: Milliseconds
 
     /// `outsideURL` is where people reach the server from elsewhere, when that is known.
     init(
         node: ChatNode, seams: NodeSeams, gateway: Gateway, certificate: TLSCertificates? = nil,
-        outsideURL: String? = nil
+        outsideURL: String? = nil, providerWarning: @escaping @Sendable () -> String? = { nil }
     ) {
         self.node = node
         clock = seams.clock
@@ -32,6 +33,7 @@ final class NodeHost: GatewayHost {
         self.gateway = gateway
         self.certificate = certificate
         self.outsideURL = outsideURL
+        self.providerWarning = providerWarning
         startedMs = clock.wallMilliseconds()
     }
 
@@ -112,7 +114,7 @@ final class NodeHost: GatewayHost {
             nowMs: wallMilliseconds(), registration: registration, nodes: node.nodeReports(),
             disk: storage.disk, damagedTables: storage.quarantined.count,
             lastBackupMs: await ServerOverview.lastBackupMs(in: node.configuration.directory),
-            certificate: certificate?.shown.validity)
+            certificate: certificate?.shown.validity, providerWarning: providerWarning())
     }
 
     /// An account whose owner is to change the password. The device that comes with it is nobody's.

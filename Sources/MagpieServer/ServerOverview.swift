@@ -18,6 +18,8 @@ struct ServerOverview {
     var lastBackupMs: Milliseconds?
     /// The seconds since 1970 between which the certificate holds; nil if the node shows none.
     var certificate: (from: Int64, until: Int64)?
+    /// What is wrong with sign-in by OpenID Connect.
+    var providerWarning: String?
 
     /// The time of the file `last-backup`, which the operator's backup touches when it succeeds.
     static func lastBackupMs(in directory: String) async -> Milliseconds? {
@@ -42,7 +44,7 @@ struct ServerOverview {
     /// Each says what is wrong and what to do; the most urgent come first.
     var warnings: [String] {
         let urgent = [diskWarning, damageWarning] + nodes.map(Self.warning)
-        return (urgent + [certificateWarning, registrationWarning, backupWarning])
+        return (urgent + [certificateWarning, providerWarning, registrationWarning, backupWarning])
             .compactMap(\.self)
     }
 
