@@ -16,11 +16,6 @@ import Testing
             .edit(target, MessageContent(text: text)))
     }
 
-    /// Whether any row holds the text.
-    private func holds(_ world: World, _ text: String) -> Bool {
-        world.rows.keyspaces.joined().contains { $0.value.firstRange(of: Array(text.utf8)) != nil }
-    }
-
     /// A message, two edits of it, and its erasure; calls `look` after each.
     private func live(
         _ world: inout World, _ look: (World) throws -> Void = { _ in }
@@ -91,7 +86,7 @@ import Testing
         var world = World()
         var seen: [[String]] = []
         let texts = ["canary", "sparrow", "wren"]
-        let group = try live(&world) { world in seen.append(texts.filter { holds(world, $0) }) }
+        let group = try live(&world) { world in seen.append(texts.filter { world.holds($0.utf8) }) }
         #expect(seen == [["canary"], ["sparrow"], ["wren"], []])
         for number in 1...3 as ClosedRange<UInt64> {
             let key = KeySchema.dedup(group, Author(user: users[0], cid: Make.cid(number)))
@@ -135,10 +130,11 @@ import Testing
         for (place, text) in ["sparrow", "wren"].enumerated() {
             _ = try world.run(edit(group, sent.seq, text, cid: UInt64(place + 2)))
         }
-        #expect(holds(world, "sparrow"))
+        #expect(world.holds("sparrow".utf8))
         world.level = .newest
         _ = try world.run(edit(group, sent.seq, "robin", cid: 9))
-        #expect(!holds(world, "sparrow") && !holds(world, "wren") && holds(world, "robin"))
+        #expect(
+            !world.holds("sparrow".utf8) && !world.holds("wren".utf8) && world.holds("robin".utf8))
         let page = try #require(try world.ask.page(of: group, asker: users[1]))
         let edits = page.entries.compactMap { entry -> String? in
             guard case .edit(sent.seq, let content) = entry.body else { return nil }

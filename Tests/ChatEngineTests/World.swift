@@ -30,7 +30,7 @@ struct World {
         _ commands: [Command], sourceLocation: SourceLocation = #_sourceLocation
     ) throws -> [CommandResult] {
         let batch = CommandBatch(stampMs: nowMs, level: level, commands)
-        var replica = ChatEngine(shard: 3, limits: limits)
+        var replica = ChatEngine(shard: engine.shard, limits: limits)
         let again = try replica.apply(batch, view: rows)
         let applied = try engine.apply(batch, view: rows)
         let bytes = applied.batch.withBytes { [UInt8]($0) }
@@ -111,6 +111,11 @@ struct World {
         return message.content.text
     }
 
+    /// Whether any key or value holds these bytes.
+    func holds(_ bytes: some Collection<UInt8>) -> Bool {
+        rows.keyspaces.joined().contains { ($0.key + $0.value).firstRange(of: bytes) != nil }
+    }
+
     /// The entries told, with those who hear.
     var told: [(entry: Entry, audience: [UserID])] {
         events.compactMap { event in
@@ -138,6 +143,14 @@ struct Told: CustomStringConvertible {
 
 /// Identifiers made of small numbers.
 enum Make {
+    static let names = Names(secret: [UInt8](repeating: 7, count: 32), key: [])
+
+    /// User `number`, with the device of that number.
+    static func account(_ number: UInt64, shownAs name: String = "Somebody") -> NewAccount {
+        NewAccount(
+            user: user(number), name: "user\(number)", displayName: name, credential: [1],
+            device: device(number), deviceName: "phone")
+    }
     static func user(_ number: UInt64) -> UserID {
         UserID(high: number &* 0x9E37_79B9_7F4A_7C15, low: number)
     }
@@ -150,6 +163,16 @@ enum Make {
     static func device(_ number: UInt64) -> DeviceID { DeviceID(high: 9, low: number) }
     static func blob(_ number: UInt64) -> BlobID { BlobID(high: number << 50, low: number) }
     static func users(_ count: UInt64) -> [UserID] { (1...count).map(user) }
+}
+
+/// The code with which a question is refused, or nil.
+func refusal<Value>(of question: () throws -> Value) throws -> ErrorCode? {
+    do {
+        _ = try question()
+        return nil
+    } catch let error as ServiceError {
+        return error.code
+    }
 }
 
 extension CommandResult {

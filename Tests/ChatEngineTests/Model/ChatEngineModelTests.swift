@@ -7,138 +7,80 @@ import Testing
 /// The engine against ``DumbChat`` over random commands: the same answers, and after every few
 /// batches the same conversations, seen by everyone.
 @Suite struct ChatEngineModelTests {
-    private static let seeds: ClosedRange<UInt64> =
-        ProcessInfo.processInfo.environment["MAGPIE_LONG"] == "1" ? 1...300 : 1...6
+    private static let seedCount: UInt64 =
+        ProcessInfo.processInfo.environment["MAGPIE_LONG"] == "1" ? 300 : 6
 
-    private static let files = (1...8).map { MediaReference(blob: Make.blob($0), name: "\($0)") }
-
-    /// Draws commands that hit and miss.
-    private struct Source {
-        var random: SplitMix64
-        let users = Make.users(7)
-        var past: [Command] = []
-        var cid: UInt64 = 0
-
-        mutating func number(_ range: ClosedRange<UInt64>) -> UInt64 {
-            UInt64.random(in: range, using: &random)
-        }
-        mutating func user() -> UserID { users[Int(number(0...6))] }
-        mutating func role() -> Role { [.member, .member, .admin, .owner][Int(number(0...3))] }
-
-        mutating func author(_ user: UserID) -> Author {
-            cid += 1
-            // A few client ids come twice, for other content.
-            return Author(user: user, cid: Make.cid(number(0...19) == 0 ? cid / 2 : cid))
-        }
-
-        mutating func content() -> MessageContent {
-            let length = Int(number(0...24))
-            return MessageContent(
-                text: String(repeating: "x", count: length > 17 ? 3 : length),
-                mentions: number(0...3) == 0 ? [user()] : [])
-        }
-
-        mutating func command(_ heads: [ConversationID: UInt64]) -> Command {
-            if let old = past.randomElement(using: &random), number(0...9) == 0 { return old }
-            let command = fresh(heads)
-            past.append(command)
-            return command
-        }
-
-        private mutating func fresh(_ heads: [ConversationID: UInt64]) -> Command {
-            let place = number(1...4)
-            let id = Make.conversation(place)
-            let head = heads[id] ?? 0
-            let user = user()
-            switch number(0...20) {
-            case 0:
-                let group = NewGroup(
-                    conversation: Make.conversation(place > 2 ? place : place + 2), creator: user,
-                    members: users.filter { $0 != user && number(0...1) == 0 }, title: "t")
-                return .createGroup(group)
-            case 1...6:
-                let peer = place <= 2 ? self.user() : nil
-                var content = content()
-                if content.text.count == 5 { content.media = [files[Int(cid) % files.count]] }
-                return .message(in: id, peer: peer, by: author(user), .send(content))
-            case 7...8:
-                return .message(
-                    in: id, peer: nil, by: author(user), .edit(number(0...head + 1), content()))
-            case 9:
-                return .message(in: id, peer: nil, by: author(user), .erase(number(0...head + 1)))
-            case 10...11:
-                let added = [self.user(), self.user()]
-                return .changeMembers(conversation: id, by: user, users: added, role: role())
-            case 12:
-                return .changeMembers(
-                    conversation: id, by: user, users: [number(0...1) == 0 ? user : self.user()],
-                    role: nil)
-            case 13 where number(0...2) == 0:
-                return .setRule(conversation: id, by: user, .openHistory(number(0...2) > 0))
-            case 13:
-                return .setTitle(conversation: id, by: user, title: "title \(number(0...9))")
-            case 16...18:
-                let emoji = ["👍", "❤️", "🎉"][Int(number(0...2))]
-                let change = MessageChange.annotate(
-                    number(0...head + 1), .reaction(emoji, isRemoved: number(0...2) == 0))
-                return .message(in: id, peer: nil, by: author(user), change)
-            case 19...20:
-                let change = MessageChange.annotate(
-                    number(0...head + 1), .pin(isRemoved: number(0...2) == 0))
-                return .message(in: id, peer: nil, by: author(user), change)
-            default:
-                return .mark(
-                    conversation: id, user: user, delivered: number(0...head + 2),
-                    read: number(0...head + 2))
-            }
-        }
+    /// An account is deleted only once, so it takes several seeds to reach every situation.
+    @Test(
+        "Any commands leave what a dumb model leaves",
+        arguments: Array(stride(from: 1, through: seedCount, by: 6)))
+    func random(firstSeed: UInt64) throws {
+        let reached = try (firstSeed..<firstSeed + 6).flatMap(run(seed:))
+        #expect(Situation.allCases.filter { !reached.contains($0) } == [])
     }
 
-    @Test("Any commands leave what a dumb model leaves", arguments: seeds)
-    func random(seed: UInt64) throws {
+    private func run(seed: UInt64) throws -> Set<Situation> {
         var world = World { limits in
             limits.smallGroupMembers = 4
             limits.members = 6
             limits.textBytes = 16
             limits.dedupMs = 400
         }
-        for file in Self.files {
+        for file in CommandSource.files {
             let record = BlobRecord(
                 blob: file.blob, contentHash: [1], uploader: Make.user(99), type: "a/b", size: 1)
             try world.run(.registerBlob(record))
         }
         var model = DumbChat(limits: world.limits)
-        var source = Source(random: SplitMix64(seed: seed))
+        var source = CommandSource(random: SplitMix64(seed: seed))
         for round in 0..<300 {
             world.nowMs += source.number(0...9) == 0 ? 500 : source.number(0...20)
             model.stampMs = world.nowMs
-            let heads = model.conversations.mapValues(\.head)
-            let commands = (0...source.number(0...7)).map { _ in source.command(heads) }
-            let before = marks(model)
-            let answers = commands.map { model.apply($0) }
-            let results = try world.run(commands)
-            for (index, command) in commands.enumerated() {
-                check(command, results[index], answers[index], "seed \(seed), round \(round)")
-            }
-            try compare(world.events, model, "seed \(seed), round \(round)")
-            let after = marks(model)
-            let wentBack = before.filter { key, mark in
-                guard let now = after[key] else { return true }
-                return now[0] < mark[0] || now[1] < mark[1]
-            }
-            #expect(wentBack.isEmpty, "marks went back, seed \(seed)")
+            let hint: Comment = "seed \(seed), round \(round)"
+            let commands = (0...source.number(0...11)).map { _ in source.command(model) }
+            try step(commands, &world, &model, hint)
             guard round % 10 == 9 else { continue }
-            try compare(world, model, "seed \(seed), round \(round)")
             try world.workOff()
-            try compareUsers(world, model, "seed \(seed), round \(round)")
+            for user in model.people.keys.sorted() { try doChores(of: user, &world, &model, hint) }
+            try compare(world, model, hint)
+            try world.workOff()
+            try compareUsers(world, model, hint)
+            try comparePeople(world, model, hint)
         }
         let entries = model.conversations.values.map(\.entries.count).reduce(0, +)
         #expect(entries > 100, "seed \(seed) wrote too little to mean anything")
+        return model.reached
+    }
+
+    /// Gives both the same batch; true if any command was applied.
+    @discardableResult
+    func step(
+        _ commands: [Command], _ world: inout World, _ model: inout DumbChat, _ hint: Comment
+    ) throws -> Bool {
+        let before = model.conversations
+        model.events = []
+        let answers = commands.map { model.apply($0) }
+        let results = try world.run(commands)
+        for (index, command) in commands.enumerated() {
+            try check(command, results[index], answers[index], hint)
+        }
+        try compare(world.events, model, hint)
+        let told = world.told.map(\.entry)
+        for (id, room) in model.conversations {
+            let new = room.entries.dropFirst(before[id]?.entries.count ?? 0)
+            #expect(told.filter { $0.conversation == id }.map(\.seq) == new.map(\.seq), hint)
+            let wentBack = before[id]?.members.contains { user, old in
+                guard let now = room.members[user] else { return true }
+                return now.delivered < old.delivered || now.read < old.read
+            }
+            #expect(wentBack != true, hint)
+        }
+        return results.contains { $0.code == nil }
     }
 
     private func check(
-        _ command: Command, _ result: CommandResult, _ answer: DumbChat.Answer, _ hint: String
-    ) {
+        _ command: Command, _ result: CommandResult, _ answer: DumbChat.Answer, _ hint: Comment
+    ) throws {
         let isExpected =
             switch (result, answer) {
             case (.refused(let error), .refused(let code)): error.code == code
@@ -147,21 +89,18 @@ import Testing
             case (.done, .done), (.conversation, .done): true
             default: false
             }
-        #expect(isExpected, "\(hint): \(command) gave \(result), not \(answer)")
-    }
-
-    private func marks(_ model: DumbChat) -> [String: [UInt64]] {
-        var marks: [String: [UInt64]] = [:]
-        for (id, conversation) in model.conversations {
-            for (user, member) in conversation.members {
-                marks["\(id) \(user)"] = [member.delivered, member.read]
-            }
-        }
-        return marks
+        try #require(isExpected, "\(hint): \(command) gave \(result), not \(answer)")
     }
 
     /// Live events reach only those who may read them, and tell of a message only to its readers.
     private func compare(_ events: [Event], _ model: DumbChat, _ comment: Comment) throws {
+        let personal = events.filter { event in
+            switch event {
+            case .entry, .mark, .work: false
+            default: true
+            }
+        }
+        #expect(personal.map { "\($0)" } == model.events.map { "\($0)" }, comment)
         for case .entry(let entry, let audience) in events {
             let expected = try #require(model.conversations[entry.conversation], comment)
             let readable = expected.members.mapValues(expected.readable)
@@ -183,7 +122,9 @@ import Testing
             var contacts: Set<UserID> = []
             var shown: Set<BlobID> = []
             for (id, room) in model.conversations {
-                guard let member = room.members[user] else { continue }
+                guard let member = room.members[user], room.head > 0 || member.hasTakenPart else {
+                    continue
+                }
                 lists[member.leftAt != nil]?.insert(id)
                 if member.leftAt == nil, room.present.count <= world.limits.smallGroupMembers {
                     contacts.formUnion(room.present.filter(\.value.hasTakenPart).keys)
@@ -201,13 +142,14 @@ import Testing
             }
             #expect(
                 try world.ask.contacts(of: user, among: Set(Make.users(7))) == contacts, comment)
-            let attachable = try Self.files.map(\.blob).filter { try world.ask.mayAttach(user, $0) }
+            let attachable = try CommandSource.files.map(\.blob).filter {
+                try world.ask.mayAttach(user, $0)
+            }
             #expect(Set(attachable) == shown, comment)
         }
     }
 
-    private func compare(_ world: World, _ model: DumbChat, _ hint: String) throws {
-        let comment = Comment(rawValue: hint)
+    private func compare(_ world: World, _ model: DumbChat, _ comment: Comment) throws {
         for (id, expected) in model.conversations {
             #expect(
                 try world.ask.audience(of: id)?.members == expected.present.keys.sorted(), comment)
@@ -221,6 +163,7 @@ import Testing
                 let last = member.leftAt ?? expected.head
                 let found = try #require(state, comment)
                 #expect(found.head == last && found.m == expected.count(last), comment)
+                #expect(found.own == expected.own[user], comment)
                 #expect(found.floor == member.floor, comment)
                 #expect(found.delivered == member.delivered, comment)
                 #expect(found.read == member.read, comment)
@@ -229,8 +172,8 @@ import Testing
                 let whole = try #require(
                     try world.ask.page(of: id, asker: user, anchor: .after(0), limit: 200), comment)
                 let readable = expected.readable(member)
-                let searched = try #require(try world.ask.readable(id, by: user), comment)
-                #expect(Set(searched.stretches.ranges.joined()) == readable, comment)
+                let searched = try world.ask.readable(id, by: user)?.stretches ?? Stretches()
+                #expect(Set(searched.ranges.joined()) == readable, comment)
                 let entries = expected.entries.filter { readable.contains($0.seq) }
                     .map { expected.shown($0, to: readable, for: user) }
                 #expect(whole.entries == Array(entries.prefix(200)), comment)
@@ -253,7 +196,10 @@ import Testing
                     view.memberCount == member.countAtEnd ?? UInt64(expected.present.count),
                     comment)
                 #expect(view.members.count == (member.leftAt == nil ? expected.present.count : 0))
-                let isContact = member.leftAt == nil && member.hasTakenPart
+                let isPresent = member.leftAt == nil
+                #expect(view.isOpen == (isPresent && expected.isOpen), comment)
+                #expect(view.isAdminsOnly == (isPresent && expected.isAdminsOnly), comment)
+                let isContact = isPresent && member.hasTakenPart
                 #expect(try world.ask.isContact(user, in: id) == isContact, comment)
             }
         }

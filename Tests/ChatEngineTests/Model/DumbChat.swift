@@ -17,11 +17,14 @@ struct DumbChat {
         /// As they stood when the member went.
         var titleAtEnd: String?
         var countAtEnd: UInt64?
+        var wasRemoved = false
+        var isGuest = false
     }
 
     struct Known {
         var seq: UInt64
-        var change: MessageChange
+        /// Nil once the text is erased: anything counts as a repeat then.
+        var change: MessageChange?
         var expiryMs: UInt64
     }
 
@@ -35,6 +38,26 @@ struct DumbChat {
         /// Whoever joins may read from here on.
         var openSince: UInt64?
         var pins: Set<UInt64> = []
+        var isOpen = false
+        var isAdminsOnly = false
+        var own: [UserID: OwnSettings] = [:]
+
+        var rules: [GroupRule] {
+            [.openHistory(openSince != nil), .open(isOpen), .adminsOnly(isAdminsOnly)]
+        }
+
+        /// The other person of a direct conversation.
+        func peer(of user: UserID) -> UserID? {
+            kind == .direct && members[user] != nil ? members.keys.first { $0 != user } : nil
+        }
+
+        /// The seqs of a user's messages that are still there.
+        func messages(of user: UserID) -> [UInt64] {
+            entries.filter { entry in
+                guard case .message(let message) = entry.body else { return false }
+                return entry.from == user && !message.isErased
+            }.map(\.seq)
+        }
 
         /// Displayable messages up to a seq.
         func count(_ seq: UInt64) -> UInt64 {
@@ -118,6 +141,15 @@ struct DumbChat {
     }
 
     var conversations: [ConversationID: Conversation] = [:]
+    var people: [UserID: Person] = [:]
+    var wishes: Set<Arrow> = []
+    var blocks: Set<Arrow> = []
+    /// Who may write to the first, as far as their conversation with the second has heard.
+    var writers: [Arrow: Circle] = [:]
+    var lastSeen: [UserID: UInt64] = [:]
+    /// What the engine must tell about people.
+    var events: [Event] = []
+    var reached: Set<Situation> = []
     var stampMs: UInt64 = 0
     let limits: Limits
 
@@ -133,24 +165,68 @@ struct DumbChat {
     mutating func apply(_ command: Command) -> Answer {
         switch command {
         case .createGroup(let group): return create(group)
-        case .message(let id, let peer, let by, .send(let content)):
-            return send(id, peer, by, content)
-        case .message(let id, _, let by, .edit(let target, let content)):
-            return change(id, by, target, content, isErase: false)
-        case .message(let id, _, let by, .erase(let target)):
-            return change(id, by, target, MessageContent(text: ""), isErase: true)
-        case .message(let id, _, let by, .annotate(let target, .reaction(let emoji, let isOff))):
-            return react(id, by, target, emoji, isOff)
-        case .message(let id, _, let by, .annotate(let target, .pin(let isRemoved))):
-            return pin(id, by, target, isRemoved)
+        case .createDirect(let id, let by, let peer): return open(id, by, peer)
+        case .message(let id, let peer, let by, let change): return message(id, peer, by, change)
         case .changeMembers(let id, let by, let users, let role):
             return role.map { add(id, by, users, $0) } ?? remove(id, by, users[0])
         case .mark(let id, let user, let delivered, let read):
             return mark(id, user, delivered, read)
         case .setTitle(let id, let by, let title): return setTitle(id, by, title)
-        case .setRule(let id, let by, .openHistory(let isOpen)): return setHistory(id, by, isOpen)
-        default: return .done
+        case .setRule(let id, let by, let rule): return setRule(id, by, rule)
+        case .people(.join(let user, let admission, let isGuest)):
+            return join(user, admission, isGuest: isGuest)
+        case .people(.setOwn(let id, let user, let change)): return setOwn(id, user, change)
+        case .people(.eraseMessages(let id, let user)):
+            for seq in conversations[id]?.messages(of: user) ?? [] {
+                rewrite(id, seq, MessageContent(text: ""), isErase: true, by: user, nil)
+                reached.insert(.messagesErased)
+            }
+            return .done
+        case .people(.relate(_, let user, let peer, let change)):
+            return relate(Arrow(user, peer), change)
+        default: return applyToAccount(command)
         }
+    }
+
+    mutating func refuse(_ code: ErrorCode, _ situation: Situation) -> Answer {
+        reached.insert(situation)
+        return .refused(code)
+    }
+
+    private mutating func message(
+        _ id: ConversationID, _ peer: UserID?, _ by: Author, _ asked: MessageChange
+    ) -> Answer {
+        if let answer = recall(id, by, asked) { return answer }
+        switch (asked, obstacle(to: by.user, in: id, peer: peer)) {
+        case (.erase(let target), _):
+            return change(id, by, target, MessageContent(text: ""), isErase: true)
+        case (.annotate(let target, let note), nil), (.annotate(let target, let note), .adminsOnly):
+            switch note {
+            case .reaction(let emoji, let isRemoved): return react(id, by, target, emoji, isRemoved)
+            case .pin(let isRemoved): return pin(id, by, target, isRemoved)
+            }
+        case (_, let obstacle?): return refuse(.permissionDenied, obstacle)
+        case (.send(let content), nil): return send(id, peer, by, content)
+        case (.edit(let target, let content), nil):
+            return change(id, by, target, content, isErase: false)
+        }
+    }
+
+    private func direct(_ user: UserID, _ peer: UserID) -> Conversation {
+        var new = Conversation(kind: .direct, creator: user)
+        for user in [user, peer] {
+            new.members[user] = Member(
+                role: .member, joined: 1, floor: 1, leftAt: nil, delivered: 0, read: 0)
+        }
+        return new
+    }
+
+    private mutating func open(_ id: ConversationID, _ user: UserID, _ peer: UserID) -> Answer {
+        if obstacle(to: user, in: id, peer: peer) != nil { return .refused(.permissionDenied) }
+        var conversation = conversations[id] ?? direct(user, peer)
+        if conversation.entries.isEmpty { conversation.members[user]?.hasTakenPart = true }
+        conversations[id] = conversation
+        return .done
     }
 
     private mutating func create(_ group: NewGroup) -> Answer {
@@ -172,7 +248,7 @@ struct DumbChat {
         return .done
     }
 
-    private func log(
+    func log(
         _ conversation: inout Conversation, _ id: ConversationID, user: UserID,
         _ cid: ClientMessageID?, _ body: (UInt64) -> EntryBody
     ) {
@@ -188,7 +264,7 @@ struct DumbChat {
         _ id: ConversationID, _ by: Author, _ change: MessageChange
     ) -> Answer? {
         guard let known = conversations[id]?.known[by], known.expiryMs > stampMs else { return nil }
-        return known.change == change
+        return known.change ?? change == change
             ? .sent(known.seq, isDuplicate: true) : .refused(.conflict)
     }
 
@@ -205,7 +281,6 @@ struct DumbChat {
         _ id: ConversationID, _ by: Author, _ target: UInt64, _ isRemoved: Bool
     ) -> Answer {
         let asked = MessageChange.annotate(target, .pin(isRemoved: isRemoved))
-        if let answer = recall(id, by, asked) { return answer }
         guard var conversation = conversations[id], let member = conversation.present[by.user]
         else { return .refused(.notFound) }
         if conversation.kind == .group, member.role == .member {
@@ -233,7 +308,6 @@ struct DumbChat {
         _ id: ConversationID, _ by: Author, _ target: UInt64, _ emoji: String, _ isRemoved: Bool
     ) -> Answer {
         let asked = MessageChange.annotate(target, .reaction(emoji, isRemoved: isRemoved))
-        if let answer = recall(id, by, asked) { return answer }
         guard var conversation = conversations[id], let member = conversation.present[by.user],
             conversation.readable(member).contains(target)
         else { return .refused(.notFound) }
@@ -255,21 +329,9 @@ struct DumbChat {
     private mutating func send(
         _ id: ConversationID, _ peer: UserID?, _ by: Author, _ content: MessageContent
     ) -> Answer {
-        if let answer = recall(id, by, .send(content)) { return answer }
-        var target: Conversation
-        if let existing = conversations[id] {
-            guard existing.present[by.user] != nil else { return .refused(.notFound) }
-            target = existing
-        } else {
-            guard let peer else { return .refused(.notFound) }
-            if content.text.isEmpty { return .refused(.invalidArgument) }
-            if content.text.utf8.count > limits.textBytes { return .refused(.tooLarge) }
-            target = Conversation(kind: .direct, creator: by.user)
-            for user in [by.user, peer] {
-                target.members[user] = Member(
-                    role: .member, joined: 1, floor: 1, leftAt: nil, delivered: 0, read: 0)
-            }
-        }
+        guard var target = conversations[id] ?? peer.map({ direct(by.user, $0) }),
+            target.present[by.user] != nil
+        else { return .refused(.notFound) }
         if content.text.isEmpty { return .refused(.invalidArgument) }
         if content.text.utf8.count > limits.textBytes { return .refused(.tooLarge) }
         target.members[by.user]?.hasTakenPart = true
@@ -292,12 +354,11 @@ struct DumbChat {
         isErase: Bool
     ) -> Answer {
         let asked = isErase ? MessageChange.erase(target) : .edit(target, content)
-        if let answer = recall(id, by, asked) { return answer }
-        guard var conversation = conversations[id], let member = conversation.present[by.user]
+        guard let conversation = conversations[id], let member = conversation.present[by.user]
         else { return .refused(.notFound) }
         guard conversation.readable(member).contains(target) else { return .refused(.notFound) }
         let place = Int(target) - 1
-        guard case .message(var message) = conversation.entries[place].body else {
+        guard case .message(let message) = conversation.entries[place].body else {
             return .refused(.invalidArgument)
         }
         if message.isErased { return .refused(.gone) }
@@ -310,7 +371,19 @@ struct DumbChat {
             return .refused(.invalidArgument)
         }
         if content.text.utf8.count > limits.textBytes { return .refused(.tooLarge) }
-        log(&conversation, id, user: by.user, by.cid) { _ in
+        rewrite(id, target, content, isErase: isErase, by: by.user, by.cid)
+        return remember(id, by, asked)
+    }
+
+    private mutating func rewrite(
+        _ id: ConversationID, _ target: UInt64, _ content: MessageContent, isErase: Bool,
+        by user: UserID, _ cid: ClientMessageID?
+    ) {
+        let place = Int(target) - 1
+        guard var conversation = conversations[id],
+            case .message(var message) = conversation.entries[place].body
+        else { return }
+        log(&conversation, id, user: user, cid) { _ in
             isErase ? .erase(target: target) : .edit(target: target, content: content)
         }
         message.revision = conversation.head
@@ -318,6 +391,13 @@ struct DumbChat {
         if isErase {
             (message.isErased, message.reactedSeq) = (true, 0)
             conversation.pins.remove(target)
+            for (author, known) in conversation.known {
+                switch known.change {
+                case .send where known.seq == target, .edit(target, _):
+                    conversation.known[author]?.change = nil
+                default: break
+                }
+            }
         } else {
             message.editedAtMs = stampMs
         }
@@ -328,135 +408,5 @@ struct DumbChat {
             }
         }
         conversations[id] = conversation
-        return remember(id, by, asked)
-    }
-}
-
-extension DumbChat {
-    private mutating func add(
-        _ id: ConversationID, _ by: UserID, _ users: [UserID], _ role: Role
-    ) -> Answer {
-        guard var conversation = conversations[id], let actor = conversation.present[by] else {
-            return .refused(.notFound)
-        }
-        if conversation.kind == .direct { return .refused(.permissionDenied) }
-        let present = conversation.present
-        var order: [UserID] = []
-        for user in users where !order.contains(user) { order.append(user) }
-        let joining = order.filter { present[$0] == nil }
-        let changing = order.filter { present[$0].map { $0.role != role } ?? false }
-        for user in changing {
-            let old = present[user]?.role ?? .member
-            let isAllowed =
-                actor.role == .owner || (user == by && role < old)
-                || (actor.role == .admin && old == .member && role <= .admin)
-            if !isAllowed { return .refused(.permissionDenied) }
-        }
-        if joining.isEmpty && changing.isEmpty { return .done }
-        if !joining.isEmpty && (actor.role == .member || role > actor.role) {
-            return .refused(.permissionDenied)
-        }
-        if present.count + joining.count > limits.members { return .refused(.tooLarge) }
-        let hasOtherOwner = present.contains {
-            $0.value.role == .owner && !changing.contains($0.key)
-        }
-        if role != .owner && !hasOtherOwner { return .refused(.conflict) }
-        let (floor, before) = (conversation.head + 1, conversation.head)
-        for user in joining {
-            log(&conversation, id, user: by, nil) {
-                _ in .membership(user: user, change: .joined, role: role)
-            }
-            let old = conversation.members[user]
-            var new = Member(
-                role: role, joined: conversation.head, floor: floor, leftAt: nil,
-                delivered: max(old?.delivered ?? 0, before), read: max(old?.read ?? 0, before))
-            new.earlier = old.map { conversation.readable($0) } ?? []
-            if let openSince = conversation.openSince { new.earlier.formUnion(openSince..<floor) }
-            conversation.members[user] = new
-        }
-        for user in changing {
-            log(&conversation, id, user: by, nil) {
-                _ in .membership(user: user, change: .role, role: role)
-            }
-            conversation.members[user]?.role = role
-        }
-        conversations[id] = conversation
-        return .done
-    }
-
-    private mutating func remove(_ id: ConversationID, _ by: UserID, _ user: UserID) -> Answer {
-        guard var conversation = conversations[id], let actor = conversation.present[by] else {
-            return .refused(.notFound)
-        }
-        if conversation.kind == .direct { return .refused(.permissionDenied) }
-        if user != by && actor.role == .member { return .refused(.permissionDenied) }
-        guard let target = conversation.present[user] else { return .refused(.notFound) }
-        if user != by && actor.role != .owner && target.role >= actor.role {
-            return .refused(.permissionDenied)
-        }
-        let others = conversation.present.filter { $0.key != user }
-        let isLastOwner = target.role == .owner && !others.contains { $0.value.role == .owner }
-        if isLastOwner, let heir = others.min(by: { $0.value.joined < $1.value.joined })?.key {
-            log(&conversation, id, user: by, nil) {
-                _ in .membership(user: heir, change: .role, role: .owner)
-            }
-            conversation.members[heir]?.role = .owner
-        }
-        log(&conversation, id, user: by, nil) { _ in
-            .membership(user: user, change: user == by ? .left : .removed, role: target.role)
-        }
-        let head = conversation.head
-        conversation.members[user]?.titleAtEnd = conversation.title
-        let count = UInt64(conversation.present.count)
-        conversation.members[user]?.countAtEnd = count
-        conversation.members[user]?.leftAt = head
-        conversations[id] = conversation
-        return .done
-    }
-
-    private mutating func setTitle(
-        _ id: ConversationID, _ by: UserID, _ title: String
-    ) -> Answer {
-        guard var conversation = conversations[id], let actor = conversation.present[by] else {
-            return .refused(.notFound)
-        }
-        if conversation.kind == .direct || actor.role == .member {
-            return .refused(.permissionDenied)
-        }
-        if title == conversation.title { return .done }
-        conversation.title = title
-        log(&conversation, id, user: by, nil) { _ in .settings(title: title) }
-        conversations[id] = conversation
-        return .done
-    }
-
-    private mutating func setHistory(
-        _ id: ConversationID, _ by: UserID, _ isOpen: Bool
-    ) -> Answer {
-        guard var conversation = conversations[id], let actor = conversation.present[by] else {
-            return .refused(.notFound)
-        }
-        if conversation.kind == .direct || actor.role != .owner {
-            return .refused(.permissionDenied)
-        }
-        if isOpen == (conversation.openSince != nil) { return .done }
-        log(&conversation, id, user: by, nil) { _ in
-            .settings(title: nil, rule: .openHistory(isOpen))
-        }
-        conversation.openSince = isOpen ? conversation.head : nil
-        conversations[id] = conversation
-        return .done
-    }
-
-    private mutating func mark(
-        _ id: ConversationID, _ user: UserID, _ delivered: UInt64, _ read: UInt64
-    ) -> Answer {
-        guard let conversation = conversations[id], var member = conversation.present[user] else {
-            return .refused(.notFound)
-        }
-        member.read = max(member.read, min(read, conversation.head))
-        member.delivered = max(member.delivered, min(delivered, conversation.head), member.read)
-        conversations[id]?.members[user] = member
-        return .done
     }
 }

@@ -1,0 +1,10 @@
+/// What the drawn commands must reach in ``DumbChat``, or the comparison would say nothing of it.
+enum Situation: CaseIterable {
+    // Refusals
+    case blocked, blocking, notAmongWriters, adminsOnly, wishAcrossBlock
+    case closedGroup, invitationOfMember, removed, historyOfOpenGroup
+    case disabled, deleted, signedOutDevice
+    // Changes
+    case joinedOpenGroup, joinedByInvitation, friends, friendBlocked
+    case enabled, guestEnded, messagesErased, messagesKept, ownSettingsForgotten
+}
