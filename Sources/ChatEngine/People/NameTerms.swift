@@ -7,6 +7,12 @@
 enum NameTerms {
     private static let bytesMax = 48
     private static let countMax = 8
+    /// Letters that people type in another way. Greek capitals, for one, have no accents.
+    private static let spellings: [Unicode.Scalar: String] = [
+        "ß": "ss", "æ": "ae", "œ": "oe", "ð": "d", "þ": "th", "ı": "i", "ё": "е", "й": "и",
+        "ї": "і", "ς": "σ", "ά": "α", "έ": "ε", "ή": "η", "ί": "ι", "ϊ": "ι", "ΐ": "ι", "ό": "ο",
+        "ύ": "υ", "ϋ": "υ", "ΰ": "υ", "ώ": "ω",
+    ]
 
     /// The whole name; also what a query is compared with.
     static func whole(_ name: String) -> [UInt8] { term(words(name)[...]) }
@@ -26,27 +32,36 @@ enum NameTerms {
             .map { [UInt8]($0) }
     }
 
+    /// Lower case comes first, so that both cases of a letter end up the same.
     private static func fold(_ scalar: Unicode.Scalar) -> String {
+        let lower = scalar.properties.lowercaseMapping.unicodeScalars
+        return isKnown(scalar) && lower.allSatisfy(isKnown)
+            ? lower.map(plain).joined() : plain(scalar)
+    }
+
+    private static func isKnown(_ scalar: Unicode.Scalar) -> Bool {
+        scalar.isASCII || scalar.properties.age.map { $0 <= (15, 0) } ?? false
+    }
+
+    private static func plain(_ scalar: Unicode.Scalar) -> String {
         switch scalar.value {
-        case 0x30...0x39, 0x41...0x5A, 0x61...0x7A: return scalar.properties.lowercaseMapping
-        // Apostrophes, accents that stand alone, and what cannot be seen.
-        case 0x27, 0x2019, 0x300...0x36F, 0xAD, 0x200B...0x200F, 0xFE00...0xFE0F, 0xFEFF: return ""
+        case 0x30...0x39, 0x61...0x7A: return String(scalar)
+        // Apostrophes, and what people type for them.
+        case 0x27, 0x60, 0xB4, 0x2BB, 0x2BC, 0x2018, 0x2019: return ""
+        // Accents that stand alone, and what cannot be seen.
+        case 0x300...0x36F, 0xAD, 0x200B...0x200F, 0xFE00...0xFE0F, 0xFEFF: return ""
         case 0...0xBF, 0x2000...0x206F, 0x3000...0x3003: return " "
-        case 0xDF, 0x1E9E: return "ss"
-        case 0x131: return "i"
-        case 0x3C2: return "σ"
         // Full-width forms of ASCII.
-        case 0xFF01...0xFF5E: return Unicode.Scalar(scalar.value - 0xFEE0).map(fold) ?? ""
+        case 0xFF01...0xFF5E: return Unicode.Scalar(scalar.value - 0xFEE0).map(plain) ?? ""
         // Han and Hangul names have no spaces, and emoji need none.
         case 0x3400...0x9FFF, 0xAC00...0xD7A3, 0x2600...0x27BF, 0x1F000...0x1FAFF:
             return " \(scalar) "
-        case 0xC0...0x24F, 0x1E00...0x1EFF:
+        case 0xC0...0x2AF, 0x1E00...0x1EFF:
             // As in LATIN SMALL LETTER E WITH ACUTE.
             let name = (scalar.properties.name ?? "").split(separator: " ")
-            if name.count > 4, name[4] == "WITH" { return name[3].lowercased() }
+            if name.count > 4, name[4] == "WITH", name[3].count <= 2 { return name[3].lowercased() }
         default: break
         }
-        guard let age = scalar.properties.age, age <= (15, 0) else { return String(scalar) }
-        return scalar.properties.lowercaseMapping
+        return spellings[scalar] ?? String(scalar)
     }
 }
