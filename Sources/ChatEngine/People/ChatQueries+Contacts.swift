@@ -7,7 +7,7 @@ extension ChatQueries {
     /// Those of `others` who share a direct conversation or a small group with a user and have
     /// taken part in it: who was only put into one shows nobody whether they are there.
     package func contacts(of user: UserID, among others: Set<UserID>) throws -> Set<UserID> {
-        try company(of: user, among: others, isShared: { $0.isSmall(limits) }) { $0.isContact }
+        try company(of: user, among: others, isShared: { $0.isSmall(limits) }) { $1.isContact }
     }
 
     /// Those of `others` who share any conversation with a user: they see each other's names.
@@ -17,7 +17,8 @@ extension ChatQueries {
     ) throws -> Set<UserID> {
         try company(of: user, among: others, unlisted, isShared: { $0.kind == .group || $0.m > 0 })
         {
-            $0.left == nil
+            // A deleted account has left its groups, but they still show its old name.
+            try $1.left == nil || account($0).isDeleted
         }
     }
 
@@ -25,7 +26,7 @@ extension ChatQueries {
     private func company(
         of user: UserID, among others: Set<UserID>, _ unlisted: [ConversationID] = [],
         isShared: (HeadRow) -> Bool,
-        _ counts: (MemberRow) -> Bool
+        _ counts: (UserID, MemberRow) throws -> Bool
     ) throws -> Set<UserID> {
         var strangers = others
         guard !strangers.isEmpty else { return [] }
@@ -37,14 +38,14 @@ extension ChatQueries {
             var left = strangers.count * 4
             var isWhole = true
             try view.scanMembers(conversation) { member, row in
-                if counts(row) { strangers.remove(member) }
+                if strangers.contains(member), try counts(member, row) { strangers.remove(member) }
                 left -= 1
                 isWhole = left > 0
                 return isWhole
             }
             if !isWhole {
-                strangers = try strangers.filter {
-                    try !(view.anyMember(conversation, $0).map(counts) ?? false)
+                strangers = try strangers.filter { other in
+                    try view.anyMember(conversation, other).map { try !counts(other, $0) } ?? true
                 }
             }
         }

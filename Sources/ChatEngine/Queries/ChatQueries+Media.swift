@@ -25,9 +25,10 @@ extension ChatQueries {
     }
 
     /// Whether the uploader may load a file without naming a message: until one that showed it is
-    /// erased, and then as everybody who is shown it in another.
+    /// erased or their account is deleted, and then as everybody who is shown it in another.
     package func mayLoad(_ user: UserID?, _ blob: BlobID) throws -> Bool {
-        if try view.get(.media, KeySchema.retired(blob)) == nil { return true }
+        let isOrphan = try self.blob(blob).map { try account($0.uploader).isDeleted } ?? false
+        if !isOrphan, try view.get(.media, KeySchema.retired(blob)) == nil { return true }
         return try user.map { try isShown(blob, to: $0) } ?? false
     }
 

@@ -248,7 +248,7 @@ package enum KeySchema {
         bounds(slots.lowerBound.rawValue...slots.upperBound.rawValue)
     }
 
-    /// The bounds of what belongs to a shard as a whole: its last stamp.
+    /// The bounds of what belongs to a shard as a whole: its last stamp and its tables.
     package static func bounds(shard: UInt16) -> (lower: [UInt8], upper: [UInt8]) {
         bounds(shardSlot(shard)...shardSlot(shard))
     }

@@ -1,0 +1,87 @@
+import ChatEngine
+import ChatModel
+import Testing
+
+/// What the model's runs are too small for, or do not look at.
+@Suite struct DeletionTests {
+    private let anna = Make.user(1)
+    private let bert = Make.user(2)
+    private let group: ConversationID
+    private var world: World
+
+    init() throws {
+        world = try World(accounts: 2)
+        group = try world.group([anna, bert])
+    }
+
+    private mutating func deleteAnna() throws {
+        try world.change(anna, .delete(erasesMessages: true))
+        try world.doChores(of: anna, besides: [group])
+    }
+
+    @Test("No row keeps a name, a draft or a message, though the group had not reached the list")
+    mutating func nothingLeft() throws {
+        try world.run(.updateProfile(user: anna, change: ProfileChange(displayName: "A canary")))
+        try world.run(.openDevice(user: anna, device: Make.device(5), name: "canary"))
+        try world.send("canary", by: anna, to: group)
+        var own = OwnSettings()
+        own.draft = "canary"
+        try world.run(.people(.setOwn(group, anna, own)))
+        try deleteAnna()
+        #expect(["canary", "user1", "user2"].filter { world.holds($0.utf8) } == ["user2"])
+    }
+
+    @Test("One command erases at most 100 messages and looks at no more than 1,000 entries")
+    mutating func longConversation() throws {
+        let sends = (1...1_200 as ClosedRange<UInt64>).map { number in
+            let user = number <= 150 || number == 1_200 ? anna : bert
+            let author = Author(user: user, cid: Make.cid(number))
+            return Command.message(
+                in: group, peer: nil, by: author, .send(MessageContent(text: "x")))
+        }
+        _ = try world.run(sends)
+        try world.change(anna, .delete(erasesMessages: true))
+        for count in [100, 50, 1] {
+            _ = try world.run(world.ask.chores(of: anna, besides: [group]))
+            #expect(world.told.compactMap(\.entry.body.target).count == count)
+        }
+        #expect(try world.ask.chores(of: anna, besides: [group]) == [])
+    }
+
+    @Test("Many groups are left in several rounds")
+    mutating func manyGroups() throws {
+        let groups = try (2...70).map { try world.group([anna], number: $0) }
+        try world.workOff()
+        try world.change(anna, .delete(erasesMessages: false))
+        #expect(try world.doChores(of: anna) == 2)
+        #expect(try groups.filter { try world.ask.isMember(anna, of: $0) } == [])
+    }
+
+    @Test("Finishing earlier chores leaves those of a deletion due")
+    mutating func overtaken() throws {
+        try world.change(anna, .setWriters(.nobody))
+        world.nowMs = try #require(try world.ask.account(anna).choreDueMs)
+        try deleteAnna()
+        try world.change(anna, .finishChores(dueMs: world.nowMs))
+        #expect(try world.ask.usersWithChores(in: 3, nowMs: .max) == [anna])
+    }
+
+    @Test("Members who were away hear of a deleted account, though it has left their group")
+    mutating func formerMember() throws {
+        try world.run(.changeMembers(conversation: group, by: anna, users: [anna], role: nil))
+        try world.workOff()
+        #expect(try world.ask.acquaintances(of: bert, among: [anna]) == [])
+        try deleteAnna()
+        #expect(try world.ask.acquaintances(of: bert, among: [anna]) == [anna])
+    }
+
+    @Test("The link that an uploader was given ends with their account")
+    mutating func uploads() throws {
+        let record = BlobRecord(
+            blob: Make.blob(1), contentHash: [1], uploader: anna, type: "a/b", size: 1)
+        try world.run(.registerBlob(record))
+        #expect(try world.ask.mayLoad(nil, record.blob))
+        try deleteAnna()
+        #expect(try !world.ask.mayLoad(nil, record.blob))
+    }
+}
