@@ -1,0 +1,45 @@
+import ChatEngine
+import ChatModel
+import Testing
+
+@Suite struct ReportTests {
+    private let users = Make.users(3)
+    private let group: ConversationID
+    private var world: World
+    private var report: Report
+
+    init() throws {
+        world = try World(accounts: 3)
+        group = try world.group([users[0], users[1]])
+        report = Report(reporter: users[0], user: users[1], reason: "rude")
+        report.conversation = group
+        report.seq = try world.send("canary", by: users[1], to: group).seq
+    }
+
+    @Test("Reports are listed oldest first until they are closed, and keep no erased text")
+    mutating func life() throws {
+        let ids = [ReportID(high: 255, low: 9), ReportID(high: 256, low: 1)]
+        for id in ids.reversed() { try world.change(.report(id, report)) }
+        #expect(try world.ask.reports(Listing()).items.map(\.id) == ids)
+        try world.change(.closeReport(ids[0]))
+        let view = try #require(try world.ask.reports(Listing()).items.first)
+        #expect((view.id, view.reporter.id, view.user.id) == (ids[1], users[0], users[1]))
+        #expect(view.reason == "rude" && view.entry?.seq == report.seq)
+        let author = Author(user: users[1], cid: Make.cid(1))
+        try world.run(.message(in: group, peer: nil, by: author, .erase(report.seq)))
+        #expect(!world.holds("canary".utf8))
+    }
+
+    @Test("A report shows only a message of that user which the reporter may read")
+    mutating func sight() throws {
+        var wrong = [report, report, report, report]
+        wrong[0].reporter = users[2]
+        wrong[1].user = users[0]
+        wrong[2].seq = .max
+        (wrong[3].user, wrong[3].seq) = (users[0], 1)
+        try world.run(
+            .changeMembers(conversation: group, by: users[0], users: [users[2]], role: .member))
+        try world.send("later", by: users[1], to: group)
+        #expect(try wrong.compactMap(world.ask.message) == [])
+    }
+}
