@@ -80,6 +80,28 @@ import Testing
         ]
     }()
 
+    private static var peopleSamples: [(name: String, row: any StoredRow)] {
+        var open = HeadRow(kind: .group, createdBy: id(1), lastAtMs: stamp, title: "Vögel")
+        var quiet = open
+        (open.isOpen, quiet.isAdminsOnly) = (true, true)
+        var guest = MemberRow(role: .member, joinedSeq: 9, floor: 8, joinedM: 5)
+        guest.isGuest = true
+        let relation = RelationRow(
+            own: .init(user: id(1), wantsFriend: true, writers: .friends),
+            other: .init(user: id(2), blocks: true))
+        var own = OwnSettings()
+        (own.isArchived, own.revision) = (true, 300)
+        var account = Account()
+        (account.status, account.choreDueMs) = (.erased, stamp)
+        return [
+            ("head of open group", open), ("head admins only", quiet), ("member guest", guest),
+            ("relation", relation), ("own settings", own), ("account", account),
+            ("grant", Grant(token: "t.k", dueMs: stamp)),
+            ("invitation", Invitation(id: id(8), maker: id(1), key: 2, terms: Invitation.Terms())),
+            ("report", Report(reporter: id(1), user: id(2), reason: "spam")),
+        ]
+    }
+
     /// Their end says what did not exist at first.
     private static let withOptionalEnd: Set = [
         "head open", "head healed", "member back", "marks own", "profile changed", "device used",
@@ -107,8 +129,9 @@ import Testing
     @Test("Rows are the bytes of the golden file, and other bytes throw or are another row")
     func golden() throws {
         let lines = try Golden.samples("rows.hex")
-        #expect(lines.count == Self.samples.count)
-        for (line, sample) in zip(lines, Self.samples) {
+        let samples = Self.samples + Self.peopleSamples
+        #expect(lines.count == samples.count)
+        for (line, sample) in zip(lines, samples) {
             #expect(line.name == sample.name)
             try check(sample.row, line.bytes, sample.name)
         }
@@ -205,6 +228,34 @@ import Testing
         #expect(bounds.lower.lexicographicallyPrecedes(stamp))
         #expect(stamp.lexicographicallyPrecedes(bounds.upper))
         #expect(KeySchema.bounds(shard: 2).upper == bounds.lower)
+    }
+
+    @Test("Rows about people have the field numbers of the format page, and words")
+    func people() {
+        let (c, u) = (conversation, user)
+        let rows: [(Keyspace, [UInt8], UInt8, String)] = [
+            (.conversations, KeySchema.relation(c), 8, "relation \(c)"),
+            (.conversations, KeySchema.ownSettings(c, u), 9, "own settings \(c) user \(u)"),
+            (.conversations, KeySchema.erasedUpTo(c, u), 10, "erased up to \(c) user \(u)"),
+            (.accounts, KeySchema.account(u), 3, "account \(u)"),
+            (.accounts, KeySchema.grant(u), 4, "grant \(u)"),
+        ]
+        for (keyspace, key, field, words) in rows {
+            #expect(key[KeySchema.partitionBytes] == field)
+            #expect(KeySchema.describe(keyspace: keyspace, key: key) == words)
+        }
+        let tables: [ShardTable] = [
+            .usernames, .userTerms, .groupTitles, .groupTerms, .friends, .blocks, .unanswered,
+            .chores, .grants, .invitations, .invitationMakers, .invitationEnds, .invitationUses,
+            .reports, .membersMayInvite, .defaultGroups, .subjects,
+        ]
+        #expect(tables.map(\.rawValue) == Array(4...20))
+        let key = ShardTable.chores.key(at: 0x102, [0xAB], in: 3)
+        #expect(
+            Hex.encode(key) == "4003" + String(repeating: "00", count: 16) + "0b0000000000000102ab")
+        #expect(
+            KeySchema.describe(keyspace: .meta, key: key)
+                == "chores of shard 3 0x0000000000000102ab")
     }
 
     @Test("The keyspaces are numbered 1…9 and only dedup expires")

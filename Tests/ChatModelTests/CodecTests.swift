@@ -119,7 +119,7 @@ import Testing
             for length in 0..<bytes.count {
                 let part = Array(bytes[..<length])
                 let decoded = try? EntryCodec.decode(part, conversation: conversation, seq: 1)
-                // Only whether a history is open may be left out.
+                // Only a rule may be left out.
                 guard case .settings(_, nil)? = decoded?.entry.body else {
                     #expect(decoded == nil)
                     continue

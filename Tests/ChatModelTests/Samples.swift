@@ -14,7 +14,9 @@ enum Samples {
             MediaReference(blob: id(4), name: "b"),
         ])
 
-    static let commands: [Command] = [
+    static let commands = chatCommands + peopleCommands
+
+    private static let chatCommands: [Command] = [
         .createAccount(
             NewAccount(
                 user: id(1), name: "anna", displayName: "Anna", credential: [1, 2, 3],
@@ -73,7 +75,7 @@ enum Samples {
     ]
 
     static let entries: [StoredEntry] = {
-        let bodies: [EntryBody] = [
+        var bodies: [EntryBody] = [
             .message(Message(content: content, revision: 12)),
             .message(Message(content: content, editedAtMs: 99, revision: 13)),
             .message(Message(content: MessageContent(text: ""), isErased: true, revision: 14)),
@@ -87,6 +89,7 @@ enum Samples {
             .annotation(target: 12, .reaction("❤️", isRemoved: false)),
             .annotation(target: 12, .pin(isRemoved: false)),
         ]
+        bodies += rules.map { .settings(title: nil, rule: $0) }
         return bodies.enumerated().map { index, body in
             let entry = Entry(
                 conversation: id(5), seq: 12 + UInt64(index), m: 300,
