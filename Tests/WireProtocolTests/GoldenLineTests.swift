@@ -98,6 +98,9 @@ struct GoldenLineTests {
         {"conversation":"\#(c)","seq":"10","m":"9","cid":"\#(cid)",\#(stamp),"edit":{},\#
         "pin":{"target":"2","remove":true}}
         """#,
+        #"{"conversation":"\#(c)","seq":"11","m":"10",\#(stamp),"settings":{"open":true}}"#,
+        #"{"conversation":"\#(c)","seq":"12","m":"11",\#(stamp),"settings":{"adminsOnly":false}}"#,
+        #"{"conversation":"\#(c)","seq":"13","m":"12",\#(stamp),"settings":{"openHistory":true}}"#,
     ]
 
     static let changed =
@@ -148,7 +151,23 @@ struct GoldenLineTests {
             #"{"error":{"code":"conflict","detail":"cid: used for another message"}}"#,
             #"{"closing":{"code":4001,"resume":true,"waitMs":"250"}}"#,
             #"{"closing":{"code":4502,"resume":false,"waitMs":"0"}}"#,
-        ] + entryLines.map { #"{"entry":\#($0)}"# }
+        ] + entryLines.map { #"{"entry":\#($0)}"# } + peopleLines
+
+    static let mine =
+        #"""
+        {"conversation":"\#(c)","revision":"3","mutedUntilMs":"0","pinned":true,\#
+        "archived":false,"markedUnread":true,"draft":""}
+        """#
+    static let peopleLines: [String] = [
+        #"{"user":{"id":"\#(p)","displayName":"Gus","guest":true,"deleted":true}}"#,
+        #"{"mine":\#(mine)}"#,
+        #"{"mine":{"conversation":"\#(c)"}}"#,
+        #"{"changed":{"changed":[\#(changed.dropLast()),"mine":\#(mine)}],"complete":true}}"#,
+        #"{"relation":{"user":"\#(p)","state":"ASKED"}}"#,
+        #"{"relation":{"user":"\#(p)","state":"ASKING"}}"#,
+        #"{"relation":{"user":"\#(p)","state":"FRIENDS"}}"#,
+        #"{"relation":{"user":"\#(p)","blocked":true}}"#,
+    ]
 
     @Test("client frames", arguments: zip(WireSamples.clientFrames, clientLines))
     func client(frame: ClientFrame, line: String) throws {

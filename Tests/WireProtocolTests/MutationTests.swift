@@ -45,6 +45,21 @@ struct MutationTests {
         #expect(good > 50 && refused > 500, "seed \(seed): \(good) good, \(refused) refused")
     }
 
+    @Test("Mutated bodies about people are read or refused", arguments: PeopleCall.allCases)
+    func peopleBodies(call: PeopleCall) throws {
+        var random = SplitMix64(seed: 3)
+        for encoding in WireEncoding.allCases {
+            let sample = try call.sample(encoding)
+            var codes: Set<ErrorCode?> = []
+            for _ in 0..<400 {
+                var bytes = sample
+                mutate(&bytes, &random)
+                codes.insert(call.refusal(of: bytes, encoding)?.code)
+            }
+            #expect(codes == [nil, .invalidArgument], "seed 3, \(encoding)")
+        }
+    }
+
     private func pick<Element>(_ all: [Element], _ random: inout SplitMix64) -> Element {
         all[Int(random.next() % UInt64(all.count))]
     }

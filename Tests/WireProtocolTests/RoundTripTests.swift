@@ -108,7 +108,8 @@ struct RoundTripTests {
         #expect(answer.websocketURL == "ws://h:1/v1/ws")
         #expect(answer.nodes == [node])
 
-        let view = WireSamples.conversationView
+        var view = WireSamples.conversationView
+        (view.isOpen, view.isAdminsOnly, view.state.own) = (true, true, WireSamples.own)
         #expect(
             try HTTPAnswerDecoder.conversation(encoder.conversation(view), encoding) == view)
         let listed = encoder.conversations(ListView(items: [view], cursor: "next"))

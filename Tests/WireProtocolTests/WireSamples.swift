@@ -103,6 +103,9 @@ enum WireSamples {
                     content: MessageContent(text: "hi"), revision: 9,
                     reactions: [Reaction(emoji: "❤️", count: 300, isMine: true)]))),
         entry(10, .annotation(target: 2, .pin(isRemoved: true))),
+        entry(11, .settings(title: nil, rule: .open(true)), cid: nil),
+        entry(12, .settings(title: nil, rule: .adminsOnly(false)), cid: nil),
+        entry(13, .settings(title: nil, rule: .openHistory(true)), cid: nil),
     ]
 
     static let changed = ChangedView(
@@ -169,7 +172,29 @@ enum WireSamples {
             .closing(.deviceRevoked, waitMs: 0),
         ]
         frames += entries.map(ServerFrame.entry)
-        return frames
+        return frames + peopleFrames
+    }
+
+    static var own: OwnSettings {
+        var own = OwnSettings()
+        (own.revision, own.mutedUntilMs, own.draft) = (3, 0, "")
+        (own.isPinned, own.isArchived, own.isMarkedUnread) = (true, false, true)
+        return own
+    }
+
+    private static var peopleFrames: [ServerFrame] {
+        var guest = UserView(id: peer, username: "", displayName: "Gus", avatar: "")
+        (guest.isGuest, guest.isDeleted) = (true, true)
+        var state = changed
+        state.own = own
+        return [
+            .user(guest), .mine(conversation, own), .mine(conversation, OwnSettings()),
+            .changed([state], isComplete: true),
+            .relation(RelationView(user: peer, state: .asked, isBlocked: false)),
+            .relation(RelationView(user: peer, state: .asking, isBlocked: false)),
+            .relation(RelationView(user: peer, state: .friends, isBlocked: false)),
+            .relation(RelationView(user: peer, state: nil, isBlocked: true)),
+        ]
     }
 }
 
