@@ -247,9 +247,9 @@ import Testing
         let tables: [ShardTable] = [
             .usernames, .userTerms, .groupTitles, .groupTerms, .friends, .blocks, .unanswered,
             .chores, .grants, .invitations, .invitationMakers, .invitationEnds, .invitationUses,
-            .reports, .membersMayInvite, .defaultGroups, .subjects,
+            .reports, .membersMayInvite, .defaultGroups, .subjects, .guests,
         ]
-        #expect(tables.map(\.rawValue) == Array(4...20))
+        #expect(tables.map(\.rawValue) == Array(4...21))
         let key = ShardTable.chores.key(at: 0x102, [0xAB], in: 3)
         #expect(
             Hex.encode(key) == "4003" + String(repeating: "00", count: 16) + "0b0000000000000102ab")

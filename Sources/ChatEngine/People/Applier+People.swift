@@ -35,6 +35,7 @@ extension Applier {
         var account = wanted
         schedule(new.user, &account, at: stampMs &+ Self.choreDelayMs)
         rows.put(.accounts, KeySchema.account(new.user), account)
+        move(new.user, in: .guests, from: nil, to: account.guestUntilMs)
         // The provider's people get a device only together with a grant.
         if case .provider = account.kind {
             rows.delete(.accounts, KeySchema.device(new.user, new.device))
@@ -49,7 +50,7 @@ extension Applier {
         case .finishChores(let dueMs):
             guard account.choreDueMs == dueMs else { return }
             account.admissions = []
-            schedule(user, &account, at: account.isDeleted ? nil : account.guestUntilMs)
+            schedule(user, &account, at: nil)
         case .delete(let erasesMessages):
             try delete(user, &account, profile, shownAs: "Deleted account")
             if erasesMessages || before.status == .erased { account.status = .erased }
@@ -121,6 +122,7 @@ extension Applier {
         rows.put(.accounts, KeySchema.profile(user), empty)
         rows.delete(.accounts, KeySchema.credential(user))
         rows.delete(.presence, KeySchema.lastSeen(user))
+        move(user, in: .guests, from: account.guestUntilMs, to: nil)
         account.status = .deleted
         account.isOperator = false
         account.admissions = []
@@ -128,10 +130,6 @@ extension Applier {
     }
 
     private func schedule(_ user: UserID, _ account: inout Account, at dueMs: Milliseconds?) {
-        var dueMs = dueMs
-        if let untilMs = account.guestUntilMs, !account.isDeleted {
-            dueMs = min(dueMs ?? untilMs, untilMs)
-        }
         move(user, in: .chores, from: account.choreDueMs, to: dueMs)
         account.choreDueMs = dueMs
     }

@@ -90,9 +90,21 @@ extension ChatQueries {
         return chores
     }
 
-    /// The first users of a shard whose chores are due.
+    /// The first users of a shard whose chores are due, or whose time as a guest is over.
     package func usersWithChores(in shard: UInt16, nowMs: Milliseconds) throws -> [UserID] {
-        try view.due(.chores, in: shard, before: nowMs, limit: Self.choresMax)
+        let guests: [UserID] = try view.due(
+            .guests, in: shard, before: nowMs, limit: Self.choresMax)
+        return Set(try guests + due(.chores, in: shard, nowMs: nowMs, waitMaxMs: 600_000)).sorted()
+    }
+
+    /// A time that lies further ahead than anything waits was set by a wrong clock. It counts as
+    /// due, or the work might rest for years.
+    private func due(
+        _ table: ShardTable, in shard: UInt16, nowMs: Milliseconds, waitMaxMs: Milliseconds
+    ) throws -> [UserID] {
+        let horizonMs = min(nowMs, .max - waitMaxMs) + waitMaxMs
+        return try view.due(table, in: shard, before: nowMs, limit: Self.choresMax)
+            + view.due(table, in: shard, from: horizonMs, before: .max, limit: Self.choresMax)
     }
 
     /// The grant of a provider's account; nil while it is signed out.
@@ -102,7 +114,8 @@ extension ChatQueries {
     package func dueGrants(
         in shard: UInt16, nowMs: Milliseconds
     ) throws -> [(user: UserID, grant: Grant)] {
-        let users: [UserID] = try view.due(.grants, in: shard, before: nowMs, limit: Self.choresMax)
+        // No grant is given more than an hour.
+        let users = try due(.grants, in: shard, nowMs: nowMs, waitMaxMs: 2 * 3_600_000)
         return try users.compactMap { user in try view.grant(user).map { (user, $0) } }
     }
 

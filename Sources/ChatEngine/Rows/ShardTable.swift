@@ -25,6 +25,8 @@ enum ShardTable: UInt8 {
     case chores = 11
     /// Time, user.
     case grants = 12
+    /// Time of their end, user.
+    case guests = 21
 
     // Only in the meta shard:
 
@@ -87,12 +89,13 @@ extension RowView {
         return found
     }
 
-    /// The first ids of a table that is sorted by time, as far as their time is over.
+    /// The first ids of a table that is sorted by time, within a span of time.
     func due<Kind>(
-        _ table: ShardTable, in shard: UInt16 = 0, before ms: Milliseconds, limit: Int
+        _ table: ShardTable, in shard: UInt16 = 0, from firstMs: Milliseconds = 0,
+        before ms: Milliseconds, limit: Int
     ) throws -> [Identifier<Kind>] {
         let found: [TableRow<Kind>] = try rows(
-            from: table.key(in: shard), to: table.key(at: ms, in: shard), limit: limit)
+            from: table.key(at: firstMs, in: shard), to: table.key(at: ms, in: shard), limit: limit)
         return found.map(\.id)
     }
 

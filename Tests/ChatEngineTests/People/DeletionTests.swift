@@ -66,6 +66,15 @@ import Testing
         #expect(try world.ask.usersWithChores(in: 3, nowMs: .max) == [anna])
     }
 
+    @Test("Chores wait for their time, unless a clock that was far ahead has set it")
+    mutating func clockAhead() throws {
+        let nowMs = world.nowMs
+        try world.change(bert, .setWriters(.nobody))
+        world.nowMs += 86_400_000
+        try deleteAnna()
+        #expect(try world.ask.usersWithChores(in: 3, nowMs: nowMs) == [anna])
+    }
+
     @Test("Members who were away hear of a deleted account, though it has left their group")
     mutating func formerMember() throws {
         try world.run(.changeMembers(conversation: group, by: anna, users: [anna], role: nil))

@@ -57,6 +57,13 @@ import Testing
         #expect(!world.holds(grant.token.utf8))
     }
 
+    @Test("A grant from a clock that was far ahead is checked at once")
+    mutating func clockAhead() throws {
+        let late = Grant(token: "late", dueMs: world.nowMs + 86_400_000)
+        try world.change(user, .renewGrant(late, dueMs: grant.dueMs))
+        #expect(try due(at: world.nowMs) == [late])
+    }
+
     @Test("The provider's word does not open a disabled account")
     mutating func disabled() throws {
         try world.change(user, .setDisabled(true))

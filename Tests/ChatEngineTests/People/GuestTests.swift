@@ -35,7 +35,9 @@ import Testing
     mutating func end() throws {
         let sent = try world.send("hello", by: guest, to: group)
         try world.change(guest, .finishChores(dueMs: 1_030_000))
-        #expect(try world.ask.usersWithChores(in: 3, nowMs: untilMs - 1) == [])
+        for nowMs in [world.nowMs, untilMs - 1] {
+            #expect(try world.ask.usersWithChores(in: 3, nowMs: nowMs) == [])
+        }
         #expect(try world.ask.usersWithChores(in: 3, nowMs: untilMs + 1) == [guest])
         world.nowMs = untilMs - 1
         #expect(try world.change(guest, .endGuest).code == .conflict)
