@@ -58,6 +58,13 @@ extension ChatNode {
         guard let admission = view.invitation.admission else {
             throw ServiceError(.conflict, "this invitation is for a new account, and you have one")
         }
+        // An account would stay for good.
+        if view.invitation.terms.guestUntilMs != nil,
+            try !queries.isMember(user, of: admission.conversation)
+        {
+            throw ServiceError(
+                .permissionDenied, "this link is for guests: ask an admin to add your account")
+        }
         return try join(user, admission, after: [.server(.useInvitation(id, by: user))], queries)
     }
 
