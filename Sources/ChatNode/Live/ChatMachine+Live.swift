@@ -37,12 +37,12 @@ extension ChatMachine {
         let queries = ChatQueries(tree.snapshot())
         for user in users {
             if (try? queries.isActive(user)) == false {
-                leases.noteClosed(user, nowMs: Self.moment(clock).nowMs)
                 hub.publish(SharedEvent(.accountDisabled(user)), to: user)
             }
             guard let devices = try? queries.devices(user).map(\.id) else { continue }
             for device in hub.endpoints(of: user).compactMap({ sockets[$0]?.identity.device })
             where !devices.contains(device) {
+                leases.noteClosed(user, nowMs: Self.moment(clock).nowMs)
                 hub.publish(SharedEvent(.deviceRevoked(device)), to: user)
             }
         }

@@ -86,6 +86,8 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
             case .accountClosed(let user):
                 leases.noteClosed(user, nowMs: Self.moment(clock).nowMs)
                 isErasing = true
+            case .deviceRevoked(let user, _) where hub.isOnline(user):
+                leases.noteClosed(user, nowMs: Self.moment(clock).nowMs)
             default: break
             }
         }
@@ -166,7 +168,8 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
     /// Each second.
     func tick() {
         // A busy event loop drops events.
-        dismissSignedOut(leases.lingering(nowMs: Self.moment(clock).nowMs, isOnline: hub.isOnline))
+        dismissSignedOut(
+            leases.recentlyClosed(nowMs: Self.moment(clock).nowMs).filter(hub.isOnline))
         for change in presence.tick(at: Self.moment(clock)) { announce(change) }
         let rows = presence.takeDirty(max: NodeLimits.lastSeenRowsMax)
         // Every node has seen the user go; the one that leads the user's shard writes it down.

@@ -20,7 +20,8 @@ final class AccountLeases: Sendable {
 
     private struct State {
         var leases: [GroupID: Lease] = [:]
-        /// Accounts that were closed, and when. Their sends take the way through the rows.
+        /// Users who may have a socket that must close, and when that was last seen. Their sends
+        /// take the way through the rows.
         var closed: [UserID: Milliseconds] = [:]
     }
 
@@ -47,11 +48,11 @@ final class AccountLeases: Sendable {
         state.withLock { $0.closed[user] = nowMs }
     }
 
-    /// Answers the closed accounts that still have sockets, and forgets the others after a minute.
-    func lingering(nowMs: Milliseconds, isOnline: (UserID) -> Bool) -> [UserID] {
+    /// Those who were noted within the last minute; the others are forgotten.
+    func recentlyClosed(nowMs: Milliseconds) -> [UserID] {
         state.withLock { state in
-            state.closed = state.closed.filter { nowMs < $1 + 60_000 || isOnline($0) }
-            return state.closed.keys.filter(isOnline).sorted()
+            state.closed = state.closed.filter { nowMs < $0.value + 60_000 }
+            return state.closed.keys.sorted()
         }
     }
 }
