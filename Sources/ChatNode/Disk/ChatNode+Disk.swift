@@ -75,13 +75,12 @@ extension Command {
     /// True when users add content by it.
     fileprivate var isAddition: Bool {
         switch self {
-        case .createAccount, .createGroup, .createDirect, .registerBlob, .people(.admit),
-            .people(.setOwn(_, _, .some)):
-            true
+        case .createAccount, .createGroup, .createDirect, .registerBlob: true
+        case .people(let command): command.isAddition
         case .message(_, _, _, let change): change.isAddition
         case .openDevice, .useDevice, .revokeDevice, .updateProfile, .touchFeed, .setLastSeen,
             .retireBlob, .changeMembers, .setTitle, .setRule, .mark, .clearWork, .setMap,
-            .setKey, .people:
+            .setKey:
             false
         }
     }
@@ -89,11 +88,22 @@ extension Command {
     /// False when what it frees is more than what it takes.
     fileprivate var needsRoom: Bool {
         switch self {
-        case .message(_, _, _, .erase), .retireBlob, .revokeDevice, .clearWork, .setMap, .setKey,
-            .people(.eraseMessages), .people(.account(_, .delete)), .people(.account(_, .signOut)),
-            .people(.account(_, .setDisabled)):
+        case .message(_, _, _, .erase), .retireBlob, .revokeDevice, .clearWork, .setMap, .setKey:
             false
+        case .people(let command): command.isAddition
         default: true
+        }
+    }
+}
+
+extension PeopleCommand {
+    /// The others are small, and shutting somebody out must work on a full disk.
+    fileprivate var isAddition: Bool {
+        switch self {
+        case .admit, .join, .setOwn(_, _, .some), .relate(_, _, _, .friend(true)), .server(.invite),
+            .server(.report):
+            true
+        case .account, .relate, .setOwn, .eraseMessages, .server: false
         }
     }
 }
