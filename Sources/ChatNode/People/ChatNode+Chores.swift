@@ -37,6 +37,8 @@ extension ChatNode {
             if chores.isEmpty, !unlisted.isComplete { throw ServiceError.overloaded }
             return chores
         } then: { [self] chores in
+            quotas.work.charge(
+                .user(user), (WorkShares.question + WorkShares.change) * chores.count)
             propose(together: chores, orRefuse: answer) { [self] hasChanged in
                 if hasChanged { doChores(of: user, answer: answer) } else { answer(.success(())) }
             }

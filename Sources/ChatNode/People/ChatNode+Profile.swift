@@ -27,6 +27,9 @@ extension ChatNode {
         if reachesOthers, let refusal = messageRefusal(identity.user) {
             return refuse(answer, refusal)
         }
+        if request.writers != nil, let refusal = quotas.work.refusal(of: .user(identity.user)) {
+            return refuse(answer, refusal)
+        }
         guard let password = request.password else {
             return change(identity, request, credential: nil, answer: answer)
         }
