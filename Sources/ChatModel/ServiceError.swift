@@ -59,7 +59,7 @@ package struct ServiceError: Error, Equatable, Sendable {
     /// For what needs a higher ``ShardLevel`` than the cluster has reached.
     package static let olderNodes = ServiceError(
         .unavailable, "not every node runs this release yet: start or upgrade the others first")
-    /// The same for a block and for a setting, so that nobody can tell them apart.
+    /// For a block and for a setting alike.
     package static let unwelcome = ServiceError(
         .permissionDenied, "this person does not accept that from you")
     /// For whatever a disabled or deleted account asks.
