@@ -75,7 +75,7 @@ package struct MagpieServer: Sendable {
         case .opened(.success(let node)):
             let host = NodeHost(
                 node: node, seams: opener.seams, gateway: gateway, certificate: certificate,
-                outsideURL: configuration.outsideURL)
+                outsideURL: configuration.outsideURL, providerWarning: { provider.trouble.warning })
             host.keepOperatorToken(in: configuration.data, logger)
             let checking = provider.start(for: node)
             gateway.open(node, host)
