@@ -95,6 +95,13 @@ struct GrantChecker: Sendable {
             if !claims.meet(required),
                 try await !client.userInfo(tokens, about: claims).meet(required)
             {
+                // A lost claim looks the same, so the person cannot stay.
+                if tokens.id == nil {
+                    trouble.note(
+                        "somebody was signed out because a refresh gave no ID token and userinfo "
+                            + "no claim of oidcRequire; let the provider put that claim in userinfo"
+                    )
+                }
                 return .signOut(reason: "the account has no claim of oidcRequire")
             }
             trouble.clear()

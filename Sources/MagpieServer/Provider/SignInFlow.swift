@@ -19,7 +19,7 @@ struct SignInFlow: SignInProvider {
     }
 
     private static let codeBytesMax = 4_096
-    /// How long a sign-in lasts that cannot be checked again.
+    /// A sign-in that cannot be checked lasts as long as four checks, and at most this.
     private static let uncheckedMinutes: Milliseconds = 55
     private static let foreign = ServiceError(
         .unauthenticated, "this sign-in took too long or began in another browser: start again")
@@ -126,9 +126,11 @@ struct SignInFlow: SignInProvider {
     private func grant(for tokens: ProviderClient.Tokens) -> Grant {
         guard let token = tokens.refresh, !token.isEmpty else {
             trouble.note(
-                "the provider gives no refresh token, so a sign-in lasts \(Self.uncheckedMinutes) "
-                    + "minutes; allow this client offline access (oidcScopes, oidcParameters)")
-            return Grant(token: "", dueMs: nowMs + Self.uncheckedMinutes * 60_000)
+                "the provider gives no refresh token, so a sign-in lasts at most "
+                    + "\(Self.uncheckedMinutes) minutes; allow this client offline access "
+                    + "(oidcScopes, oidcParameters)")
+            let lifeMs = min(4 * settings.checkMs, Self.uncheckedMinutes * 60_000)
+            return Grant(token: "", dueMs: nowMs + lifeMs)
         }
         trouble.clear()
         return Grant(token: client.mark + token, dueMs: nowMs + settings.checkMs)
