@@ -9,6 +9,7 @@
         case earlyAcknowledgement, splitCut, localTime, returningFeed, unflushedInstall
         case forgetReleasedVote, acceptOldEpoch
         case findErased, forgetEdit, searchAfterLeaving, trustOldIndex
+        case skipLeaseWait, ignoreBlock
 
         private static let active = Atomic<UInt8>(0)
 

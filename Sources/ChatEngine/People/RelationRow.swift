@@ -67,6 +67,9 @@ extension RowView {
     /// Why a user may not write in a direct conversation; nil if they may.
     func objection(toWriter user: UserID, in pair: ConversationID) throws -> ServiceError? {
         guard let relation = try relation(pair, of: user) else { return nil }
+        #if PlantedBugs
+            if PlantedBug.ignoreBlock.isOn, relation.other.blocks { return nil }
+        #endif
         if let block = relation.block { return block }
         if relation.other.writers.includes(isFriend: relation.areFriends) { return nil }
         return try member(pair, relation.other.user)?.hasTakenPart == true ? nil : .unwelcome

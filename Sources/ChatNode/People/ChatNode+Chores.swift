@@ -1,3 +1,4 @@
+import Bytes
 import ChatEngine
 import ChatModel
 import ChatSearch
@@ -23,6 +24,9 @@ extension ChatNode {
     }
 
     private func afterLeases(_ job: @escaping @Sendable () -> Void) {
+        #if PlantedBugs
+            if PlantedBug.skipLeaseWait.isOn { return job() }
+        #endif
         if cluster.isAlone { job() } else { later(after: AccountLeases.wait, job) }
     }
 

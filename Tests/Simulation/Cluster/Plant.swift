@@ -26,6 +26,8 @@ package enum Plant: String, Sendable, Codable, CaseIterable {
     case forgetEdit = "forget-edit"
     case searchAfterLeaving = "search-after-leaving"
     case trustOldIndex = "trust-old-index"
+    case skipLeaseWait = "skip-lease-wait"
+    case ignoreBlock = "ignore-block"
 
     /// What is wrong with it.
     package var summary: String {
@@ -49,6 +51,8 @@ package enum Plant: String, Sendable, Codable, CaseIterable {
         case .forgetEdit: "the search index does not hear of edits"
         case .searchAfterLeaving: "one who was put out still searches what is said after"
         case .trustOldIndex: "a search index that is behind the tables is taken for whole"
+        case .skipLeaseWait: "closing an account is acknowledged while other nodes hold leases"
+        case .ignoreBlock: "apply accepts the messages of a blocked user"
         }
     }
 
@@ -92,6 +96,8 @@ package enum Plant: String, Sendable, Codable, CaseIterable {
             case .forgetEdit: .forgetEdit
             case .searchAfterLeaving: .searchAfterLeaving
             case .trustOldIndex: .trustOldIndex
+            case .skipLeaseWait: .skipLeaseWait
+            case .ignoreBlock: .ignoreBlock
             }
         }
     #endif
