@@ -95,11 +95,7 @@ final class Nemesis: @unchecked Sendable {
         }
         let number = UInt64(member.number)
         switch kind {
-        case .kill:
-            world.trace.note(.killed, number)
-            world.marks.reach(.killed)
-            member.kill()
-            world.restartLater(member)
+        case .kill: world.killAndRestart(member)
         case .powerCut, .powerCutAll:
             let all = kind == .powerCutAll
             world.marks.reach(all ? .powerCutAll : .powerCut)

@@ -96,6 +96,10 @@ final class SimulatedWorld: @unchecked Sendable {
         return nextRequest
     }
 
+    func messageID(ofRequest number: UInt64) -> ClientMessageID {
+        ClientMessageID(high: 0x8000 | number << 16, low: options.seed)
+    }
+
     // MARK: Members
 
     /// Members whose process says that it may serve and whose machine runs.
@@ -110,6 +114,13 @@ final class SimulatedWorld: @unchecked Sendable {
     func restartLater(_ member: SimulatedMember) {
         let wait = isStormy ? 200 + around(ms: options.lastingMs) : 200
         later(ms: wait) { member.boot() }
+    }
+
+    func killAndRestart(_ member: SimulatedMember) {
+        trace.note(.killed, UInt64(member.number))
+        marks.reach(.killed)
+        member.kill()
+        restartLater(member)
     }
 
     /// A member refused to start on what its disk holds.
@@ -155,12 +166,16 @@ final class SimulatedWorld: @unchecked Sendable {
         case unreachable
         /// Taken, perhaps; no answer came.
         case silence
+
+        var value: Value? { if case .answer(.success(let value)) = self { value } else { nil } }
     }
+
+    static let callTimeoutMs: UInt64 = 5_000
 
     /// Calls a member from outside: one way, the node's own time, and the way back. `done` runs
     /// once, on the world's lane.
     func call<Value: Sendable>(
-        _ member: SimulatedMember, timeoutMs: UInt64 = 5_000,
+        _ member: SimulatedMember, timeoutMs: UInt64 = callTimeoutMs,
         _ body: @escaping @Sendable (any NodePort, @escaping Answer<Value>) -> Void,
         done: @escaping @Sendable (Outcome<Value>) -> Void
     ) {

@@ -118,7 +118,7 @@ extension SimulationRun {
             let views = read("the presence of others", as: guest, on: member) {
                 $0.presence(of: strangers, done: $1)
             }
-            for view in views ?? [] where view.state != .offline || view.lastSeenMs != nil {
+            for view in views ?? [] where view.isRevealing {
                 world.verdict.fail(
                     .membership,
                     "node \(member.number) shows \(view.user) to \(guest), who was "

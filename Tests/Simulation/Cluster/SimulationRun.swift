@@ -45,6 +45,7 @@ package struct SimulationOutcome: Sendable {
 // Confined to the thread that runs it.
 package final class SimulationRun {
     let world: SimulatedWorld
+    private let episodes: Episodes
     private var stepsOfRun = 0
     private(set) var clients: [SimulatedClient] = []
     private(set) var town = Town()
@@ -54,6 +55,7 @@ package final class SimulationRun {
     /// A run of a seed.
     package init(_ options: SimulationOptions) {
         world = SimulatedWorld(options)
+        episodes = Episodes(world: world)
     }
 
     /// Runs it to its end.
@@ -89,6 +91,7 @@ package final class SimulationRun {
         world.network.setProfile(world.options.network)
         let nemesis = Nemesis(world: world)
         nemesis.start()
+        episodes.start()
         let least = world.nowMs + world.options.seconds * 1_000
         pass(ms: 4 * world.options.seconds * 1_000) { [world] in
             world.nowMs >= least && world.faultCount >= 5
@@ -165,6 +168,8 @@ package final class SimulationRun {
             _ = fail("not all nodes are ready two minutes after the faults ended")
             return
         }
+        // Not earlier: a restriction may have to wait until all nodes run the newest program.
+        finishEpisodes()
         checkRows()
         guard speakLast() else { return }
         // Feeds follow their conversations in time of their own. Now that they have, a ping must
@@ -177,7 +182,14 @@ package final class SimulationRun {
         }
         readEverything()
         searchEverything()
+        episodes.revisitDeletions()
+        finishEpisodes()
         if world.verdict.violation == nil { world.history.finish() }
+    }
+
+    private func finishEpisodes() {
+        pass(ms: 180_000) { episodes.script.currentStep == nil }
+        if let step = episodes.script.currentStep { _ = fail("this never succeeds: \(step)") }
     }
 
     // MARK: Steps
@@ -245,6 +257,7 @@ package final class SimulationRun {
         outcome.marks = world.marks.all
         for member in world.members { member.kill() }
         world.scheduler.abandon()
+        episodes.script.abandon()
         world.dropSomeClient = {}
         return outcome
     }

@@ -37,7 +37,7 @@ extension SimulatedClient {
     ) {
         let request = SendRequest(
             number: number, client: index, user: user,
-            cid: ClientMessageID(high: 0x8000 | number << 16, low: world.options.seed),
+            cid: world.messageID(ofRequest: number),
             conversation: conversation, body: body)
         world.history.begins(request)
         world.searches.begins(request)

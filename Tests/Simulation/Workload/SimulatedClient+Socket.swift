@@ -18,7 +18,12 @@ extension SimulatedClient {
         world.later(ms: 1) { [self] in
             guard let host = member.host else { return lost(number) }
             host.lane.submit { [self] in
-                let slot = host.accept(ClientWay(client: self, number: number))
+                let way = ClientWay(world: world) { [self] frame, id in
+                    received(frame, id, on: number)
+                } closed: { [self] in
+                    lost(number)
+                }
+                let slot = host.accept(way)
                 world.lane.submit { [self] in opened(number, host, slot) }
             }
         }
@@ -166,32 +171,5 @@ extension SimulatedClient {
             isPulling = false
             pull()
         }
-    }
-}
-
-/// The server's way to one socket of a client; frames keep their order.
-// Confined to the thread that steps the scheduler.
-final class ClientWay: @unchecked Sendable {
-    private let client: SimulatedClient
-    private let number: UInt64
-    private var lastArrival: UInt64 = 0
-
-    init(client: SimulatedClient, number: UInt64) {
-        self.client = client
-        self.number = number
-    }
-
-    func send(_ frame: ServerFrame, _ id: String?) {
-        later { [self] in client.received(frame, id, on: number) }
-    }
-
-    func close() {
-        later { [self] in client.lost(number) }
-    }
-
-    private func later(_ job: @escaping @Sendable () -> Void) {
-        let world = client.world
-        lastArrival = world.arrival(after: lastArrival)
-        world.at(nanoseconds: lastArrival, job)
     }
 }

@@ -18,7 +18,15 @@ struct Town: Sendable {
     struct Device: Sendable {
         let identity: Identity
         let token: String
+
+        init(_ signedIn: SignedIn) {
+            identity = Identity(
+                user: signedIn.user.id, device: signedIn.device, expiresAtMs: signedIn.expiresAtMs)
+            token = signedIn.token
+        }
     }
+
+    static let password = "a good password"
 
     var people: [UserID] = []
     var devices: [Device] = []
@@ -44,7 +52,6 @@ final class TownBuilder: @unchecked Sendable {
     private var steps: [Step] = []
     private(set) var town = Town()
     private(set) var isDone = false
-    private static let password = "a good password"
 
     init(world: SimulatedWorld) {
         self.world = world
@@ -90,7 +97,7 @@ final class TownBuilder: @unchecked Sendable {
 
     private func register(_ person: Int, _ member: SimulatedMember) {
         let request = Registration(
-            username: "person\(person)", password: Self.password, displayName: nil,
+            username: "person\(person)", password: Town.password, displayName: nil,
             deviceName: "first")
         world.call(member) { node, answer in
             node.register(request, answer: answer)
@@ -107,7 +114,7 @@ final class TownBuilder: @unchecked Sendable {
 
     private func signIn(_ person: Int, _ member: SimulatedMember, isNew: Bool = false) {
         let request = SignInRequest(
-            username: "person\(person)", password: Self.password, deviceName: "another",
+            username: "person\(person)", password: Town.password, deviceName: "another",
             network: "10.0.0.\(person)")
         world.call(member) { node, answer in
             node.signIn(request, answer: answer)
@@ -119,9 +126,7 @@ final class TownBuilder: @unchecked Sendable {
 
     private func add(_ signedIn: SignedIn, isNew: Bool) {
         if isNew { town.people.append(signedIn.user.id) }
-        let identity = Identity(
-            user: signedIn.user.id, device: signedIn.device, expiresAtMs: signedIn.expiresAtMs)
-        town.devices.append(Town.Device(identity: identity, token: signedIn.token))
+        town.devices.append(Town.Device(signedIn))
         done()
     }
 

@@ -1,0 +1,114 @@
+import ChatModel
+import Session
+
+// Each attempt as a call. Reads carry the identity of a socket, which was let in earlier.
+extension Episode {
+    enum AttemptResult {
+        case passed
+        /// Refused, or answered without what was looked for.
+        case stopped
+        case unknown
+    }
+
+    /// Finds every message of an episode.
+    static let query = SearchQuery(text: "willow", limit: SearchQuery.limitMax)
+
+    var newGroup: ChangeRequest { .createGroup(members: [peer.user], title: "two", cid: nil) }
+
+    /// A new message, of which the checker is told.
+    func message(_ attempt: Attempt) -> MessageRequest {
+        let cid = world.messageID(ofRequest: world.nextRequestNumber())
+        checker.sends(cid, as: attempt)
+        let target = SendTarget.conversation(attempt == .writeToGroup ? group : direct)
+        return .send(target, cid: cid, content: MessageContent(text: Self.query.text))
+    }
+
+    func make(
+        _ attempt: Attempt, on member: SimulatedMember,
+        done: @escaping @Sendable (AttemptResult) -> Void
+    ) {
+        world.call(member) { [self] node, answer in
+            ask(node, member.number, attempt, answer: answer)
+        } done: { [self] (outcome: SimulatedWorld.Outcome<Bool>) in
+            switch outcome {
+            case .answer(.success(true)):
+                checker.passed(attempt, on: member.number)
+                done(.passed)
+            case .answer(.success(false)): done(.stopped)
+            case .answer(.failure(let error)):
+                done(
+                    [.unauthenticated, .permissionDenied].contains(error.code) ? .stopped : .unknown
+                )
+            case .unreachable, .silence: done(.unknown)
+            }
+        }
+    }
+
+    /// Answers whether the attempt passed.
+    private func ask(
+        _ node: any NodePort, _ number: UInt16, _ attempt: Attempt, answer: @escaping Answer<Bool>
+    ) {
+        func passes<Value>(if test: @escaping @Sendable (Value) -> Bool = { (_: Value) in true })
+            -> Answer<Value>
+        {
+            { answer($0.map(test)) }
+        }
+        let (own, other) = (subject.identity, peer.identity)
+        let token = AuthProof.token(subject.device?.token ?? "")
+        let stored: Answer<CommandResult> = { result in
+            if case .success(.refused(let error)) = result { return answer(.failure(error)) }
+            answer(result.map { _ in true })
+        }
+        let seen: Answer<[PresenceView]> = passes { $0.contains(where: \.isRevealing) }
+        switch attempt {
+        case .signIn: node.signIn(subject.signIn, answer: passes())
+        case .useToken: node.authenticate(token, reading: nil, answer: passes())
+        case .writeToPeer, .writeToGroup:
+            let request = ChangeRequest.message(message(attempt))
+            node.authenticate(token, reading: .slots([])) { result in
+                guard case .success(let identity) = result else {
+                    return answer(result.map { _ in false })
+                }
+                node.submit(request, by: identity, answer: stored)
+            }
+        case .read: node.page(direct, .newest, limit: 5, for: own, answer: passes())
+        case .search: node.search(Self.query, for: own, answer: passes { !$0.hits.isEmpty })
+        case .seePeer: node.presence(of: [other.user], for: own, answer: seen)
+        case .findPeer:
+            let found: Answer<PeopleAnswer> = passes {
+                guard case .users(let list) = $0 else { return false }
+                return list.items.contains { $0.id == other.user }
+            }
+            node.people(.findUsers(Listing(query: peer.name)), by: own, answer: found)
+        case .addPeer: node.submit(newGroup, by: own, answer: stored)
+        case .beSeen: node.presence(of: [own.user], for: other, answer: seen)
+        case .beWrittenTo: node.submit(.message(message(attempt)), by: other, answer: stored)
+        case .beMember:
+            node.members(
+                of: group, for: other, cursor: nil, limit: 5,
+                answer: passes { $0.items.contains { $0.user == own.user } })
+        case .beReadInDirect, .beReadInGroup:
+            node.page(
+                attempt == .beReadInGroup ? group : direct, .newest, limit: 200, for: other,
+                answer: passes { [self] in showsSubject($0, on: number) })
+        case .beSearched:
+            node.search(
+                Self.query, for: other,
+                answer: passes { $0.hits.contains { $0.entry.from == own.user } })
+        }
+    }
+
+    /// Whether a page has any of the subject's words. The checker sees all of its messages.
+    private func showsSubject(_ page: PageView, on node: UInt16) -> Bool {
+        for cid in page.entries.compactMap(\.cid) { checker.saw(cid, on: node) }
+        return page.entries.contains { entry in
+            guard case .message(let message) = entry.body else { return false }
+            return entry.from == subject.user && !message.content.text.isEmpty
+        }
+    }
+}
+
+extension PresenceView {
+    /// Whether it says more than a stranger is told.
+    var isRevealing: Bool { state != .offline || lastSeenMs != nil }
+}
