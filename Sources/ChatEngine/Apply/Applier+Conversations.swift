@@ -121,7 +121,10 @@ extension Applier {
             throw ServiceError(
                 .conflict, "openHistory: everyone reads an open group; close it first")
         case .openHistory(let isOn): head.openSince = isOn ? head.openSince ?? head.seq + 1 : nil
-        case .open(let isOn): head.isOpen = isOn
+        case .open(let isOn):
+            // What was open to newcomers so far was not meant for the whole server.
+            if isOn, !head.isOpen { head.openSince = head.seq + 1 }
+            head.isOpen = isOn
         case .adminsOnly(let isOn): head.isAdminsOnly = isOn
         }
         if head == before { return .done }

@@ -123,7 +123,9 @@ extension DumbChat {
             log(&conversation, id, user: by, nil) { _ in .settings(title: nil, rule: rule) }
             switch rule {
             case .openHistory(let isOn): conversation.openSince = isOn ? conversation.head : nil
-            case .open(let isOn): conversation.isOpen = isOn
+            case .open(true):
+                (conversation.isOpen, conversation.openSince) = (true, conversation.head)
+            case .open(false): conversation.isOpen = false
             case .adminsOnly(let isOn): conversation.isAdminsOnly = isOn
             }
         }
