@@ -85,7 +85,9 @@ import Testing
         var quiet = open
         (open.isOpen, quiet.isAdminsOnly) = (true, true)
         var guest = MemberRow(role: .member, joinedSeq: 9, floor: 8, joinedM: 5)
+        var barred = guest
         guest.isGuest = true
+        (barred.isBarred, barred.left) = (true, MemberRow.LeftMark(seq: 300, m: 200))
         let relation = RelationRow(
             own: .init(user: id(1), wantsFriend: true, writers: .friends),
             other: .init(user: id(2), blocks: true))
@@ -99,6 +101,7 @@ import Testing
             ("grant", Grant(token: "t.k", dueMs: stamp)),
             ("invitation", Invitation(id: id(8), maker: id(1), key: 2, terms: Invitation.Terms())),
             ("report", Report(reporter: id(1), user: id(2), reason: "spam")),
+            ("member barred", barred),
         ]
     }
 

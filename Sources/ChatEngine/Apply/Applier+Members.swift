@@ -123,8 +123,15 @@ extension Applier {
         guard user == actor || actorRole >= .admin else {
             throw ServiceError(.permissionDenied, "only an admin removes members")
         }
-        guard var row = try rows.member(conversation, user) else {
+        guard var row = try rows.anyMember(conversation, user), row.left == nil || before.isOpen
+        else {
             throw ServiceError(.notFound, "no such member")
+        }
+        if row.left != nil {
+            // Or somebody could join, write and leave again before any admin catches them.
+            row.isBarred = true
+            rows.put(.conversations, KeySchema.member(conversation, user), row)
+            return .done
         }
         guard user == actor || actorRole == .owner || row.role < actorRole else {
             throw ServiceError(.permissionDenied, "only an owner removes an admin or owner")
@@ -192,12 +199,18 @@ extension RowView {
                 throw ServiceError(.permissionDenied, "only an admin of a group invites to it")
             }
         }
-        if let user, let left = try anyMember(conversation, user)?.left,
-            case .membership(_, .removed, _) = try existingEntry(conversation, left.seq).entry.body
-        {
+        if let user, try wasRemoved(user, from: conversation) {
             throw ServiceError(
                 .permissionDenied, "you were removed from this group: an admin can add you again")
         }
         return head
+    }
+
+    private func wasRemoved(_ user: UserID, from group: ConversationID) throws -> Bool {
+        guard let member = try anyMember(group, user), let left = member.left else { return false }
+        if case .membership(_, .removed, _) = try existingEntry(group, left.seq).entry.body {
+            return true
+        }
+        return member.isBarred
     }
 }

@@ -132,6 +132,8 @@ struct MemberRow: StoredRow {
     /// What they may read of the time before the floor.
     var earlier = Stretches()
     var isGuest = false
+    /// They were removed after they had left, so no entry tells of it.
+    var isBarred = false
 
     struct LeftMark: Equatable {
         var seq: EntrySequence
@@ -155,10 +157,11 @@ struct MemberRow: StoredRow {
 
     private static let notTakenPart: UInt8 = 0x80
     private static let guest: UInt8 = 0x40
+    private static let barred: UInt8 = 0x20
 
     static func read(_ reader: inout ByteReader) throws -> Self {
         let roles = try reader.readByte()
-        guard let role = Role(rawValue: roles & ~(notTakenPart | guest)) else {
+        guard let role = Role(rawValue: roles & ~(notTakenPart | guest | barred)) else {
             throw DecodeError.invalid(offset: 1, what: "role")
         }
         var row = MemberRow(
@@ -169,6 +172,7 @@ struct MemberRow: StoredRow {
         }
         row.hasTakenPart = roles & Self.notTakenPart == 0
         row.isGuest = roles & guest != 0
+        row.isBarred = roles & barred != 0
         let start = reader.offset
         let left = try reader.readByte()
         guard left <= 2 else { throw DecodeError.invalid(offset: start, what: "left") }
@@ -203,7 +207,8 @@ struct MemberRow: StoredRow {
 
     func write(to writer: inout ByteWriter) {
         writer.write(
-            role.rawValue | (hasTakenPart ? 0 : Self.notTakenPart) | (isGuest ? Self.guest : 0))
+            role.rawValue | (hasTakenPart ? 0 : Self.notTakenPart) | (isGuest ? Self.guest : 0)
+                | (isBarred ? Self.barred : 0))
         writer.write(varint: joinedSeq)
         writer.write(varint: floor)
         writer.write(varint: joinedM)

@@ -108,6 +108,9 @@ struct CommandSource {
             return .createGroup(
                 NewGroup(conversation: id, creator: user, members: members, title: "t"))
         }
+        if let gone = users.first(where: { group?.members[$0]?.leftAt != nil && oneIn(80) }) {
+            return .changeMembers(conversation: id, by: user, users: [gone], role: nil)
+        }
         if oneIn(3) { return ofMembers(id, by: user) }
         return ofMessages(id, group?.head ?? 0, by: user, peer: nil)
     }

@@ -66,6 +66,11 @@ extension DumbChat {
         }
         if conversation.kind == .direct { return .refused(.permissionDenied) }
         if user != by && actor.role == .member { return .refused(.permissionDenied) }
+        if conversation.isOpen, let former = conversation.members[user], former.leftAt != nil {
+            if !former.wasRemoved { reached.insert(.removedAfterLeaving) }
+            conversations[id]?.members[user]?.wasRemoved = true
+            return .done
+        }
         guard let target = conversation.present[user] else { return .refused(.notFound) }
         if user != by && actor.role != .owner && target.role >= actor.role {
             return .refused(.permissionDenied)

@@ -5,6 +5,6 @@ enum Situation: CaseIterable {
     case closedGroup, invitationOfMember, removed, historyOfOpenGroup
     case disabled, deleted, signedOutDevice
     // Changes
-    case joinedOpenGroup, joinedByInvitation, friends, friendBlocked
+    case joinedOpenGroup, joinedByInvitation, removedAfterLeaving, friends, friendBlocked
     case enabled, guestEnded, messagesErased, messagesKept, ownSettingsForgotten
 }
