@@ -30,7 +30,10 @@ extension Applier {
         let conversation = admission.conversation
         if try rows.member(conversation, user) != nil { return }
         let head = try rows.group(for: admission, of: user)
+        let isNew = try rows.anyMember(conversation, user) == nil
         _ = try add([user], .member, to: conversation, by: user, .admin, head, areGuests: isGuest)
+        // Should their messages be erased, the search for them begins here.
+        if isNew { rows.put(.conversations, KeySchema.erasedUpTo(conversation, user), head.seq) }
     }
 
     private mutating func add(

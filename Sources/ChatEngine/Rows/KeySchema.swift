@@ -152,7 +152,7 @@ package enum KeySchema {
     static func ownSettings(_ conversation: ConversationID, _ user: UserID) -> [UInt8] {
         key(conversation, 9, user)
     }
-    /// How far the messages of a deleted account are erased.
+    /// The seq up to which there is no message of a user left to erase.
     static func erasedUpTo(_ conversation: ConversationID, _ user: UserID) -> [UInt8] {
         key(conversation, 10, user)
     }

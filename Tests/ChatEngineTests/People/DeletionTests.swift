@@ -46,6 +46,16 @@ import Testing
             #expect(world.told.compactMap(\.entry.body.target).count == count)
         }
         #expect(try world.ask.chores(of: anna, besides: [group]) == [])
+        // Somebody who came late, even twice, needs only one.
+        let late = Make.user(3)
+        for _ in 1...2 {
+            try world.run(
+                .people(.join(late, Admission(group, .invitation(by: nil)), isGuest: false)))
+            try world.send("x", by: late, to: group)
+            try world.run(.changeMembers(conversation: group, by: late, users: [late], role: nil))
+        }
+        try world.run(.people(.eraseMessages(group, of: late)))
+        #expect(world.told.count == 2)
     }
 
     @Test("Many groups are left in several rounds")
