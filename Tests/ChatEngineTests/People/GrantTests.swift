@@ -45,13 +45,16 @@ import Testing
     }
 
     @Test(
-        "Devices and the grant go together, and a renewal does not bring it back",
+        "Devices, grant and the right to invite go together, and no renewal brings them back",
         arguments: [
             AccountChange.renewGrant(nil, dueMs: 2_000_000), .signOut, .setDisabled(true),
             .delete(erasesMessages: false),
         ])
     mutating func end(change: AccountChange) throws {
+        try world.change(user, .setOperator(true))
+        #expect(try world.ask.accountView(user)?.mayInvite == true)
         try world.change(user, change)
+        #expect(try world.ask.accountView(user)?.mayInvite == false)
         try world.change(user, .renewGrant(grant, dueMs: grant.dueMs))
         #expect(try due() == [] && world.ask.devices(user) == [])
         #expect(!world.holds(grant.token.utf8))
