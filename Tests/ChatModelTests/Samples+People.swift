@@ -61,7 +61,7 @@ extension Samples {
             .invite(link), .invite(first), .useInvitation(id(8), by: id(1)),
             .revokeInvitation(id(8)), .report(id(9), person), .report(id(9), message),
             .closeReport(id(9)), .letMembersInvite(true), .setDefaultGroup(id(5), true),
-            .bind(id(7), to: id(1)),
+            .bind(id(7), to: id(1)), .revokeInvitations(of: id(1)),
         ]
     }
 }

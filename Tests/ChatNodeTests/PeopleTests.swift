@@ -22,6 +22,20 @@ import Testing
         #expect(throws: ServiceError.self) { try invite(terms) }
     }
 
+    @Test(
+        "Shutting a thief out revokes the account's invitations",
+        arguments: [OperatorRequest.resetPassword("ada"), .change("ada", .setDisabled(true))])
+    func stolen(request: OperatorRequest) throws {
+        let ada = try cluster.register("ada")
+        _ = try operate(.change("ada", .setOperator(true)))
+        let made = cluster.call(1) { $0.operate(.invite(.init()), by: ada.identity, answer: $1) }
+        _ = try #require(made).get()
+        _ = try operate(request)
+        _ = try operate(.change("ada", .setDisabled(false)))
+        let none = PeopleAnswer.invitations(ListView(items: [], cursor: nil))
+        #expect(try operate(.invitations(Listing())) == none)
+    }
+
     @Test("A guest leaves the group when the link says so, and keeps the shown name")
     func guest() throws {
         let group = try found(by: cluster.register("ada"), with: [])

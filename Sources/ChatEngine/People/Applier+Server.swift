@@ -5,12 +5,15 @@ import LSMTree
 extension Applier {
     static var defaultGroupsMax: Int { 50 }
     private static var usesMax: Int { 10_000 }
+    /// Of one maker, so that one command can revoke them all.
+    private static var invitationsMax: Int { 2_000 }
 
     func change(_ change: ServerChange) throws {
         switch change {
         case .invite(let invitation): try invite(invitation)
         case .useInvitation(let id, let user): try use(id, by: user)
         case .revokeInvitation(let id): try forget(id)
+        case .revokeInvitations(let maker): try invitations(of: maker).forEach(forget)
         case .report(let id, let report): rows.put(.meta, ShardTable.reports.key(id.bytes), report)
         case .closeReport(let id): rows.delete(.meta, ShardTable.reports.key(id.bytes))
         case .letMembersInvite(let isOn): set(ShardTable.membersMayInvite.key(), isOn)
@@ -36,10 +39,28 @@ extension Applier {
             throw ServiceError(.invalidArgument, "uses: at most \(Self.usesMax), or 0 for no limit")
         }
         guard try rows.invitation(invitation.id) == nil else { return }
+        if let maker = invitation.maker { try makeRoom(for: maker, key: invitation.key) }
         let expired: [InvitationID] = try rows.due(.invitationEnds, before: stampMs, limit: 4)
         for id in expired { try forget(id) }
         rows.put(.meta, ShardTable.invitations.key(invitation.id.bytes), invitation)
         index(invitation, true)
+    }
+
+    private func invitations(of maker: UserID) throws -> [InvitationID] {
+        let found: [TableRow<Invitation>] = try rows.rows(
+            of: .invitationMakers, prefix: maker.bytes, limit: Self.invitationsMax)
+        return found.map(\.id)
+    }
+
+    /// At the limit, an invitation that is over gives way: no list shows it to be revoked.
+    private func makeRoom(for maker: UserID, key: UInt64) throws {
+        let ids = try invitations(of: maker)
+        if ids.count < Self.invitationsMax { return }
+        for id in ids {
+            guard let old = try rows.invitation(id) else { continue }
+            if try old.key < key || !rows.admits(old, nil, nowMs: stampMs) { return try forget(id) }
+        }
+        throw ServiceError(.conflict, "you have \(ids.count) open invitations: revoke some first")
     }
 
     private func use(_ id: InvitationID, by user: UserID) throws {

@@ -13,6 +13,8 @@ package enum ServerChange: Equatable, Sendable {
     case setDefaultGroup(ConversationID, Bool)
     /// Notes which account a person at the provider has.
     case bind(SubjectID, to: UserID)
+    /// Revokes all that a user has made.
+    case revokeInvitations(of: UserID)
 
     init(from reader: inout ByteReader) throws(DecodeError) {
         switch try reader.readByte() {
@@ -24,6 +26,7 @@ package enum ServerChange: Equatable, Sendable {
         case 6: self = .letMembersInvite(try reader.readFlag())
         case 7: self = .setDefaultGroup(try reader.readID(), try reader.readFlag())
         case 8: self = .bind(try reader.readID(), to: try reader.readID())
+        case 9: self = .revokeInvitations(of: try reader.readID())
         default: throw .invalid(offset: reader.offset - 1, what: "server change")
         }
     }
@@ -38,6 +41,7 @@ package enum ServerChange: Equatable, Sendable {
         case .letMembersInvite: 6
         case .setDefaultGroup: 7
         case .bind: 8
+        case .revokeInvitations: 9
         }
     }
 
@@ -49,6 +53,7 @@ package enum ServerChange: Equatable, Sendable {
             writer.write(id: id)
             writer.write(id: user)
         case .revokeInvitation(let id): writer.write(id: id)
+        case .revokeInvitations(let maker): writer.write(id: maker)
         case .report(let id, let report):
             writer.write(id: id)
             report.write(to: &writer)

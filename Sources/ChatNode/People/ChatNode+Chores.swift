@@ -13,7 +13,14 @@ import Synchronization
 extension ChatNode {
     /// Changes an account; answers once the change holds on every node and in every conversation.
     func change(_ user: UserID, _ change: AccountChange, answer: @escaping Answer<Void>) {
-        propose(.people(.account(user, change)), orRefuse: answer) { [self] _ in
+        var commands = [PeopleCommand.account(user, change)]
+        switch change {
+        // A thief may have made invitations.
+        case .setDisabled(true), .delete, .setPassword(_, keeping: nil):
+            commands.append(.server(.revokeInvitations(of: user)))
+        default: break
+        }
+        propose(inTurn: commands.map(Command.people), orRefuse: answer) { [self] in
             switch change {
             case .setDisabled(true): afterLeases { answer(.success(())) }
             case .delete, .endGuest: afterLeases { [self] in doChores(of: user, answer: answer) }

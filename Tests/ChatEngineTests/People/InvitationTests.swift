@@ -1,6 +1,8 @@
-import ChatEngine
 import ChatModel
+import LSMTree
 import Testing
+
+@testable import ChatEngine
 
 @Suite struct InvitationTests {
     private let users = Make.users(3)
@@ -92,6 +94,27 @@ import Testing
             try world.run(end)
             #expect(try !works(id), "\(end)")
         }
+    }
+
+    @Test("A maker has at most 2,000 open invitations, and one command revokes them")
+    mutating func ofOneMaker() throws {
+        let maker = users[0]
+        try world.change(.letMembersInvite(true))
+        // As rows, because each command would count all earlier ones.
+        for number in 1..<2_000 as Range<UInt64> {
+            let id = InvitationID(high: 1, low: number)
+            let row = Invitation(id: id, maker: maker, key: 0, terms: Invitation.Terms())
+            world.rows.put(.meta, ShardTable.invitations.key(id.bytes), row.encoded())
+            world.rows.put(.meta, ShardTable.invitationMakers.key(maker.bytes + id.bytes), [])
+        }
+        let last = try invite(by: maker)
+        #expect(try refusal { try invite(by: maker) } == .conflict)
+        let others = [try invite(by: users[1]), try invite()]
+        try world.change(.useInvitation(last, by: users[2]))
+        let next = try invite(by: maker)
+        #expect(try works(next))
+        try world.change(.revokeInvitations(of: maker))
+        #expect(try listed(by: nil) == others)
     }
 
     @Test("A new key of the cluster ends all invitations")
