@@ -6,6 +6,9 @@ import ShardStore
 
 /// New accounts and guests, and the invitations that let them in.
 extension ChatNode {
+    private static let notInvited = ServiceError(
+        .permissionDenied, ServiceError.invitationOver.detail)
+
     /// Makes an account and signs its first device in.
     package func register(_ request: Registration, answer: @escaping Answer<SignedIn>) {
         let name =
@@ -33,7 +36,11 @@ extension ChatNode {
                 let use = invitation.map { Command.people(.server(.useInvitation($0, by: user))) }
                 let make: Command =
                     account == Account() ? .createAccount(new) : .people(.admit(new, account))
-                propose(inTurn: [use, make].compactMap(\.self), orRefuse: answer) { [self] in
+                // Somebody else may have taken the last use since it was read.
+                let refused: Answer<SignedIn> = { result in
+                    answer(result.mapError { $0 == .invitationOver ? Self.notInvited : $0 })
+                }
+                propose(inTurn: [use, make].compactMap(\.self), orRefuse: refused) { [self] in
                     welcome(new, account, answer: answer)
                 }
             }
@@ -67,7 +74,7 @@ extension ChatNode {
         }
         guard let invitation = found?.invitation else {
             if request.mode == .open, !request.isGuest { return nil }
-            if !code.isEmpty { throw denied(ServiceError.invitationOver.detail) }
+            if !code.isEmpty { throw Self.notInvited }
             throw denied("registration is closed here: ask the operator for an invitation")
         }
         guard request.isGuest == (invitation.terms.guestUntilMs != nil) else {
