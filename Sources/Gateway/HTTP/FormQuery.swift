@@ -18,7 +18,8 @@ struct FormQuery {
     /// All values of that name.
     func all(_ name: String) -> [String] { fields.filter { $0.name == name }.map(\.value) }
 
-    private static func decoded(_ text: Substring.UTF8View) -> String {
+    /// One name or value, with its escapes undone.
+    static func decoded(_ text: Substring.UTF8View) -> String {
         var bytes: [UInt8] = []
         var rest = text[...]
         while let byte = rest.popFirst() {

@@ -63,6 +63,6 @@ extension Routes {
 extension GatewayContext {
     /// The account in the path, with its escapes undone.
     fileprivate var name: String {
-        FormQuery("name=" + (parameters.get("name") ?? ""))["name"] ?? ""
+        FormQuery.decoded(Substring(parameters.get("name") ?? "").utf8)
     }
 }
