@@ -15,6 +15,8 @@ from servers import Cluster, Program, Server, Service
 
 Serve = Callable[..., Server]
 Keep = Callable[[Program], None]
+# For rules in which no second node has a part.
+one_node = pytest.mark.parametrize("service", ["server"], ids=["one node"], indirect=True)
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -77,6 +79,14 @@ def sites(service: Service) -> list[Site]:
 def operator(service: Service) -> Caller:
     """The holder of the operator's token, at the first of the `sites`."""
     return Caller(service.sites[0], service.operator_token)
+
+
+@pytest.fixture
+def members_invite(operator: Caller) -> Iterator[None]:
+    """Lets members invite during the test."""
+    operator.change("PATCH", "/admin/settings", {"membersMayInvite": True})
+    yield
+    operator.change("PATCH", "/admin/settings", {"membersMayInvite": False})
 
 
 @pytest.fixture

@@ -79,6 +79,10 @@ class Site:
         body = {"username": "u" + secrets.token_hex(6), "password": PASSWORD, **fields}
         return self.call("POST", "/v1/accounts", body)
 
+    def admit_guest(self, invite: str, name: str = "Visitor") -> Answer:
+        """What a guest's link answers."""
+        return self.call("POST", "/v1/guests", {"invite": invite, "displayName": name})
+
     def sign_in(self, name: str, password: str, headers: dict[str, str] | None = None) -> Answer:
         """What a sign-in answers."""
         body = {"username": name, "password": password}

@@ -1,35 +1,21 @@
 """What people do in conversations, each call at the node of their choice."""
 
 import copy
-import tempfile
 import time
 import uuid
-from collections.abc import Iterator
-from contextlib import contextmanager
-from pathlib import Path
 from typing import Any, Self
+from urllib.parse import quote
 
-from people import Answer, LiveSocket, Person, Site
-from servers import Cluster, wait_until
+from people import PASSWORD, Answer, LiveSocket, Person, Site
+from servers import wait_until
 
-KINDS = ["one node", "three nodes"]
-
-
-@contextmanager
-def nodes(kind: str, folder: Path, alone: Site) -> Iterator[list[Site]]:
-    """Three ways in: to the node that is alone, or to the three of a new cluster."""
-    if kind == "one node":
-        yield [alone] * 3
-        return
-    cluster = Cluster(Path(tempfile.mkdtemp(prefix="cluster", dir=folder)))
-    try:
-        yield cluster.sites
-    finally:
-        cluster.stop()
+HOUR_MS = 3_600_000
 
 
 class Caller:
     """Whoever has a token: a user or the operator."""
+
+    invites = "/admin/invites"
 
     def __init__(self, site: Site, token: str) -> None:
         self.site, self.token = site, token
@@ -78,9 +64,54 @@ class Caller:
                 return items
             cursor = f"&cursor={page['cursor']}"
 
+    def invite(self, **terms: object) -> str:
+        """The code of a new invitation."""
+        return str(self.change("POST", self.invites, terms)["code"])
+
+    def guest(self, site: Site, room: str) -> "Member":
+        """A guest whom they invite to a group for an hour."""
+        return Member(site, site.admit_guest(self.invite(conversation=room, guestUntilMs=HOUR_MS)))
+
+    def manage(self, person: Person, action: str) -> Any:
+        """Does something to an account, as an operator."""
+        return self.change("POST", f"/admin/users/{person.name}/{action}")
+
 
 class Member(Person, Caller):
     """Somebody who talks to others."""
+
+    invites = "/v1/invites"
+
+    def device(self, site: Site, password: str = PASSWORD) -> "Member":
+        """The same person, signed in once more."""
+        return Member(site, site.sign_in(self.name, password))
+
+    def finds(self, query: str) -> list[str]:
+        """The ids of the people whom they find."""
+        return [user["id"] for user in self.get(f"/v1/users?query={quote(query)}").get("users", [])]
+
+    def hits(self, query: str) -> list[str]:
+        """The texts of the messages that they find, sorted."""
+        hits = self.get(f"/v1/search?q={quote(query)}").get("hits", [])
+        return sorted(hit["entry"]["message"]["text"] for hit in hits)
+
+    def presence(self, other: Person) -> Any:
+        """What they see of somebody's presence."""
+        return self.get(f"/v1/presence?users={other.id}")["presence"][0]
+
+    def befriend(self, other: "Member") -> None:
+        """Asks somebody, who accepts."""
+        self.change("PUT", f"/v1/friends/{other.id}")
+        other.change("PUT", f"/v1/friends/{self.id}")
+
+    def configure(self, room: str, **settings: object) -> Any:
+        """Changes a group for all its members."""
+        return self.change("PATCH", f"/v1/conversations/{room}", settings)
+
+    def roles(self, room: str) -> dict[str, str]:
+        """The members of a conversation, by id."""
+        members = self.every(f"/v1/conversations/{room}/members", "members")
+        return {member["user"]: member["role"] for member in members}
 
     def group(self, *others: Person, title: str = "") -> str:
         """A new group of their own."""

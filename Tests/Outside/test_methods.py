@@ -60,7 +60,8 @@ def test_head_leaves_the_connection_in_order(server: Server, token: str, path: s
         ("/healthz", {"GET", "HEAD"}),
         ("/readyz", {"GET", "HEAD"}),
         ("/v1/sessions", {"POST"}),
-        ("/v1/me", {"GET", "HEAD", "PATCH"}),
+        ("/v1/me", {"GET", "HEAD", "PATCH", "DELETE"}),
+        ("/admin/users", {"GET", "HEAD", "POST"}),
         ("/v1/conversations", {"GET", "HEAD", "POST"}),
     ],
 )
