@@ -63,8 +63,15 @@ func tests(
 
 /// The web client's files, built into the program.
 let webClient = [
-    "api.js", "app.js", "dom.js", "icon.svg", "index.html", "list.js", "pane.js", "search.js",
-    "socket.js", "store.js", "style.css",
+    "app.js", "icon.svg", "index.html", "style.css", "chat/begin.js", "chat/composer.js",
+    "chat/details.js", "chat/group.js", "chat/list.js", "chat/message.js", "chat/mine.js",
+    "chat/pane.js", "chat/search.js", "chat/summary.js", "data/api.js", "data/conversation.js",
+    "data/draft.js", "data/relations.js", "data/session.js", "data/socket.js", "data/store.js",
+    "parts/controls.js", "parts/dialog.js", "parts/dom.js", "parts/listing.js", "parts/menu.js",
+    "parts/pages.js", "parts/times.js", "people/finder.js", "people/friends.js", "people/groups.js",
+    "people/invitations.js", "people/invited.js", "people/person.js", "people/provider.js",
+    "people/settings.js", "people/welcome.js", "server/accounts.js", "server/reports.js",
+    "server/server.js",
 ]
 
 /// Engines to compare with, linked into the benchmarks only where their headers are installed.

@@ -12,6 +12,7 @@ from playwright.sync_api import Browser, expect, sync_playwright
 from proxies import Certificate
 from rooms import Caller
 from servers import Cluster, Program, Server, Service
+from tabs import Tabs
 
 Serve = Callable[..., Server]
 Keep = Callable[[Program], None]
@@ -128,6 +129,14 @@ def browser() -> Iterator[Browser]:
         )
         yield browser
         browser.close()
+
+
+@pytest.fixture
+def tabs(browser: Browser) -> Iterator[Tabs]:
+    """Opens tabs, none of which may have complained at the end."""
+    tabs = Tabs(browser)
+    yield tabs
+    tabs.close()
 
 
 @pytest.fixture(scope="session")

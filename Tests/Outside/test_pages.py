@@ -64,11 +64,11 @@ def test_page_below_a_path(
     page.press("#dialog-body input", "Enter")
     page.fill("#text", "Hello from below a path")
     page.press("#text", "Enter")
-    expect(page.locator(".msg:has(.tick.sent)")).to_contain_text("Hello from below a path")
+    expect(page.locator(".msg[data-state=sent]")).to_contain_text("Hello from below a path")
     page.set_input_files("#file", Path(__file__).parents[2] / "docs" / "images" / "web-client.png")
     page.click("#dialog-ok")
     page.wait_for_function(
-        "() => [...document.querySelectorAll('.msg .picture img')]"
+        "() => [...document.querySelectorAll('.msg .pics img')]"
         ".some(i => i.src.startsWith('http') && i.complete && i.naturalWidth > 0)"
     )
     page.screenshot(path=screenshots / f"{proxy.split(',')[0]}-below-a-path.png")
@@ -79,6 +79,7 @@ def test_page_below_a_path(
 def test_an_invitation_opens_the_form(site: Site, page: Page) -> None:
     """The code leaves the address bar, survives a reload, and goes with the new account."""
     answer(page, "/v1/registration", 200, {"open": False})
+    answer(page, "/v1/invites/k7fq-2m9x", 200, {"code": "k7fq-2m9x"})
     page.goto(f"{site.url}/#invite=k7fq-2m9x")
     expect(page.locator("[name=displayName]")).to_be_visible()
     assert page.url == f"{site.url}/"
@@ -86,7 +87,7 @@ def test_an_invitation_opens_the_form(site: Site, page: Page) -> None:
     expect(page.locator("[name=displayName]")).to_be_visible()
     account = sign_up(page, new_name(site)).post_data_json
     assert account and account["invite"] == "k7fq-2m9x"
-    expect(page.locator("#me-name")).to_be_visible()
+    expect(page.locator("#me")).to_be_visible()
 
 
 def test_closed_registration_is_not_offered(site: Site, page: Page) -> None:
@@ -98,7 +99,9 @@ def test_closed_registration_is_not_offered(site: Site, page: Page) -> None:
     expect(page.locator("#auth-switch")).to_be_hidden()
     sentence = "This invitation was used already."
     answer(page, "/v1/accounts", 403, {"code": "permission_denied", "detail": sentence})
+    answer(page, "/v1/invites/old", 200, {"code": "old"})
     page.goto(f"{site.url}/#invite=old")
+    expect(page.locator("#auth-submit")).to_have_text("Make account")
     sign_up(page, "somebody")
     expect(page.locator("#auth-error")).to_have_text(sentence)
 

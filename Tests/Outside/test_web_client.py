@@ -1,43 +1,13 @@
 """What the web client makes of names, notes, groups, clocks and searches."""
 
-from collections.abc import Callable, Iterator
 from typing import Any
 
 import pytest
-from people import PASSWORD, Person, Site
-from playwright.sync_api import Browser, Locator, Page, Route, expect
+from people import Person, Site
+from playwright.sync_api import Route, expect
 from rooms import Member
 from servers import wait_until
-
-SignIn = Callable[[Person], Page]
-
-
-@pytest.fixture
-def sign_in(browser: Browser) -> Iterator[SignIn]:
-    """Opens a tab in which somebody is signed in. No tab may have complained at the end."""
-    complaints: list[str] = []
-    pages: list[Page] = []
-
-    def sign_in(person: Person) -> Page:
-        page = browser.new_context(viewport={"width": 1000, "height": 700}).new_page()
-        pages.append(page)
-        page.set_default_timeout(20_000)
-        page.on("pageerror", lambda error: complaints.append(str(error)))
-        page.on(
-            "console", lambda said: complaints.append(said.text) if said.type == "error" else None
-        )
-        page.goto(person.site.url)
-        page.fill("[name=username]", person.name)
-        page.fill("[name=password]", PASSWORD)
-        page.click("#auth-submit")
-        expect(page.locator("#list-left")).to_be_visible()
-        return page
-
-    yield sign_in
-    for page in pages:
-        page.context.close()
-    # The browser logs each try to connect while a test keeps it offline.
-    assert [text for text in complaints if "ERR_INTERNET_DISCONNECTED" not in text] == []
+from tabs import Tabs, row, switch
 
 
 def call(person: Person, method: str, path: str, body: object = None) -> Any:
@@ -61,22 +31,17 @@ def say(person: Person, conversation: str, *texts: str) -> None:
     live.close()
 
 
-def row(page: Page, title: str) -> Locator:
-    """A conversation in the list."""
-    return page.locator("#list li", has_text=title)
-
-
 def rename(person: Person, name: str) -> None:
     """Gives somebody another name."""
     call(person, "PATCH", "/v1/me", {"displayName": name})
 
 
-def test_names_change_while_one_looks(site: Site, sign_in: SignIn) -> None:
+def test_names_change_while_one_looks(site: Site, tabs: Tabs) -> None:
     """In the list, the header and above messages; also what changed while one was away."""
     ada, ben = Person(site), Person(site)
     say(ben, group(ada, "Walks", ben), "Hello")
     say(ben, ada.direct(ben), "Psst")
-    page = sign_in(ada)
+    page = tabs.sign_in(ada)
     row(page, "Psst").click()
     rename(ben, "Benjamin")
     expect(row(page, "Psst")).to_contain_text("Benjamin")
@@ -90,14 +55,14 @@ def test_names_change_while_one_looks(site: Site, sign_in: SignIn) -> None:
     rename(ada, "Ada L.")
     page.context.set_offline(False)
     expect(page.locator(".msg .who")).to_have_text("<b>Big Ben</b>")
-    expect(page.locator("#me-name")).to_have_text("Ada L.")
+    expect(page.locator("#me")).to_have_accessible_name("Ada L.: settings and more")
 
 
 @pytest.mark.parametrize("way", ["by one's own name", "by the link"])
-def test_notes_to_oneself(site: Site, sign_in: SignIn, way: str) -> None:
+def test_notes_to_oneself(site: Site, tabs: Tabs, way: str) -> None:
     """They have a title, and nobody whose presence or receipts could be shown."""
     ada = Person(site)
-    page = sign_in(ada)
+    page = tabs.sign_in(ada)
     page.click("#new-direct")
     if way == "by the link":
         page.get_by_role("button", name="Notes to yourself").click()
@@ -107,33 +72,33 @@ def test_notes_to_oneself(site: Site, sign_in: SignIn, way: str) -> None:
     expect(page.locator("#open-title")).to_have_text("Notes to yourself")
     page.fill("#text", "Buy seeds")
     page.press("#text", "Enter")
-    expect(page.locator(".msg:not(.pending)")).to_contain_text("Buy seeds")
+    expect(page.locator(".msg:not(.wait)")).to_contain_text("Buy seeds")
     say(ada, ada.direct(ada), "From my phone")
     expect(page.locator(".msg")).to_have_count(2)
-    expect(row(page, "Notes to yourself").locator("small").last).to_have_text("From my phone")
-    expect(page.locator(".tick, .count, #chat [data-presence]")).to_have_count(0)
+    expect(row(page, "Notes to yourself").locator(".last")).to_have_text("From my phone")
+    expect(page.locator("[data-state], #list .count, #chat .here")).to_have_count(0)
 
 
-def test_newcomers_read_an_open_history(site: Site, sign_in: SignIn) -> None:
+def test_newcomers_read_an_open_history(site: Site, tabs: Tabs) -> None:
     """An owner opens it, all members see that, and who joins later reads from there on."""
     ada, ben, eve = Person(site), Person(site), Person(site)
     room = group(ada, "Garden", ben)
     say(ada, room, "Before")
-    owner, member = sign_in(ada), sign_in(ben)
+    owner, member = tabs.sign_in(ada), tabs.sign_in(ben)
     for page in (owner, member):
         row(page, "Garden").click()
         expect(page.locator("#open-state")).to_have_text("2 members")
         page.click("#people")
-    expect(member.get_by_role("button", name="Open the history")).to_have_count(0)
-    member.click("#dialog-cancel")
-    owner.get_by_role("button", name="Open the history").click()
+    expect(switch(member, "Open history")).to_have_count(0)
+    member.click("#details-close")
+    switch(owner, "Open history").click()
     owner.click("#dialog-ok")
     for page in (owner, member):
         expect(page.locator("#open-state")).to_have_text("2 members, open history")
         expect(page.locator(".event").last).to_contain_text("opened the history")
     say(ben, room, "After")
     call(ada, "PUT", f"/v1/conversations/{room}/members/{eve.id}")
-    newcomer = sign_in(eve)
+    newcomer = tabs.sign_in(eve)
     row(newcomer, "Garden").click()
     expect(newcomer.locator(".msg .body")).to_have_text(["After"])
     call(ada, "PATCH", f"/v1/conversations/{room}", {"openHistory": False})
@@ -142,13 +107,13 @@ def test_newcomers_read_an_open_history(site: Site, sign_in: SignIn) -> None:
         expect(page.locator(".event").last).to_contain_text("closed the history")
 
 
-def test_who_came_back_reads_across_the_hole(site: Site, sign_in: SignIn) -> None:
+def test_who_came_back_reads_across_the_hole(site: Site, tabs: Tabs) -> None:
     """What was said while they were away is not there; what lies before it is."""
     ada, ben = Person(site), Person(site)
     room = group(ada, "Harbour", ben)
     place = f"/v1/conversations/{room}/members/{ben.id}"
     say(ada, room, *(f"early {number}" for number in range(70)))
-    page = sign_in(ben)
+    page = tabs.sign_in(ben)
     row(page, "Harbour").click()
     expect(page.locator(".msg").last).to_contain_text("early 69")
     call(ada, "DELETE", place)
@@ -170,13 +135,13 @@ def test_who_came_back_reads_across_the_hole(site: Site, sign_in: SignIn) -> Non
         page.reload()
 
 
-def test_who_came_back_sees_what_changed(site: Site, sign_in: SignIn) -> None:
+def test_who_came_back_sees_what_changed(site: Site, tabs: Tabs) -> None:
     """The open page catches up on edits and erasures from the time between."""
     ada, ben = Member(site), Member(site)
     room = ada.group(ben, title="Garden")
     edited, erased = ada.say(room, "Tulips"), ada.say(room, "Weeds")
     ben.await_listed(room)
-    page = sign_in(ben)
+    page = tabs.sign_in(ben)
     row(page, "Garden").click()
     expect(page.locator("#entries")).to_contain_text("Weeds")
     ada.remove(room, ben)
@@ -189,18 +154,30 @@ def test_who_came_back_sees_what_changed(site: Site, sign_in: SignIn) -> None:
     expect(page.locator("#entries")).not_to_contain_text("Weeds")
 
 
-def test_left_groups_can_be_read(site: Site, sign_in: SignIn) -> None:
+def test_a_name_stays_while_it_is_read_again(site: Site, tabs: Tabs) -> None:
+    """Somebody who joins may have a new name; until that is known, the old one is shown."""
+    ada, ben = Member(site), Member(site)
+    room = ada.group(title="Garden")
+    ben.say(ben.direct(ada), "Psst")
+    page = tabs.sign_in(ada)
+    expect(row(page, "Psst")).to_contain_text(ben.name)
+    page.route("**/v1/users?ids=*", lambda _: None)  # never answered
+    ada.add(room, ben)
+    expect(row(page, "Garden")).to_contain_text(f"added {ben.name}")
+
+
+def test_left_groups_can_be_read(site: Site, tabs: Tabs) -> None:
     """They are listed on request, at the end, and nothing can be written there."""
     ada, ben = Person(site), Person(site)
     room = group(ada, "Old choir", ben)
     say(ada, room, "La la")
     call(ben, "DELETE", f"/v1/conversations/{room}/members/{ben.id}")
     say(ada, group(ada, "New choir", ben), "Do re mi")
-    page = sign_in(ben)
+    page = tabs.sign_in(ben)
     expect(row(page, "New choir")).to_be_visible()
     expect(row(page, "Old choir")).to_have_count(0)
     page.click("#list-left")
-    expect(page.locator("#list strong")).to_have_text(["New choir", "Old choir"])
+    expect(page.locator("#list .name")).to_have_text(["New choir", "Old choir"])
     row(page, "Old choir").click()
     expect(page.locator(".msg")).to_contain_text("La la")
     expect(page.locator("#composer")).to_be_hidden()
@@ -208,13 +185,13 @@ def test_left_groups_can_be_read(site: Site, sign_in: SignIn) -> None:
     expect(page.locator(".msg")).to_contain_text("La la")
 
 
-def test_the_list_is_right_when_a_clock_was_put_right(site: Site, sign_in: SignIn) -> None:
+def test_the_list_is_right_when_a_clock_was_put_right(site: Site, tabs: Tabs) -> None:
     """A conversation that was dated a year ahead goes down with the next message elsewhere."""
     ada, ben, eve = Person(site), Person(site), Person(site)
     wrong, right = ada.direct(ben), ada.direct(eve)
     say(ada, right, "right")
     say(ada, wrong, "wrong")
-    page = sign_in(ada)
+    page = tabs.sign_in(ada)
     is_wrong = True
 
     def dated_ahead(route: Route) -> None:
@@ -228,14 +205,14 @@ def test_the_list_is_right_when_a_clock_was_put_right(site: Site, sign_in: SignI
 
     page.route("**/v1/conversations?*", dated_ahead)
     page.reload()
-    expect(row(page, "wrong").locator("small").first).to_contain_text(", 2")  # a day with its year
+    expect(row(page, "wrong").locator("time")).to_contain_text(", 2")  # a day with its year
     is_wrong = False
     say(eve, right, "right now")
     expect(page.locator("#list li").first).to_contain_text("right now")
-    expect(row(page, "wrong").locator("small").first).to_contain_text(":")
+    expect(row(page, "wrong").locator("time")).to_contain_text(":")
 
 
-def test_search_says_what_it_did_not_understand(site: Site, sign_in: SignIn) -> None:
+def test_search_says_what_it_did_not_understand(site: Site, tabs: Tabs) -> None:
     """With a hint; files are shown by the names that were found, and examples can be clicked."""
     ada = Person(site)
     headers = {"Content-Type": "application/pdf"}
@@ -245,15 +222,15 @@ def test_search_says_what_it_did_not_understand(site: Site, sign_in: SignIn) -> 
     live.write(notes, "Here you are", [{"blob": blob, "name": "Invoice <i>12</i>.pdf"}])
     live.write(notes, "on:tomorow we dance")
     live.close()
-    page = sign_in(ada)
+    page = tabs.sign_in(ada)
     page.click("#search-open")
     page.get_by_role("button", name="on:today").click()
     expect(page.locator("#hits li")).to_have_count(2)
     page.fill("#query", "invoice")
-    expect(page.locator("#hits .snippet")).to_have_text(["You: Invoice <i>12</i>.pdf"])
+    expect(page.locator("#hits .found")).to_have_text(["You: Invoice <i>12</i>.pdf"])
     expect(page.locator("#search-notes")).to_be_empty()
     page.fill("#query", "dance on:tomorow")
-    expect(page.locator("#hits .snippet")).to_have_text(["You: on:tomorow we dance"])
+    expect(page.locator("#hits .found")).to_have_text(["You: on:tomorow we dance"])
     notes_shown = page.locator("#search-notes")
     expect(notes_shown).to_contain_text(
         "“on:tomorow” was not understood and was searched for as words."
@@ -261,12 +238,12 @@ def test_search_says_what_it_did_not_understand(site: Site, sign_in: SignIn) -> 
     expect(notes_shown).to_contain_text("on:today")
 
 
-def test_a_huge_picture_waits_for_a_click(site: Site, sign_in: SignIn) -> None:
+def test_a_huge_picture_waits_for_a_click(site: Site, tabs: Tabs) -> None:
     """A small file of 30,000 by 30,000 pixels would take gigabytes in every member's browser."""
     ada = Member(site)
     upload = ada.upload(b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR" + (30_000).to_bytes(4, "big") * 2)
     ada.say(ada.group(title="Maps"), "Look", (upload["blob"], "map.png"))
-    page = sign_in(ada)
+    page = tabs.sign_in(ada)
     row(page, "Maps").click()
     button = page.get_by_role("button", name="Show large picture")
     expect(button).to_be_visible()
@@ -275,9 +252,9 @@ def test_a_huge_picture_waits_for_a_click(site: Site, sign_in: SignIn) -> None:
         button.click()
 
 
-def test_an_open_page_renews_its_token(site: Site, sign_in: SignIn) -> None:
+def test_an_open_page_renews_its_token(site: Site, tabs: Tabs) -> None:
     """A tab that is never loaded again is in use all the same."""
-    page = sign_in(Person(site))
+    page = tabs.sign_in(Person(site))
     page.clock.install()
     page.reload()
     expect(page.locator("#list-left")).to_be_visible()

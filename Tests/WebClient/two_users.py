@@ -142,7 +142,7 @@ class Person:
         if stay:
             self.page.check("[name=stay]")
         self.page.click("#auth-submit")
-        self.sees("#me-name", self.shown)
+        self.sees(f"#me[aria-label^='{self.shown}']")
 
     def sign_in(self, password=PASSWORD):
         self.page.fill("[name=username]", self.name)
@@ -167,7 +167,7 @@ class Person:
         return self.sees(".msg", text)
 
     def tick(self, text, tick):
-        self.sees(f".msg:has(.tick.{tick})", text)
+        self.sees(f".msg[data-state={tick}]", text)
 
     def look_for(self, text):
         self.page.keyboard.press("Control+k")
@@ -212,7 +212,7 @@ class Story:
         context = self.browser.new_context(viewport={"width": 1000, "height": 760}, **options)
         context.on("request", self.check_request)
         if self.files:
-            context.route(re.compile(re.escape(self.url) + r"/([\w.]*)(#.*)?$"), self.serve_file)
+            context.route(re.compile(re.escape(self.url) + r"/([\w/]+\.\w+)?(#.*)?$"), self.serve_file)
         return context
 
     def serve_file(self, route):
@@ -271,7 +271,7 @@ def tell(story, server):
         again.sign_in("not the password")
         again.sees("#auth-error", "do not match")
         again.sign_in()
-        again.sees("#me-name", ben.shown)
+        again.sees(f"#me[aria-label^='{ben.shown}']")
         again.page.close()
 
     with story.step("a conversation by user name; nobody of that name is said"):
@@ -297,7 +297,7 @@ def tell(story, server):
 
     with story.step("presence and typing"):
         ada.sees("#open-state", "online")
-        ada.sees("#list .avatar[data-presence=ONLINE]")
+        ada.sees("#list .avatar.here:not(.away)")
         ben.page.type("#text", "hm")
         ada.sees("#open-state", "typing")
         ben.page.fill("#text", "")
@@ -326,25 +326,25 @@ def tell(story, server):
         ben.message("Oops, wrong window").get_by_role("button", name="Erase").click()
         ben.page.click("#dialog-ok")
         for who in (ada, ben):
-            who.sees(".msg.erased")
+            who.sees(".msg.gone")
             who.sees_not(".msg", "wrong window")
 
     with story.step("a picture is sent and shown"):
         ada.page.set_input_files("#file", {"name": "evening.png", "mimeType": "image/png", "buffer": picture()})
         ada.page.fill("#dialog-body input", "Look at this evening")
         ada.page.click("#dialog-ok")
-        loaded = "() => [...document.querySelectorAll('.msg .picture img')].some(i => i.complete && i.naturalWidth === 480)"
+        loaded = "() => [...document.querySelectorAll('.msg .pics img')].some(i => i.complete && i.naturalWidth === 480)"
         ada.page.wait_for_function(loaded)
         ben.page.wait_for_function(loaded)
-        ben.page.click(".msg .picture")
+        ben.page.click(".msg .pics")
         ben.sees("#viewer img")
         ben.page.keyboard.press("Escape")
         ada.tick("Look at this evening", "read")
 
     with story.step("a group"):
         ben.page.keyboard.press("Alt+g")
-        ben.page.fill("#dialog-body label:first-child input", f"Sunday walk {mark}")
-        ben.page.fill("#dialog-body label:last-child input", ada.name)
+        ben.page.fill("#dialog-body > label input", f"Sunday walk {mark}")
+        ben.page.fill("#dialog-body .finder input", ada.name)
         ben.page.click("#dialog-ok")
         ben.sees("#open-title", "Sunday walk")
         ben.write("Who brings the map?")
@@ -358,7 +358,7 @@ def tell(story, server):
         for number in range(STONES):
             ben.page.fill("#text", f"stone {number}")
             ben.page.press("#text", "Enter")
-        ben.sees_exactly(".msg.pending", 0)
+        ben.sees_exactly(".msg.wait", 0)
         ada.message(f"stone {STONES - 1}")
         ada.page.reload()
         ada.message(f"stone {STONES - 1}")
@@ -373,7 +373,7 @@ def tell(story, server):
 
     with story.step("a reload keeps everything"):
         ada.open(ben.shown)
-        ada.sees_exactly(".msg .picture img", 1)
+        ada.sees_exactly(".msg .pics img", 1)
         before = ada.texts()
         ada.page.reload()
         ada.sees("#open-title", ben.shown)
@@ -386,7 +386,7 @@ def tell(story, server):
         ada.finds(1)
         hit = ada.sees("#hits li", "Look at this evening")
         assert hit.locator("mark").all_text_contents() == ["evening"], "the word should be marked"
-        assert ada.at("#hits strong").all_text_contents() == [ben.shown]
+        assert ada.at("#hits b").all_text_contents() == [ben.shown]
         ada.page.click("[data-has=link]")
         ada.finds(0)
         ada.sees("#search-state", "Nothing found")
@@ -398,7 +398,7 @@ def tell(story, server):
         ada.finds(0)
         ada.page.fill("#query", "bold")
         ada.finds(1)
-        assert ada.at("#hits .snippet b").count() == 0, "markup should stay text"
+        assert ada.at("#hits .found b").count() == 0, "markup should stay text"
         ada.page.fill("#query", "no such thing")
         ada.page.fill("#query", "brings map")  # what was typed last counts
         ada.finds(1)
@@ -415,7 +415,7 @@ def tell(story, server):
             ada.page.press("#query", "ArrowDown")
             ada.page.wait_for_function("() => !document.getElementById('search-more').disabled")
         ada.page.wait_for_function("() => document.querySelectorAll('#hits li').length >= 40")
-        assert ada.page.get_attribute("#query", "aria-activedescendant") == ada.page.get_attribute("#hits li.active", "id")
+        assert ada.page.get_attribute("#query", "aria-activedescendant") == ada.page.get_attribute("#hits [aria-selected=true]", "id")
         ada.page.press("#query", "Enter")
         ada.sees("#open-title", "Sunday walk")
         ada.page.keyboard.press("Escape")
@@ -475,18 +475,18 @@ def tell(story, server):
             ben.message("word 3")  # some have arrived, some are on their way, some still wait
             server.kill()
             ada.sees("#banner", "No connection")
-            confirmed = ada.at(".msg:has(.tick.sent), .msg:has(.tick.delivered), .msg:has(.tick.read)").count()
+            confirmed = ada.at(".msg[data-state]").count()
             ben.page.type("#text", "half a sen")
             ben.page.wait_for_function("() => !document.getElementById('banner').hidden")
             ada.write("into the dark")
-            assert ada.at(".msg.pending").count() > 0
+            assert ada.at(".msg.wait").count() > 0
             server.start()
             ben.page.type("#text", "tence")
             ben.page.press("#text", "Enter")
             ada.sees_not("#banner")
             ben.sees_not("#banner")
             story.is_down = False
-            ada.sees_exactly(".msg.pending", 0)
+            ada.sees_exactly(".msg.wait", 0)
             ben.message("into the dark")
             ada.message("half a sentence")
             told = [f"word {n}" for n in range(40)] + ["into the dark"]
@@ -539,7 +539,8 @@ def tell(story, server):
         ben.page.set_viewport_size({"width": 1000, "height": 760})
 
     with story.step("signing out ends the session, and the other one's goes on"):
-        ben.page.click("#sign-out")
+        ben.page.click("#me")
+        ben.page.get_by_role("menuitem", name="Sign out").click()
         ben.page.click("#dialog-ok")
         ben.sees("#auth")
         ben.page.reload()

@@ -1,128 +1,67 @@
 // The page as a whole: sign in, wire store and socket to the views, addresses, keys.
-import { Api, homeOf } from "./api.js";
-import { $, ask, el, paintAvatar, tell } from "./dom.js";
-import { List } from "./list.js";
-import { Pane } from "./pane.js";
-import { Search } from "./search.js";
-import { Socket } from "./socket.js";
-import { Store } from "./store.js";
+import { beginDirect, beginGroup } from "./chat/begin.js";
+import { List } from "./chat/list.js";
+import { Pane } from "./chat/pane.js";
+import { Search } from "./chat/search.js";
+import { Api } from "./data/api.js";
+import { forget, forgetInTab, isOnDevice, keep, saved } from "./data/session.js";
+import { Socket } from "./data/socket.js";
+import { Store } from "./data/store.js";
+import { actionList, avatar, personHead } from "./parts/controls.js";
+import { ask, closeDialogs, tell } from "./parts/dialog.js";
+import { $, el, refill, showColumn } from "./parts/dom.js";
+import { showMenu } from "./parts/menu.js";
+import { showPeople } from "./people/friends.js";
+import { showGroups } from "./people/groups.js";
+import { invite } from "./people/invitations.js";
+import { offerInvitation, takeInvitation } from "./people/invited.js";
+import { takeProviderAnswer } from "./people/provider.js";
+import { showSettings } from "./people/settings.js";
+import { Welcome } from "./people/welcome.js";
+import { showServer } from "./server/server.js";
 
-const KEY = "magpie.session", INVITE = "magpie.invite", TYPING_MS = 6000;
+const TYPING_MS = 6000;
 const REFUSED = "The server answers, but the live connection that messages need is refused. Please tell who runs it:"
   + " the server's log names the reason, or a proxy in front of it does not pass WebSockets on.";
-const api = new Api();
-let store, socket, list, pane, search, isRegistering = false, isPaintDue = false;
+const api = new Api(), welcome = new Welcome(api, start);
+let store, socket, list, pane, search, isPaintDue = false;
 
-// ---- signing in: each tab has its own session; "stay signed in" also keeps it on the device ----
-
-const read = (storage) => JSON.parse(storage.getItem(KEY) || "null");
-
-// What this tab has goes first, also when that is "nobody".
-function saved() {
-  const own = read(sessionStorage);
-  return own ? own.token && own : read(localStorage);
-}
-
-function keep(answer, stays) {
-  const { token, user, expiresAtMs } = answer;
-  const session = { token, user, expiresAtMs: Number(expiresAtMs), keptAtMs: Date.now(), home: homeOf(answer) };
-  sessionStorage.setItem(KEY, JSON.stringify(session));
-  if (stays) localStorage.setItem(KEY, JSON.stringify(session));
-  return session;
-}
-
-function forget(token) {
-  sessionStorage.setItem(KEY, "{}");
-  if (read(localStorage)?.token === token) localStorage.removeItem(KEY);
-}
-
-// The code of an invitation, from a link …/#invite=CODE. It leaves the address bar, and stays in this tab until used.
-function takeInvite() {
-  const code = new URLSearchParams(location.hash.slice(1)).get("invite");
-  if (!code) return false;
-  sessionStorage.setItem(INVITE, code);
-  history.replaceState(null, "", location.pathname);
-  isRegistering = true;
-  return true;
-}
-
-const invite = () => sessionStorage.getItem(INVITE);
-
-// The form for a new account is offered to those who may make one.
-async function offerRegistration() {
-  const mayRegister = Boolean(invite()) || await api.isOpen();
-  $("auth-switch").hidden = !mayRegister;
-  if (!mayRegister && isRegistering) setMode(false);
-}
-
-function showWelcome(message) {
-  $("chat").hidden = true;
-  $("welcome").hidden = false;
-  banner("");
-  complain(message);
-  setMode(isRegistering);
-  offerRegistration();
-  $("auth").username.focus();
-}
-
-function complain(message) {
-  $("auth-error").hidden = !message;
-  $("auth-error").textContent = message || "";
-}
-
-function setMode(registering) {
-  isRegistering = registering;
-  document.querySelectorAll(".register-only").forEach((n) => { n.hidden = !registering; });
-  $("auth-lead").textContent = !registering ? "Good to see you."
-    : invite() ? "You are invited. Take a name, and off you go." : "Take a name, and off you go.";
-  $("auth-submit").textContent = registering ? "Make account" : "Sign in";
-  $("auth-switch").textContent = registering ? "I have an account" : "New here? Make an account";
-  $("auth").password.autocomplete = registering ? "new-password" : "current-password";
-}
-
-$("auth-switch").onclick = () => { setMode(!isRegistering); complain(""); };
-$("auth").onsubmit = async (event) => {
-  event.preventDefault();
-  const form = $("auth"), name = form.username.value.trim().toLowerCase();
-  $("auth-submit").disabled = true;
-  complain("");
-  try {
-    const answer = isRegistering
-      ? await api.register(name, form.password.value, form.displayName.value.trim(), invite())
-      : await api.signIn(name, form.password.value);
-    if (isRegistering) sessionStorage.removeItem(INVITE);
-    form.password.value = "";
-    start(keep(answer, form.stay.checked));
-  } catch (problem) {
-    complain(problem.code === "unauthenticated" ? "User name and password do not match."
-      : problem.code === "conflict" ? `The name “${name}” is taken.` : problem.message);
-  } finally { $("auth-submit").disabled = false; }
-};
+// ---- the end of a session, and its renewal ----
 
 function end(message) {
   socket.close();
+  pane.leave();
+  closeDialogs();
+  banner("");
   api.token = null;
+  document.title = "Magpie";
   history.replaceState(null, "", location.pathname);
-  showWelcome(message);
+  $("chat").hidden = true;
+  welcome.show(message);
 }
 
-function denied(message) {
-  forget(api.token);
+function signedOut(message) {
+  if (api.token) forget(api.token);
   end(message);
 }
 
-$("sign-out").onclick = () => {
-  const other = el("button", { type: "button", class: "link", textContent: "Use another account in this tab only", onclick: () => {
-    $("dialog").close();
-    sessionStorage.setItem(KEY, "{}");
-    end();
-  } });
-  ask("Sign out of this device?", [other], async () => {
+// A guest cannot sign in again, whatever ended the session.
+function denied(message) { signedOut(store.me.guest ? "Your time as a guest is over. Ask for a new link to come back." : message); }
+
+function switchAccount() {
+  forgetInTab();
+  end();
+}
+
+function askToSignOut() {
+  ask("Sign out of this device?", [
+    store.me.guest && "Guests have no password, so you will need a new link to come back.",
+    actionList([{ icon: "person", label: "Use another account in this tab only", run: switchAccount }]),
+  ], async () => {
     try { await api.signOut(); } catch (problem) { if (problem.code !== "unauthenticated") throw problem; }
-    forget(api.token);
-    return () => end();
+    signedOut();
   }, "Sign out");
-};
+}
 
 // A device stays signed in for as long as its token lives, so every few hours of use bring a new one.
 async function renew() {
@@ -133,7 +72,7 @@ async function renew() {
   try {
     const session = await api.refresh();
     if (token !== api.token) return; // signed out meanwhile
-    keep(session, read(localStorage)?.token === token);
+    keep(session, isOnDevice(token));
     api.token = socket.token = session.token;
   } catch { /* tried again in an hour */ }
 }
@@ -145,14 +84,14 @@ function start({ token, user, home }) {
   api.token = token;
   store = new Store(api, user);
   store.restoreOutbox();
-  $("welcome").hidden = true;
+  $("new-direct").hidden = Boolean(user.guest);
   $("chat").hidden = false;
   socket = store.socket = new Socket(token, home, (nowMs) => store.resumeMark(nowMs));
-  list = new List(store, open);
+  list = new List(store, open, close);
   pane = new Pane(store, close);
   search = new Search(store, { jump, current: () => pane.current });
   const mine = socket;
-  const on = (type, take) => socket.addEventListener(type, (event) => { if (socket === mine) take(event.detail); });
+  const on = (type, take) => socket.addEventListener(type, (event) => { if (socket === mine && api.token) take(event.detail); });
   on("ready", ready);
   on("frame", take);
   on("pong", (pong) => store.takePong(pong));
@@ -165,20 +104,44 @@ function start({ token, user, home }) {
   on("denied", denied);
   store.addEventListener("change", repaint);
   store.addEventListener("people", watchPeople);
+  store.addEventListener("entered", ({ detail }) => { closeDialogs(); open(detail); });
   paintMe();
 }
 
 function paintMe() {
-  const { id, username, displayName } = store.users.get(store.me.id) || store.me;
-  paintAvatar($("me-avatar"), id, displayName || username);
-  $("me-name").textContent = displayName || username;
-  $("me-user").textContent = `@${username}`;
+  const me = store.user(store.me.id);
+  refill($("me"), me, () => [avatar(me)]);
+  $("me").ariaLabel = `${me.displayName}: settings and more`;
 }
+
+function showOwnMenu() {
+  const { left: x, bottom: y } = $("me").getBoundingClientRect(), isMember = !store.me.guest;
+  showMenu({ x, y: y + 6 }, [
+    isMember && { icon: "add", label: "People", run: () => showPeople(store) },
+    isMember && { icon: "people", label: "Open groups", run: () => showGroups(store) },
+    { icon: "person", label: "Settings", run: () => showSettings(store, signedOut) },
+    store.account.operator && { icon: "server", label: "Server", run: () => showServer(store) },
+    { icon: "out", label: "Sign out", run: askToSignOut },
+  ], el("div", { class: "card-me" }, personHead(store.user(store.me.id))));
+}
+
+$("me").onclick = async () => {
+  const wasOperator = Boolean(store.account.operator);
+  showOwnMenu();
+  await store.loadAccount();
+  if ($("menu").open && Boolean(store.account.operator) !== wasOperator) showOwnMenu();
+};
+$("new-direct").onclick = () => beginDirect(store);
+$("list-invite").onclick = () => invite(store);
+$("requests").onclick = () => showPeople(store);
 
 async function ready(frame) {
   banner("");
   store.takeReady(frame);
   store.flushAll();
+  store.saveDrafts();
+  store.loadAccount();
+  if (!store.me.guest) store.relations.load().catch(() => {});
   try { await store.loadAll(); } catch (problem) {
     if (problem.status === 401) denied("Please sign in again.");
     return; // lost again: the next ready goes on
@@ -188,11 +151,13 @@ async function ready(frame) {
   search.ready();
   if (pane.current) await pane.reopen();
   else await route();
+  await offerInvitation(store, switchAccount);
 }
 
-// The people of the newest direct conversations: those whose dots are on the screen.
+// The people of the newest direct conversations, and friends: those whose dots are on the screen.
 function watchPeople() {
-  const users = store.sorted().map((c) => store.peer(c)).filter(Boolean).slice(0, 100);
+  const peers = store.sorted().map((c) => store.peer(c)).filter(Boolean);
+  const users = [...new Set([...peers.slice(0, 100), ...store.relations.inState("FRIENDS").slice(0, 100)])];
   if (users.length) socket.tell({ watch: { conversations: [], users } });
 }
 
@@ -205,15 +170,14 @@ function take(frame) {
   else if (frame.changed) store.takeChanged(frame.changed);
   else if (frame.mark) store.takeMark(frame.mark);
   else if (frame.user) store.takeUser(frame.user);
+  else if (frame.mine) store.takeMine(frame.mine);
+  else if (frame.relation) store.relations.take(frame.relation);
   else if (frame.typing) {
     const { conversation, user } = frame.typing;
     if (user === store.me.id) return;
     store.at(conversation).isTyping(user, TYPING_MS, repaint);
     repaint();
-  } else if (frame.presence) {
-    store.presence.set(frame.presence.user, frame.presence);
-    repaint();
-  }
+  } else if (frame.presence) store.takePresence(frame.presence);
 }
 
 // At most once a picture; a hidden tab paints no pictures, but its title should count.
@@ -222,6 +186,7 @@ function repaint() {
   isPaintDue = true;
   const paint = () => {
     isPaintDue = false;
+    if (!api.token) return;
     paintMe();
     list.paint(pane.current?.id ?? null);
     pane.paint();
@@ -231,7 +196,14 @@ function repaint() {
   else setTimeout(paint, 200);
 }
 
-function banner(text) { $("banner").textContent = text; $("banner").hidden = !text; }
+// Times grow old, and mutes end.
+setInterval(() => { if (api.token) store.renewPictures(); repaint(); }, 60_000);
+new ResizeObserver(() => requestAnimationFrame(() => pane?.resized())).observe($("entries"));
+
+function banner(text) {
+  Object.assign($("banner"), { textContent: text, hidden: !text });
+  $("chat").classList.toggle("no-net", Boolean(text));
+}
 
 // ---- the address names the open conversation, so that a reload and the back button do what they should ----
 
@@ -239,7 +211,7 @@ function open(conversation, seq) {
   const address = `#${conversation.id}`;
   if (pane.current || location.hash === address) history.replaceState(history.state, "", address);
   else history.pushState({ isOver: true }, "", address);
-  search.stepAside();
+  showColumn("talk");
   const opened = pane.open(conversation, seq);
   repaint();
   return opened;
@@ -264,59 +236,27 @@ async function route() {
   if (!store || $("chat").hidden) return;
   const id = location.hash.slice(1);
   if (id && (await store.known(id)).kind) await open(store.at(id));
-  else if (pane.current) { pane.leave(); repaint(); }
+  else if (pane.current) { closeDialogs(); pane.leave(); repaint(); }
 }
 addEventListener("popstate", () => {
-  if (!takeInvite()) route();
-  else if (store && !$("chat").hidden) end();
-  else showWelcome();
+  if (!takeInvitation()) route();
+  else if (api.token) offerInvitation(store, switchAccount);
+  else welcome.show();
 });
-
-// ---- beginning conversations ----
-
-function field(label, props) {
-  const input = el("input", { required: true, autocapitalize: "none", autocomplete: "off", spellcheck: false, ...props });
-  return { input, node: el("label", {}, label, input) };
-}
-
-function begun(view) {
-  const conversation = store.at(view.id);
-  conversation.describe(view);
-  watchPeople();
-  return () => open(conversation);
-}
-
-$("new-direct").onclick = () => {
-  const { input, node } = field("User name", {});
-  const notes = el("button", { type: "button", class: "link", textContent: "Notes to yourself", onclick: () => {
-    input.value = store.me.username;
-    $("dialog-form").requestSubmit();
-  } });
-  ask("New conversation", [node, notes], async () => begun(await api.direct((await store.find(input.value)).id)), "Open");
-};
-
-$("new-group").onclick = () => {
-  const title = field("Name of the group", { autocapitalize: "sentences", maxLength: 80, dir: "auto" });
-  const people = field("User names, separated by blanks", {});
-  ask("New group", [title.node, people.node], async () => {
-    const users = [];
-    for (const name of people.input.value.split(/[\s,]+/).filter(Boolean)) users.push(await store.find(name));
-    return begun(await api.group(title.input.value.trim(), users.map((u) => u.id)));
-  }, "Make group");
-};
 
 // ---- keys, sight ----
 
 addEventListener("keydown", (event) => {
-  if (!store || $("chat").hidden || $("dialog").open || $("viewer").open) return;
+  if (!store || $("chat").hidden || document.querySelector("dialog[open]")) return;
   const step = event.altKey && { ArrowDown: 1, ArrowUp: -1 }[event.key];
   const isCommand = (event.ctrlKey || event.metaKey) && !event.altKey && !event.shiftKey;
   const isPlain = !event.ctrlKey && !event.metaKey && !event.altKey && !event.target.closest("input, textarea");
   if (step) { const next = list.neighbour(step); if (next) open(next); }
-  else if (event.altKey && event.code === "KeyN") $("new-direct").click();
-  else if (event.altKey && event.code === "KeyG") $("new-group").click();
+  else if (event.altKey && event.code === "KeyN" && !store.me.guest) beginDirect(store);
+  else if (event.altKey && event.code === "KeyG" && !store.me.guest) beginGroup(store);
   else if ((isCommand && event.key.toLowerCase() === "k") || (isPlain && event.key === "/")) search.open();
   else if (event.key === "Escape" && search.isOpen) search.close();
+  else if (event.key === "Escape" && pane.details.isOpen) pane.details.toggle();
   else if (event.key === "Escape" && pane.current) close();
   else return;
   event.preventDefault();
@@ -324,7 +264,8 @@ addEventListener("keydown", (event) => {
 
 function sayActivity() { socket?.tell({ activity: { active: document.visibilityState === "visible" } }); }
 function looked() {
-  if (!socket) return;
+  if (!api.token) return;
+  store.saveDrafts();
   sayActivity();
   socket.wake();
   pane.seen();
@@ -332,8 +273,8 @@ function looked() {
 addEventListener("focus", looked);
 document.addEventListener("visibilitychange", looked);
 
-// Somebody signed in may open an invitation too; loading the page again leads back.
-const isInvited = takeInvite(), session = saved();
-isRegistering = Boolean(invite());
-if (session && !isInvited) { start(session); renew(); }
-else showWelcome();
+takeInvitation();
+const fromProvider = takeProviderAnswer(api), session = saved();
+if (fromProvider) fromProvider.then(start, (problem) => welcome.show(problem.message));
+else if (session) { start(session); renew(); }
+else welcome.show();

@@ -1,5 +1,7 @@
 // The search over all messages: what is asked, what was found, moving through it with the keyboard.
-import { $, el, icon, isPicture, marked, paintAvatar, whenOf } from "./dom.js";
+import { avatar } from "../parts/controls.js";
+import { $, el, icon, isPicture, marked, showColumn } from "../parts/dom.js";
+import { whenOf } from "../parts/times.js";
 
 const PAUSE_MS = 180, PART = 20;
 const HAS = { image: "Pictures", file: "Files", link: "Links", mention: "Mentions" };
@@ -58,7 +60,7 @@ export class Search {
     if (where) this.where = where;
     $("list-view").hidden = true;
     $("search").hidden = false;
-    $("chat").classList.add("looking");
+    showColumn("side");
     $("query").focus();
     $("query").select();
     this.changed(0); // what was found before may have been changed or erased
@@ -78,11 +80,8 @@ export class Search {
     this.timer = null;
     $("search").hidden = true;
     $("list-view").hidden = false;
-    this.stepAside();
+    if (this.current()) showColumn("talk");
   }
-
-  // On a phone, list and conversation share the screen; what was found is there again when one comes back.
-  stepAside() { $("chat").classList.remove("looking"); }
 
   // ---- asking: one question at a time; while one is under way, only what was typed last waits ----
 
@@ -231,16 +230,13 @@ export class Search {
     const look = JSON.stringify([title, who, isActive, hit.snippet, hit.highlights, whenOf(entry.atMs)]);
     const known = this.rows.get(hit.key);
     if (known?.look === look) return known;
-    const avatar = el("span", { class: "avatar", "aria-hidden": "true" });
-    paintAvatar(avatar, store.peer(c) || c.id, title);
     const media = entry.message?.media || [], shown = media.find((one) => one.name === hit.snippet) || (!hit.snippet && media[0]);
     const text = hit.snippet ? marked(hit.snippet, hit.highlights) : shown ? [shown.name || "File"] : [];
     if (shown) text.unshift(icon(isPicture(shown) ? "picture" : "file"));
-    return { look, node: el("li", { role: "option", id: `hit-${hit.key}`, class: isActive ? "active" : "", "aria-selected": String(isActive), data: { key: hit.key } },
-      avatar, el("div", { class: "grow" },
-        el("span", { class: "row" }, el("strong", { textContent: title, dir: "auto" }),
-          el("small", { textContent: whenOf(entry.atMs), title: new Date(entry.atMs).toLocaleString() })),
-        el("span", { class: "snippet" }, el("span", { class: "who", textContent: `${who}: ` }), el("span", { dir: "auto" }, ...text)))) };
+    return { look, node: el("li", { role: "option", id: `hit-${hit.key}`, class: "hit", "aria-selected": String(isActive), data: { key: hit.key } },
+      avatar(store.faceOf(c)),
+      el("span", {}, el("b", { class: "cut", dir: "auto" }, title), el("span", { class: "found" }, `${who}: `, el("bdi", {}, ...text))),
+      el("time", { title: new Date(entry.atMs).toLocaleString() }, whenOf(entry.atMs))) };
   }
 
   // ---- keys: arrows choose, Enter jumps; Escape closes, see app.js ----

@@ -1,102 +1,22 @@
 // What the client knows: users, conversations, their loaded entries. Cursors move over contiguous seq only.
 import { uuid } from "./api.js";
+import { Conversation, entryOf, number } from "./conversation.js";
+import { Relations } from "./relations.js";
 
-const number = (value) => Number(value || 0);
 const PAGE = 50;
+const PICTURES_MS = 50 * 60_000; // their addresses last an hour at least
 const CLOCK_SLACK_MS = 60_000; // nodes' clocks differ by less
 const WAITING = ["offline", "unavailable", "no_quorum", "rate_limited"];
-
-export class Conversation {
-  constructor(id) {
-    Object.assign(this, {
-      id, kind: "", title: "", members: [], memberCount: 0, role: "", openHistory: false, head: 0, m: 0, unread: 0,
-      delivered: 0, read: 0, told: { delivered: 0, read: 0 }, marks: new Map(), last: null, beganAtMs: 0,
-      entries: [], moreBefore: false, isLoaded: false, isPulling: false, isPullingOlder: false, isPullingNewer: false,
-      context: null, // {entries, moreBefore}: older entries that are shown instead, with a hole up to `entries`
-      pending: [], isFlushing: false, draft: "", typing: new Map(), left: false,
-    });
-  }
-
-  // The contiguous end of what is loaded; 0 when nothing is.
-  get have() { return this.entries.length ? this.entries.at(-1).seq : 0; }
-
-  get lastAtMs() { return this.last ? this.last.atMs : this.beganAtMs; }
-
-  // What is shown: the newest entries, or those around an older one.
-  get view() { return this.context || this; }
-
-  // What the server says. It may be older than what was pushed meanwhile, so nothing goes back,
-  // and `told` says which marks the server has from us.
-  apply(changed) {
-    const head = number(changed.head), read = number(changed.read);
-    this.told = { delivered: number(changed.delivered), read };
-    if (head >= this.head) {
-      this.m = number(changed.m);
-      if (read >= this.read) this.unread = number(changed.unread);
-    }
-    this.head = Math.max(this.head, head);
-    this.delivered = Math.max(this.delivered, this.told.delivered);
-    this.read = Math.max(this.read, read);
-    this.left = Boolean(changed.left);
-    if (this.left) this.unread = 0; // who is gone cannot mark it as read
-    for (const mark of changed.marks || []) this.mark(mark);
-    if (changed.last) this.setLast(entryOf(changed.last));
-  }
-
-  describe(view) {
-    this.kind = view.kind;
-    this.title = view.title || "";
-    this.memberCount = number(view.memberCount);
-    this.members = view.members || [];
-    this.role = view.role;
-    this.openHistory = Boolean(view.openHistory);
-    this.beganAtMs = number(view.lastAtMs);
-    this.apply(view);
-  }
-
-  mark({ user, delivered, read }) {
-    const old = this.marks.get(user) || { delivered: 0, read: 0 };
-    this.marks.set(user, {
-      delivered: Math.max(old.delivered, number(delivered)), read: Math.max(old.read, number(read)),
-    });
-  }
-
-  // The server's clock can be set back. What it had dated later than the last entry was said before that.
-  setLast(entry) {
-    if (this.last && this.last.seq > entry.seq) return;
-    if (entry.atMs < this.lastAtMs) for (const e of this.entries) e.atMs = Math.min(e.atMs, entry.atMs);
-    this.last = entry;
-  }
-
-  isTyping(user, forMs, done) {
-    this.stopsTyping(user);
-    this.typing.set(user, setTimeout(() => { this.typing.delete(user); done(); }, forMs));
-  }
-
-  stopsTyping(user) {
-    clearTimeout(this.typing.get(user));
-    this.typing.delete(user);
-  }
-
-  forgetEntries() {
-    Object.assign(this, { entries: [], context: null, isLoaded: false, head: 0, m: 0, read: 0, delivered: 0, last: null, marks: new Map() });
-  }
-}
-
-// An entry with numbers for its 64-bit fields.
-export function entryOf(raw) {
-  const entry = { ...raw, seq: number(raw.seq), m: number(raw.m), atMs: number(raw.atMs) };
-  if (entry.message) {
-    entry.message = { ...entry.message, revision: number(entry.message.revision), editedAtMs: number(entry.message.editedAtMs) };
-  }
-  return entry;
-}
 
 export class Store extends EventTarget {
   constructor(api, me) {
     super();
     this.api = api;
     this.me = me;
+    this.account = {}; // the user's rights and settings
+    this.registration = {};
+    this.relations = new Relations(this);
+    this.picturesMs = Date.now();
     this.socket = null;
     this.users = new Map();
     this.usersMs = 0; // the server's time up to which their names are known
@@ -117,15 +37,51 @@ export class Store extends EventTarget {
 
   at(id) {
     let conversation = this.conversations.get(id);
-    if (!conversation) this.conversations.set(id, (conversation = new Conversation(id)));
+    if (!conversation) this.conversations.set(id, (conversation = new Conversation(id, (draft) => this.setMine(conversation, { draft }))));
     return conversation;
   }
 
-  name(id) { const u = this.users.get(id); return u ? u.displayName || u.username : "…"; }
+  user(id) { return this.users.get(id) || (id === this.me.id ? this.me : { id, displayName: "…" }); }
+  name(id) { const u = this.user(id); return u.displayName || u.username; }
+  stateOf(id) { return this.presence.get(id)?.state; }
   // The other one of a direct conversation; null in groups and in notes to oneself.
   peer(c) { return (c.kind === "DIRECT" && c.members.find((m) => m.user !== this.me.id)?.user) || null; }
   isNotes(c) { return c.kind === "DIRECT" && !this.peer(c); }
   titleOf(c) { return c.kind === "GROUP" ? c.title || "Group" : this.isNotes(c) ? "Notes to yourself" : this.name(this.peer(c)); }
+
+  // Whose picture stands for a conversation.
+  faceOf(c) { return this.peer(c) ? this.user(this.peer(c)) : { id: c.id, displayName: this.titleOf(c), symbol: this.isNotes(c) && "keep" }; }
+
+  // Why the user cannot write there; "" if they can, as far as they may know.
+  whyReadOnly(c) {
+    if (c.left) return "You are no longer a member of this group.";
+    if (c.adminsOnly && !c.isAdmin) return "Only admins can write in this group.";
+    if (this.users.get(this.peer(c))?.deleted) return "This account was deleted.";
+    return this.relations.blocked.has(this.peer(c)) ? `You have blocked ${this.titleOf(c)}.` : "";
+  }
+
+  // On a closed server, the invitations of members work only for people who have an account.
+  get mayInviteNewcomers() { return this.account.mayInvite && (this.account.operator || this.registration.mode !== "closed"); }
+
+  // No frame tells of new rights, so they are read again where they count. Offline, the known ones stay.
+  async loadAccount() {
+    [this.account, this.registration] = await Promise.all([this.api.get("v1/me/account").catch(() => this.account), this.api.registration()]);
+    this.changed();
+  }
+
+  // `keepalive` lets a draft leave a page that closes.
+  async setMine(c, change) {
+    this.takeMine(await this.api.call("PATCH", `v1/conversations/${c.id}/mine`, change, { keepalive: document.hidden }));
+  }
+
+  saveDrafts() { for (const c of this.conversations.values()) if (!c.left) c.draft.save(); }
+
+  // A conversation that the user has just begun or joined, and wants to see.
+  enter(view) {
+    this.at(view.id).describe(view);
+    this.dispatchEvent(new CustomEvent("people"));
+    this.dispatchEvent(new CustomEvent("entered", { detail: this.at(view.id) }));
+  }
 
   // What auth sends so that the server streams what is missing. The newest 200 loaded conversations.
   resumeMark(nowMs) {
@@ -155,12 +111,7 @@ export class Store extends EventTarget {
 
   // The conversations that one belongs to, or the groups that one left.
   async loadList(left = false) {
-    let cursor;
-    do {
-      const part = await this.api.conversations(left, cursor);
-      for (const view of part.conversations || []) this.at(view.id).describe(view);
-      cursor = part.cursor;
-    } while (cursor);
+    for (const view of await this.api.all("v1/conversations", "conversations", { left })) this.at(view.id).describe(view);
     await this.learnUsers(this.conversations.values());
     this.changed();
   }
@@ -200,27 +151,28 @@ export class Store extends EventTarget {
   }
 
   // Changed names are told only to those who share a conversation, so they are read again after a return.
-  forgetNames(conversation, joiner) {
-    const ids = joiner === this.me.id ? conversation.entries.map((e) => e.from) : [joiner];
-    for (const id of ids) if (id !== this.me.id) this.users.delete(id);
+  renewNames(conversation, joiner) {
+    const ids = joiner === this.me.id ? [...conversation.entries.map((e) => e.from), ...conversation.members.map((m) => m.user)] : [joiner];
+    this.renewUsers([...new Set(ids)].filter((id) => this.users.has(id)));
   }
 
-  async learnNames(wanted) {
-    const missing = [...wanted].filter((id) => id && !this.users.has(id));
-    for (let i = 0; i < missing.length; i += 50) {
-      const ids = missing.slice(i, i + 50);
+  renewPictures() {
+    if (!this.socket.isReady || Math.abs(Date.now() - this.picturesMs) < PICTURES_MS) return;
+    this.picturesMs = Date.now();
+    this.renewUsers([...this.users.values()].filter((user) => user.avatarUrl).map((user) => user.id));
+  }
+
+  // What is known stays in sight until the answer replaces it.
+  renewUsers(ids) { this.readUsers(ids).then(() => this.changed(), () => {}); }
+
+  learnNames(wanted) { return this.readUsers([...wanted].filter((id) => id && !this.users.has(id))); }
+
+  async readUsers(wanted) {
+    for (let i = 0; i < wanted.length; i += 50) {
+      const ids = wanted.slice(i, i + 50);
       for (const user of await this.api.users(ids)) this.users.set(user.id, user);
       for (const id of ids) if (!this.users.has(id)) this.users.set(id, { id, username: "", displayName: "Somebody" });
     }
-  }
-
-  // The user of a name as somebody typed it.
-  async find(typed) {
-    const name = typed.trim().replace(/^@/, "");
-    const user = await this.api.userNamed(name.toLowerCase());
-    if (!user) throw new Error(`There is no user “${name}”.`);
-    this.users.set(user.id, user);
-    return user;
   }
 
   // ---- what the socket brings ----
@@ -259,16 +211,13 @@ export class Store extends EventTarget {
       if (entry.seq === conversation.have + 1) this.append(conversation, entry);
       else if (entry.seq > conversation.have + 1) this.pullAfter(conversation);
     }
-    if (entry.membership?.change === "JOINED") this.forgetNames(conversation, entry.membership.user);
+    if (entry.membership?.change === "JOINED") this.renewNames(conversation, entry.membership.user);
     if (!conversation.kind || entry.membership) this.learn(conversation.id);
     if (entry.erase) {
       this.dispatchEvent(new CustomEvent("erased", { detail: `${entry.conversation}-${entry.erase.target}` }));
       if (number(entry.erase.target) > conversation.read) this.recount(conversation);
     }
-    if (entry.settings) {
-      conversation.title = entry.settings.title ?? conversation.title;
-      conversation.openHistory = entry.settings.openHistory ?? conversation.openHistory;
-    }
+    for (const key of ["title", "openHistory", "open", "adminsOnly"]) conversation[key] = entry.settings?.[key] ?? conversation[key];
     if (!this.users.has(entry.from)) this.learnUsers([conversation]).then(() => this.changed(), () => {});
     this.changed();
     return { conversation, entry, isNew };
@@ -299,6 +248,17 @@ export class Store extends EventTarget {
 
   takeUser(user) {
     this.users.set(user.id, user);
+    this.changed();
+  }
+
+  takePresence(presence) {
+    this.presence.set(presence.user, presence);
+    this.dispatchEvent(new CustomEvent("presence", { detail: presence }));
+    this.changed();
+  }
+
+  takeMine(mine) {
+    this.at(mine.conversation).takeMine(mine);
     this.changed();
   }
 

@@ -1,9 +1,20 @@
 // HTTP calls of the client protocol. Every call answers the parsed body or throws a Problem. All addresses are
 // relative to the page, which a proxy may have put below a path of its own.
 
+const PATIENCE_MS = 10_000; // for a cluster that elects a leader
+
+// The server's words as a sentence.
+export const sentence = (text) => text.replace(/^./, (first) => first.toUpperCase()).replace(/[^.?!]$/, "$&.");
+
+// A path with those of the fields that have a value.
+export function withQuery(path, fields) {
+  const query = String(new URLSearchParams(Object.entries(fields).filter(([, value]) => value)));
+  return query ? `${path}?${query}` : path;
+}
+
 export class Problem extends Error {
   constructor(status, body) {
-    super(body?.detail || body?.title || `the server answered ${status}`);
+    super(sentence(body?.detail || body?.title || `the server answered ${status}`));
     this.status = status;
     this.code = body?.code || "internal";
     this.retryAfterMs = Number(body?.retryAfterMs || 0);
@@ -34,8 +45,22 @@ export function homeOf({ websocketUrl, nodes = [] }) {
 export class Api {
   constructor() { this.token = null; }
 
-  async call(method, path, body, headers = {}) {
-    const init = { method, headers: { ...headers } };
+  // After a 503 nothing was done, so the call is repeated. `options` are those of fetch.
+  async call(method, path, body, options) {
+    const endMs = performance.now() + PATIENCE_MS, { token } = this;
+    for (;;) {
+      try {
+        return await this.callOnce(method, path, body, options);
+      } catch (problem) {
+        if (problem.status !== 503 || !problem.retryAfterMs || performance.now() + problem.retryAfterMs > endMs) throw problem;
+        await new Promise((resolve) => setTimeout(resolve, problem.retryAfterMs));
+        if (token !== this.token) throw problem; // never in the name of somebody else
+      }
+    }
+  }
+
+  async callOnce(method, path, body, options = {}) {
+    const init = { ...options, method, headers: { ...options.headers } };
     if (this.token) init.headers.Authorization = `Bearer ${this.token}`;
     if (body instanceof Blob) init.body = body;
     else if (body !== undefined) {
@@ -54,36 +79,43 @@ export class Api {
     return parsed;
   }
 
-  // Whether everybody may make an account. Servers that do not know the question let everybody.
-  async isOpen() {
-    try { return Boolean((await this.call("GET", "v1/registration"))?.open); } catch { return true; }
+  get(path, fields = {}) { return this.call("GET", withQuery(path, fields)); }
+
+  // One part of a list, whose items the answer has under `key`.
+  async part(path, key, fields) {
+    const answer = await this.get(path, fields);
+    return { items: answer[key] || [], cursor: answer.cursor };
   }
+
+  async all(path, key, fields) {
+    const items = [];
+    let part;
+    do {
+      part = await this.part(path, key, { ...fields, limit: 100, cursor: part?.cursor });
+      items.push(...part.items);
+    } while (part.cursor);
+    return items;
+  }
+
+  // Who may make an account. Servers that do not know the question let everybody.
+  registration() { return this.get("v1/registration").catch(() => ({ open: true })); }
 
   // Whether the server can be reached and serves, apart from sockets.
   async isReady() {
     try { return (await fetch("readyz")).ok; } catch { return false; }
   }
 
-  register(username, password, displayName, invite) {
-    return this.call("POST", "v1/accounts", { username, password, ...(displayName && { displayName }), ...(invite && { invite }) });
-  }
-  signIn(username, password) { return this.call("POST", "v1/sessions", { username, password }); }
   signOut() { return this.call("DELETE", "v1/sessions/current"); }
   refresh() { return this.call("POST", "v1/sessions/current/refresh"); }
   async users(ids) { return (await this.call("GET", `v1/users?ids=${ids.join(",")}`)).users || []; }
-  async userNamed(name) {
-    const { users } = await this.call("GET", `v1/users?username=${encodeURIComponent(name)}`);
-    return users?.[0] || null;
-  }
-  conversations(left, cursor) {
-    const fields = new URLSearchParams({ limit: 100, ...(left && { left }), ...(cursor && { cursor }) });
-    return this.call("GET", `v1/conversations?${fields}`);
-  }
+  async userNamed(username) { return (await this.get("v1/users", { username })).users?.[0]; }
+  async usersLike(query) { return (await this.get("v1/users", { query, limit: 30 })).users || []; }
+  invitation(code) { return this.get(`v1/invites/${encodeURIComponent(code)}`); }
   conversation(id) { return this.call("GET", `v1/conversations/${id}`); }
   direct(user) { return this.call("POST", "v1/conversations", { kind: "DIRECT", members: [user] }); }
   group(title, members) { return this.call("POST", "v1/conversations", { kind: "GROUP", title, members, cid: uuid() }); }
-  openHistory(id, isOpen) { return this.call("PATCH", `v1/conversations/${id}`, { openHistory: isOpen }); }
-  leave(id, user) { return this.call("DELETE", `v1/conversations/${id}/members/${user}`); }
-  addMember(id, user) { return this.call("PUT", `v1/conversations/${id}/members/${user}`, { role: "MEMBER" }); }
-  upload(file) { return this.call("POST", "v1/media", file, { "Content-Type": file.type || "application/octet-stream" }); }
+  changeGroup(id, change) { return this.call("PATCH", `v1/conversations/${id}`, change); }
+  removeMember(id, user) { return this.call("DELETE", `v1/conversations/${id}/members/${user}`); }
+  putMember(id, user, role = "MEMBER") { return this.call("PUT", `v1/conversations/${id}/members/${user}`, { role }); }
+  upload(file) { return this.call("POST", "v1/media", file, { headers: { "Content-Type": file.type || "application/octet-stream" } }); }
 }

@@ -1,40 +1,20 @@
 // The list of conversations: rows, their previews, moving through them with the keyboard.
-import { $, el, isPicture, paintAvatar, plain, tell, whenOf } from "./dom.js";
+import { avatar } from "../parts/controls.js";
+import { tell } from "../parts/dialog.js";
+import { $, classes, counted, el, icon, plain } from "../parts/dom.js";
+import { onHold, showMenu } from "../parts/menu.js";
+import { whenOf } from "../parts/times.js";
+import { ownActions } from "./mine.js";
+import { preview } from "./summary.js";
 
-export function preview(store, conversation) {
-  const entry = conversation.last;
-  if (!entry) return "";
-  const who = entry.from === store.me.id && !store.isNotes(conversation) ? "You: " : "";
-  if (entry.message?.erased) return `${who}message erased`;
-  if (entry.message?.media?.length) return who + [isPicture(entry.message.media[0]) ? "Picture" : "File", entry.message.text].filter(Boolean).join(": ");
-  if (entry.message) return who + (entry.message.text || "");
-  if (entry.reaction) return who + (entry.reaction.remove ? "reaction removed" : `reacted with ${entry.reaction.emoji}`);
-  if (entry.pin) return who + (entry.pin.remove ? "message unpinned" : "message pinned");
-  if (entry.edit) return who + (entry.edit.text || "message edited");
-  if (entry.erase) return `${who}message erased`;
-  return eventText(store, entry, conversation);
-}
-
-// What an entry that is no message says, or "" when it shows only in what it changed.
-export function eventText(store, entry, conversation) {
-  const by = store.name(entry.from);
-  if (entry.settings?.openHistory) return `${by} opened the history: whoever joins can read from here on`;
-  if (entry.settings?.openHistory === false) return `${by} closed the history: newcomers read only what is said after they join`;
-  if (entry.settings) return entry.settings.title ? `${by} named this “${entry.settings.title}”` : "";
-  if (!entry.membership || conversation.kind === "DIRECT") return "";
-  const { user, change, role } = entry.membership, whom = store.name(user);
-  switch (change) {
-    case "JOINED": return entry.seq === 1 ? `${by} made the group` : user === entry.from ? `${whom} joined` : `${by} added ${whom}`;
-    case "LEFT": return `${whom} left`;
-    case "REMOVED": return `${by} removed ${whom}`;
-    default: return `${by} made ${whom} ${String(role || "").toLowerCase()}`;
-  }
-}
+const isOnTop = (c) => Boolean(c.mine.pinned) && !c.left;
 
 export class List {
-  constructor(store, open) {
+  constructor(store, open, close) {
     this.store = store;
     this.open = open;
+    this.close = close;
+    this.showsArchive = false; // instead of the others
     this.selected = null; // the open conversation
     this.active = null; // where the arrow keys stand
     this.showsLeft = false; // groups that one left, too
@@ -45,6 +25,7 @@ export class List {
     $("list").onkeydown = (event) => this.key(event);
     $("filter").onkeydown = (event) => this.key(event);
     $("list-left").onclick = () => this.toggleLeft();
+    $("list-archived").onclick = () => { this.showsArchive = !this.showsArchive; this.paint(); };
     $("list").onclick = (event) => {
       const row = event.target.closest("li");
       if (row) this.open(store.at(row.dataset.id));
@@ -54,7 +35,8 @@ export class List {
   shown() {
     const wanted = plain($("filter").value.trim());
     const all = this.store.sorted().filter((c) => !c.left || this.showsLeft || c.id === this.selected);
-    return wanted ? all.filter((c) => plain(this.store.titleOf(c)).includes(wanted)) : all;
+    const isShown = (c) => (wanted ? plain(this.store.titleOf(c)).includes(wanted) : this.showsArchive === Boolean(c.mine.archived && !c.left));
+    return all.filter(isShown).sort((a, b) => isOnTop(b) - isOnTop(a));
   }
 
   async toggleLeft() {
@@ -67,6 +49,8 @@ export class List {
   // A row is made again only when it looks different; hundreds of rows stay cheap.
   paint(selected = this.selected) {
     this.selected = selected;
+    const all = this.store.sorted(), archived = all.filter((c) => c.mine.archived && !c.left);
+    if (!archived.length) this.showsArchive = false;
     const shown = this.shown(), list = $("list"), kept = new Map();
     for (const c of shown) kept.set(c.id, this.row(c));
     for (const [id, { node }] of this.rows) if (kept.get(id)?.node !== node) node.remove();
@@ -81,33 +65,42 @@ export class List {
     else list.removeAttribute("aria-activedescendant");
     $("list-empty").hidden = shown.length > 0;
     $("list-empty").textContent = $("filter").value ? "Nothing of that name."
-      : this.store.isListed ? "No conversations yet. Begin one with the buttons above." : "";
-    const hasLeft = this.store.sorted().some((c) => c.left);
+      : this.store.isListed ? "Conversations appear here." : "";
+    const asking = this.store.relations.inState("ASKING").length, hasLeft = all.some((c) => c.left);
+    $("list-invite").hidden = all.length > 0 || !this.store.isListed || !this.store.mayInviteNewcomers;
+    $("requests").hidden = !asking;
+    $("requests").lastChild.textContent = counted(asking, "friend request");
+    $("list-archived").hidden = !archived.length;
+    const news = archived.filter((c) => c.unread && !c.isMuted).length;
+    $("list-archived").textContent = this.showsArchive ? "Leave the archive" : `Archive (${archived.length}${news ? `, ${news} unread` : ""})`;
+    $("list-left").hidden = this.showsArchive || Boolean(this.store.me.guest);
     $("list-left").textContent = !this.showsLeft ? "Groups you left" : hasLeft ? "Hide the groups you left" : "You have left no group";
-    const unread = this.store.sorted().reduce((sum, c) => sum + c.unread, 0);
+    const unread = all.reduce((sum, c) => sum + (c.isMuted ? 0 : c.unread), 0);
     document.title = unread ? `(${unread}) Magpie` : "Magpie";
   }
 
   row(c) {
     const store = this.store, title = store.titleOf(c);
-    const peer = store.peer(c);
-    const presence = peer && (store.presence.get(peer)?.state || "OFFLINE");
+    const face = store.faceOf(c), state = store.stateOf(face.id), when = whenOf(c.lastAtMs);
+    const isSelected = c.id === this.selected, isActive = c.id === this.active, isNew = c.unread || c.mine.markedUnread;
     const writer = c.typing.size && c.kind === "GROUP" ? `${store.name([...c.typing.keys()][0])} is ` : "";
-    const text = c.typing.size ? `${writer}typing…` : preview(store, c);
-    const isSelected = c.id === this.selected, isActive = c.id === this.active;
-    const look = JSON.stringify([title, presence, text, c.typing.size, c.unread, whenOf(c.lastAtMs), c.left, isSelected, isActive]);
+    const draft = !isSelected && !c.typing.size && !c.left && c.draft.text.trim();
+    const text = c.typing.size ? `${writer}typing…` : draft || preview(store, c);
+    const look = JSON.stringify([face, state, text, draft, c.typing.size, isNew, when, c.left, c.isMuted, isOnTop(c), isSelected, isActive]);
     const known = this.rows.get(c.id);
     if (known?.look === look) return known;
-    const avatar = el("span", { class: "avatar", "aria-hidden": "true" });
-    paintAvatar(avatar, peer || c.id, title, presence);
-    const count = c.unread > 99 ? "99+" : String(c.unread);
-    return { look, node: el("li", {
-      role: "option", id: `c-${c.id}`, class: `${isActive ? "active" : ""}${c.left ? " left" : ""}`, "aria-selected": String(isSelected), data: { id: c.id },
-    }, avatar, el("div", { class: "grow" },
-      el("span", { class: "row" }, el("strong", { textContent: title, dir: "auto" }), el("small", { textContent: whenOf(c.lastAtMs) })),
-      el("span", { class: "row" },
-        el("small", { textContent: text, class: c.typing.size ? "typing" : "", dir: "auto" }),
-        c.unread ? el("span", { class: "count", textContent: count, "aria-label": `${c.unread} unread` }) : null))) };
+    const count = c.unread > 99 ? "99+" : String(c.unread || "");
+    const node = el("li", {
+      role: "option", id: `c-${c.id}`, class: classes("row", isActive && "active", c.left && "left", isNew && !c.isMuted && "new"),
+      "aria-selected": String(isSelected), "aria-current": String(isSelected), data: { id: c.id },
+    }, avatar(face, state),
+    el("span", {}, el("b", { class: "name cut", dir: "auto" }, title), el("time", {}, when)),
+    el("span", {},
+      el("span", { class: classes("last cut", c.typing.size && "typing"), dir: "auto" }, draft && el("b", { class: "draft" }, "Draft: "), text),
+      c.isMuted && icon("mute", "muted"), isOnTop(c) && icon("pin", "pinned"),
+      isNew && el("span", { class: classes("count", c.isMuted && "quiet"), role: "img", "aria-label": `${c.unread || "marked"} unread` }, count)));
+    if (!c.left) onHold(node, (place) => showMenu(place, ownActions(store, c, () => isSelected && this.close()), title));
+    return { look, node };
   }
 
   // ---- keys: arrows choose, Enter opens ----

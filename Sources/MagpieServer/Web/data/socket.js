@@ -118,8 +118,8 @@ export class Socket extends EventTarget {
     }
     if (this.isClosed) return;
     if (code === 4500) return this.deny("Please sign in again.");
-    if (code === 4501) return this.deny("This account was closed.");
-    if (code === 4502) return this.deny("This device was signed out.");
+    if (code === 4501) return this.deny("This account was disabled or deleted. Whoever runs this server can tell you more.");
+    if (code === 4502) return this.deny("This device was signed out. Please sign in again.");
     if (code > 4502) {
       this.close();
       return this.emit("stopped", "The server and this page do not understand each other. Please load the page again.");

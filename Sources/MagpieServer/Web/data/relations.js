@@ -1,0 +1,42 @@
+// The user's friends, friend requests and blocks. Emits "change".
+
+export class Relations extends EventTarget {
+  constructor(store) {
+    super();
+    this.store = store;
+    this.states = new Map(); // user → ASKED, ASKING or FRIENDS
+    this.blocked = new Set();
+    this.frames = 0;
+  }
+
+  inState(wanted) { return [...this.states].filter(([, state]) => state === wanted).map(([user]) => user); }
+
+  async load() {
+    const { api, users } = this.store, { frames } = this;
+    const [friends, blocked] = await Promise.all([api.all("v1/friends", "friends"), api.all("v1/blocks", "users")]);
+    if (frames !== this.frames) return this.load(); // the lists may be older than that frame
+    this.states = new Map(friends.map(({ user, state }) => [user, state]));
+    this.blocked = new Set(blocked.map((user) => user.id));
+    for (const user of blocked) users.set(user.id, user);
+    await this.changed();
+  }
+
+  take({ user, state, blocked }) {
+    this.frames += 1;
+    if (state) this.states.set(user, state);
+    else this.states.delete(user);
+    if (blocked) this.blocked.add(user);
+    else this.blocked.delete(user);
+    this.changed();
+  }
+
+  // `list` is "friends" or "blocks". The frame that follows, or the next connection, brings the new state.
+  set(list, user, isIn) { return this.store.api.call(isIn ? "PUT" : "DELETE", `v1/${list}/${user}`); }
+
+  async changed() {
+    await this.store.learnNames([...this.states.keys(), ...this.blocked]).catch(() => {});
+    this.dispatchEvent(new CustomEvent("change"));
+    this.store.dispatchEvent(new CustomEvent("people"));
+    this.store.changed();
+  }
+}

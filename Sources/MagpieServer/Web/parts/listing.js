@@ -1,0 +1,45 @@
+// A list that comes in parts, perhaps with a box to search it.
+import { rows, textButton } from "./controls.js";
+import { stack } from "./dialog.js";
+import { el, icon } from "./dom.js";
+
+const PAUSE_MS = 150;
+
+export class Listing {
+  // `read({query, cursor})` answers {items, cursor}; `row` makes the node of an item; `search` names the box.
+  constructor({ read, row, empty, search }) {
+    Object.assign(this, { read, row, empty, version: 0, list: rows() });
+    this.input = el("input", { placeholder: search, ariaLabel: search, maxLength: 200, autocomplete: "off", autocapitalize: "none", spellcheck: false });
+    this.input.oninput = () => {
+      this.version += 1;
+      this.more.hidden = true;
+      clearTimeout(this.timer);
+      this.timer = setTimeout(() => this.load(), PAUSE_MS);
+    };
+    this.note = el("p", { class: "note", role: "status" }, "Loading…");
+    this.more = Object.assign(textButton("Show more", () => this.load(this.cursor)), { hidden: true });
+    this.node = stack([
+      search && el("label", { class: "field" }, icon("search"), this.input),
+      el("div", { class: "results" }, this.list, this.note, this.more),
+    ]);
+    this.load();
+  }
+
+  get query() { return this.input.value.trim().replace(/^@/, ""); }
+
+  // The first part, or with a cursor the next one. An answer to an older question is dropped.
+  async load(cursor) {
+    const version = ++this.version, { query } = this;
+    try {
+      const part = await this.read({ query, cursor });
+      if (version !== this.version) return;
+      if (!cursor) this.list.replaceChildren();
+      this.list.append(...part.items.map((item) => this.row(item)));
+      this.cursor = part.cursor;
+      this.more.hidden = !part.cursor;
+      this.note.textContent = this.list.firstChild || part.cursor ? "" : query ? `Nothing found for “${query}”.` : this.empty;
+    } catch (problem) {
+      if (version === this.version) this.note.textContent = problem.message;
+    }
+  }
+}

@@ -1,0 +1,44 @@
+// A window of pages with their names at the side. On phones, the names are a screen of their own.
+import { iconButton, textButton } from "./controls.js";
+import { showModal, stack } from "./dialog.js";
+import { $, el, icon } from "./dom.js";
+
+// A page is {icon, label, make}. `make(again)` answers its parts; `again` makes the page anew.
+export function showPages(title, offered) {
+  const dialog = $("pages"), pages = offered.filter(Boolean), isSingle = pages.length === 1;
+  const close = () => dialog.close(), back = (run) => iconButton({ icon: "back", label: "Back", run }, "leave");
+  const heading = el("h2", { tabIndex: -1, autofocus: true }), body = el("div");
+  let current;
+
+  async function paint(page) {
+    const again = () => paint(page);
+    let parts;
+    try { parts = await page.make(again); } catch (problem) { parts = [problem.message, textButton("Try again", again)]; }
+    if (page === current) body.replaceChildren(stack(parts));
+  }
+
+  function turnTo(page) {
+    current = page;
+    heading.textContent = page.label;
+    links.forEach((link, index) => { link.ariaCurrent = pages[index] === page ? "page" : null; });
+    body.replaceChildren();
+    paint(page);
+  }
+
+  const links = pages.map((page) => el("a", { href: "#", onclick: (event) => {
+    event.preventDefault();
+    box.classList.remove("at-start");
+    if (page !== current) turnTo(page);
+    heading.focus();
+  } }, icon(page.icon), page.label));
+  const box = el("div", { class: `dialog settings ${isSingle ? "single" : "at-start"}` },
+    el("nav", {}, el("header", {}, back(close), el("h2", {}, title)), ...links),
+    el("section", {},
+      el("header", {}, back(isSingle ? close : () => box.classList.add("at-start")), heading, iconButton({ icon: "x", label: "Close", run: close }, "close")),
+      body));
+  dialog.ariaLabel = title;
+  turnTo(pages[0]);
+  showModal(dialog, box);
+}
+
+export function showPage(label, parts) { showPages(label, [{ icon: "info", label, make: () => parts }]); }

@@ -1,0 +1,110 @@
+"""The web client in browser tabs, and what people do there."""
+
+from people import PASSWORD, Person
+from playwright.sync_api import Browser, Locator, Page, expect
+
+
+class Tabs:
+    """Tabs that share nothing, as if on different devices."""
+
+    def __init__(self, browser: Browser) -> None:
+        self._browser = browser
+        self._pages: list[Page] = []
+        self._complaints: list[str] = []
+        # The browser logs each request that fails; tests add those that they provoke.
+        self.expected = ["ERR_INTERNET_DISCONNECTED"]
+
+    def open(self, url: str, *, phone: bool = False) -> Page:
+        """A new tab at an address."""
+        page = self._browser.new_context(
+            viewport={"width": 390, "height": 844} if phone else {"width": 1200, "height": 700},
+            is_mobile=phone,
+            has_touch=phone,
+            reduced_motion="reduce",
+            permissions=["clipboard-read", "clipboard-write"],
+        ).new_page()
+        self._pages.append(page)
+        complain = self._complaints.append
+        page.on("pageerror", lambda error: complain(str(error)))
+        page.on("console", lambda said: complain(said.text) if said.type == "error" else None)
+        page.goto(url)
+        return page
+
+    def sign_in(self, person: Person, *, phone: bool = False) -> Page:
+        """A new tab in which somebody is signed in."""
+        page = self.open(person.site.url, phone=phone)
+        enter(page, person.name)
+        expect(page.locator("#list-left")).to_be_visible()
+        return page
+
+    def close(self) -> None:
+        """Closes them all, and fails if one has complained."""
+        for page in self._pages:
+            page.context.close()
+        others = [text for text in self._complaints if not any(e in text for e in self.expected)]
+        assert not others, others
+
+
+def enter(page: Page, name: str, password: str = PASSWORD) -> None:
+    """Submits the form of the first page."""
+    page.fill("[name=username]", name)
+    page.fill("[name=password]", password)
+    page.click("#auth-submit")
+
+
+def front(page: Page) -> Locator:
+    """The topmost dialog, or else the page."""
+    return page.locator("body, dialog[open]").last
+
+
+def press(page: Page, *names: str) -> None:
+    """Clicks, one after the other, on the buttons or links in front that have these words."""
+    for name in names:
+        words = front(page).locator("button, a").get_by_text(name, exact=True)
+        words.or_(front(page).get_by_label(name, exact=True)).filter(visible=True).first.click()
+
+
+def confirm(page: Page) -> None:
+    """Says yes to the open question, and waits until that is done."""
+    button = page.wait_for_selector("#dialog-ok")
+    assert button
+    button.click()
+    button.wait_for_element_state("hidden")
+
+
+def go_to(page: Page, *names: str) -> None:
+    """From wherever a tab is to a page behind the user's picture."""
+    while page.locator("dialog[open]").count() or page.locator("#open:not([hidden])").count():
+        page.keyboard.press("Escape")
+    page.click("#me")
+    press(page, *names)
+
+
+def row(page: Page, title: str) -> Locator:
+    """A conversation in the list."""
+    return page.locator("#list li", has_text=title)
+
+
+def switch(page: Page, name: str) -> Locator:
+    """A setting that is on or off."""
+    return page.get_by_role("switch", name=name)
+
+
+def write(page: Page, text: str) -> None:
+    """Sends a message in the open conversation."""
+    page.fill("#text", text)
+    page.click("#send")
+
+
+def sees(page: Page, text: str) -> None:
+    """Waits until a text is shown in front."""
+    expect(front(page).get_by_text(text).filter(visible=True).first).to_be_visible()
+
+
+def handed_out(page: Page) -> str:
+    """The link or password that a dialog shows, by way of its Copy button."""
+    press(page, "Copy")
+    shown = page.input_value("#dialog textarea")
+    assert page.evaluate("navigator.clipboard.readText()") == shown
+    press(page, "Close")
+    return shown
