@@ -1,0 +1,169 @@
+"""A club on a closed server, all on phones. The operator's token makes the first link only."""
+
+import json
+import os
+import signal
+from pathlib import Path
+
+import pytest
+from conftest import Keep
+from people import PASSWORD
+from playwright.sync_api import Page, expect
+from rooms import Caller
+from servers import Cluster, Server, Service, wait_until
+from tabs import Tabs, confirm, enter, go_to, handed_out, press, row, sees, write
+
+
+@pytest.mark.parametrize("kind", [Server, Cluster], ids=["one node", "three nodes"])
+def test_a_club_on_phones(
+    kind: type[Server | Cluster],
+    own_folder: Path,
+    keep: Keep,
+    tabs: Tabs,
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """Invitation, sign-up, guest, forgotten password, a block, and people who leave."""
+    monkeypatch.setenv("MAGPIE_REGISTRATION", "closed")
+    service = kind(own_folder)
+    keep(service)
+    tabs.expected += ["status of 40", "status of 503", "WebSocket connection"]
+    first, second, _ = service.sites
+    link = Caller(first, service.operator_token).change("POST", "/admin/first-account")["url"]
+    olga = sign_up(tabs, link, "olga", "Olga Brandt")
+
+    go_to(olga, "Server", "Invitations", "Invite people")
+    olga.get_by_label("For how many people").fill("2")
+    confirm(olga)
+    link = handed_out(olga)
+    ben = sign_up(tabs, link.replace(first.url, second.url), "ben", "Ben Okri")
+    eve = sign_up(tabs, link, "eve", "Ève Marsh")
+    gus = tabs.open(link, phone=True)
+    sees(gus, "This invitation no longer works")
+    sees(gus, "You need a link that invites you")
+    expect(gus.locator("#auth-switch")).to_be_hidden()
+
+    a_guest_visits(olga, gus)
+    if kind is Cluster:
+        kill_the_third(service)
+    a_password_is_forgotten(olga, ben)
+    somebody_blocks(ben, eve)
+    people_leave(olga, ben, eve, gus)
+
+
+def sign_up(tabs: Tabs, link: str, name: str, shown: str) -> Page:
+    """Somebody opens an invitation and makes an account."""
+    page = tabs.open(link, phone=True)
+    page.get_by_label("Your name").fill(shown)
+    enter(page, name)
+    sees(page, "Conversations appear here")
+    return page
+
+
+def kill_the_third(cluster: Service) -> None:
+    """No page came from this node, but it may lead shards and hold sockets."""
+    nodes = json.loads((cluster.data.parent / "cluster.json").read_text())["nodes"]
+    os.kill(nodes[2]["pid"], signal.SIGKILL)
+    wait_until(
+        lambda: all(s.call("GET", "/readyz?writes=1").status == 200 for s in cluster.sites[:2]),
+        "leaders among the two others",
+    )
+
+
+def a_guest_visits(olga: Page, gus: Page) -> None:
+    """The guest lands in the one group, and is offered nothing else."""
+    press(olga, "Back", "Back", "New conversation", "New group")
+    olga.get_by_label("Name of the group").fill("Choir")
+    for typed, name in (("okr", "Ben Okri"), ("marsh", "Ève Marsh")):
+        olga.get_by_label("Name or user name").fill(typed)
+        press(olga, name)
+    confirm(olga)
+    press(olga, "Choir", "Invite a guest", "Make link")
+    gus.goto(handed_out(olga))
+    sees(gus, "Olga Brandt invites you to Choir")
+    expect(gus.get_by_label("Password")).to_be_hidden()
+    gus.get_by_label("Your name").fill("Gus")
+    press(gus, "Join as a guest")
+    write(gus, "May I listen?")
+    press(olga, "Back")
+    sees(olga, "May I listen?")
+    go_to(gus)
+    expect(gus.get_by_role("menuitem")).to_have_text(["Settings", "Sign out"])
+    expect(gus.locator("#new-direct")).to_be_hidden()
+    gus.keyboard.press("Escape")
+    row(gus, "Choir").click()
+
+
+def a_password_is_forgotten(olga: Page, ben: Page) -> None:
+    """The operator hands a new one out, and its owner replaces it."""
+    go_to(olga, "Server", "Accounts", "Ben Okri", "Reset password")
+    confirm(olga)
+    password = handed_out(olga)
+    sees(ben, "Please sign in again")
+    sees(ben, "Forgot your password?")
+    enter(ben, "ben")
+    sees(ben, "do not match")
+    enter(ben, "ben", password)
+    go_to(ben, "Settings", "Password")
+    ben.get_by_label("Current password").fill(password)
+    ben.get_by_label("New password").fill(PASSWORD)
+    press(ben, "Change password")
+    expect(ben.locator("#toast")).to_have_text("Saved")
+    press(ben, "Back", "Back")
+
+
+def somebody_blocks(ben: Page, eve: Page) -> None:
+    """Ben reports a message by a long press, and gets no more from its author."""
+    press(eve, "New conversation", "Ben Okri")
+    write(eve, "Buy my tickets")
+    row(ben, "Buy my tickets").click()
+    box = ben.locator(".bubble").bounding_box()
+    assert box
+    finger = ben.context.new_cdp_session(ben)
+    point = {"x": box["x"] + 20, "y": box["y"] + 10}
+    finger.send("Input.dispatchTouchEvent", {"type": "touchStart", "touchPoints": [point]})
+    sees(ben, "Copy text")
+    finger.send("Input.dispatchTouchEvent", {"type": "touchEnd", "touchPoints": []})
+    press(ben, "Report")
+    ben.get_by_label("What is wrong?").fill("<b>Spam</b>")
+    confirm(ben)
+    press(ben, "Ève Marsh", "Block")
+    confirm(ben)
+    press(ben, "Back")
+    sees(ben, "You have blocked Ève Marsh")
+    expect(ben.locator("#composer")).to_be_hidden()
+    write(eve, "Last chance")
+    sees(eve, "Not sent")
+    press(eve, "Discard")
+    expect(ben.locator(".msg .body")).to_have_text(["Buy my tickets"])
+
+
+def people_leave(olga: Page, ben: Page, eve: Page, gus: Page) -> None:
+    """One is disabled, one deletes his account, and the guest is shown out."""
+    go_to(olga, "Server", "Reports")
+    sees(olga, "<b>Spam</b>")
+    sees(olga, "Buy my tickets")
+    press(olga, "Manage account", "Disable")
+    confirm(olga)
+    sees(eve, "This account was disabled")
+    press(olga, "Close report")
+    sees(olga, "no open reports")
+
+    press(ben, "Back to the list")
+    row(ben, "Choir").click()
+    write(ben, "Farewell")
+    author = gus.locator(".msg", has_text="Farewell").locator(".who")
+    expect(author).to_have_text("Ben Okri")
+    go_to(ben, "Settings", "Delete account", "Delete my account")
+    ben.get_by_label("Your password").fill(PASSWORD)
+    confirm(ben)
+    sees(ben, "Your account was deleted")
+    expect(author).to_have_text("Deleted account")
+
+    go_to(olga, "Server", "Accounts", "Gus", "Delete")
+    olga.get_by_label("Also erase all their messages").check()
+    confirm(olga)
+    sees(gus, "Your time as a guest is over")
+    expect(olga.locator("#pages li b")).to_have_text(["Ève Marsh", "Olga Brandt"])
+    press(olga, "Back", "Back")
+    row(olga, "Choir").click()
+    expect(olga.locator(".msg .body")).to_have_text(["This message was erased", "Farewell"])
