@@ -58,6 +58,7 @@ class Account:
     claims: dict[str, Any]
     subject: str = field(default_factory=lambda: secrets.token_hex(8))
     closed: bool = False
+    gets_id_tokens: bool = True
     # Claims that replace those in the ID token, and those of userinfo.
     in_token: dict[str, Any] = field(default_factory=dict)
     in_userinfo: dict[str, Any] = field(default_factory=dict)
@@ -81,7 +82,7 @@ class Provider:
         self.answering = threading.Event()
         self.answering.set()
         self.waiting = 0
-        self._accounts: dict[str, Account] = {}
+        self.accounts: dict[str, Account] = {}
         self._codes: dict[str, tuple[Account, Fields]] = {}
         self._refresh: dict[str, Account] = {}
         self._access: dict[str, Account] = {}
@@ -104,7 +105,7 @@ class Provider:
         """A new account, which signs in by typing its login."""
         login = login or "p" + secrets.token_hex(6)
         account = Account(login, {"preferred_username": login, "name": login.title(), **claims})
-        self._accounts[login] = account
+        self.accounts[login] = account
         return account
 
     def close(self) -> None:
@@ -158,7 +159,7 @@ class Provider:
         if method == "GET":
             return 200, {"Content-Type": "text/html"}, PAGE
         result = {"state": query["state"], "iss": self.url}
-        account = self._accounts.get(form.get("login", ""))
+        account = self.accounts.get(form.get("login", ""))
         if account and not account.closed:
             # Long, and with characters that need escaping.
             result["code"] = "0.a+b/c&" + secrets.token_urlsafe(1_500)
@@ -202,6 +203,8 @@ class Provider:
         signature = base64url(hmac.digest(SECRET.encode(), text.encode(), "sha256"))
         tokens = {"id_token": f"{text}.{signature}", "access_token": secrets.token_hex(16)}
         self._access[tokens["access_token"]] = account
+        if not account.gets_id_tokens:
+            del tokens["id_token"]
         if offline:
             tokens["refresh_token"] = "refresh+/" + secrets.token_urlsafe(1_000)
             self._refresh[tokens["refresh_token"]] = account
