@@ -4,31 +4,45 @@ import json
 import os
 import signal
 from pathlib import Path
+from typing import Any
 
 import pytest
-from conftest import Keep
+from conftest import Keep, Serve
 from people import PASSWORD
 from playwright.sync_api import Page, expect
 from rooms import Caller
-from servers import Cluster, Server, Service, wait_until
+from servers import Cluster, Service, wait_until
 from tabs import Tabs, confirm, enter, go_to, handed_out, press, row, sees, write
 
 
-@pytest.mark.parametrize("kind", [Server, Cluster], ids=["one node", "three nodes"])
-def test_a_club_on_phones(
-    kind: type[Server | Cluster],
-    own_folder: Path,
-    keep: Keep,
-    tabs: Tabs,
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
+@pytest.fixture(params=["one node", "three nodes"])
+def closed(request: pytest.FixtureRequest, own_folder: Path, keep: Keep, serve: Serve) -> Service:
+    """A new server whose registration is closed."""
+    if request.param == "one node":
+        return serve("--registration", "closed")
+    cluster = Cluster(own_folder)
+    keep(cluster)
+    for node in nodes_of(cluster):
+        file = Path(node["config"])
+        file.write_text(json.dumps({**json.loads(file.read_text()), "registration": "closed"}))
+        os.kill(node["pid"], signal.SIGHUP)
+    wait_until(
+        lambda: not any(s.call("GET", "/v1/registration").json()["open"] for s in cluster.sites),
+        "the new settings",
+    )
+    return cluster
+
+
+def nodes_of(cluster: Cluster) -> Any:
+    """The process and the settings file of each node."""
+    return json.loads((cluster.data.parent / "cluster.json").read_text())["nodes"]
+
+
+def test_a_club_on_phones(closed: Service, tabs: Tabs) -> None:
     """Invitation, sign-up, guest, forgotten password, a block, and people who leave."""
-    monkeypatch.setenv("MAGPIE_REGISTRATION", "closed")
-    service = kind(own_folder)
-    keep(service)
     tabs.expected += ["status of 40", "status of 503", "WebSocket connection"]
-    first, second, _ = service.sites
-    link = Caller(first, service.operator_token).change("POST", "/admin/first-account")["url"]
+    first, second, _ = closed.sites
+    link = Caller(first, closed.operator_token).change("POST", "/admin/first-account")["url"]
     olga = sign_up(tabs, link, "olga", "Olga Brandt")
 
     go_to(olga, "Server", "Invitations", "Invite people")
@@ -43,8 +57,8 @@ def test_a_club_on_phones(
     expect(gus.locator("#auth-switch")).to_be_hidden()
 
     a_guest_visits(olga, gus)
-    if kind is Cluster:
-        kill_the_third(service)
+    if isinstance(closed, Cluster):
+        kill_the_third(closed)
     a_password_is_forgotten(olga, ben)
     somebody_blocks(ben, eve)
     people_leave(olga, ben, eve, gus)
@@ -59,10 +73,9 @@ def sign_up(tabs: Tabs, link: str, name: str, shown: str) -> Page:
     return page
 
 
-def kill_the_third(cluster: Service) -> None:
+def kill_the_third(cluster: Cluster) -> None:
     """No page came from this node, but it may lead shards and hold sockets."""
-    nodes = json.loads((cluster.data.parent / "cluster.json").read_text())["nodes"]
-    os.kill(nodes[2]["pid"], signal.SIGKILL)
+    os.kill(nodes_of(cluster)[2]["pid"], signal.SIGKILL)
     wait_until(
         lambda: all(s.call("GET", "/readyz?writes=1").status == 200 for s in cluster.sites[:2]),
         "leaders among the two others",
