@@ -166,6 +166,20 @@ def test_a_name_stays_while_it_is_read_again(site: Site, tabs: Tabs) -> None:
     expect(row(page, "Garden")).to_contain_text(f"added {ben.name}")
 
 
+def test_who_answers_is_shown_online(site: Site, tabs: Tabs) -> None:
+    """Their presence is hidden until their first message, and then needs no reload."""
+    ada, ben = Member(site), Member(site)
+    room = ada.direct(ben)
+    ada.say(room, "Hello?")
+    with ben.connect() as live:
+        page = tabs.sign_in(ada)
+        row(page, "Hello?").click()
+        expect(page.locator(".msg")).to_be_visible()
+        expect(page.locator("#open-state")).to_have_text("offline")
+        live.write(room, "Hello!")
+        expect(page.locator("#open-state")).to_have_text("online")
+
+
 def test_left_groups_can_be_read(site: Site, tabs: Tabs) -> None:
     """They are listed on request, at the end, and nothing can be written there."""
     ada, ben = Person(site), Person(site)

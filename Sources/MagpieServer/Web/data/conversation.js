@@ -11,7 +11,7 @@ export class Conversation {
       entries: [], moreBefore: false, isLoaded: false, isPulling: false, isPullingOlder: false, isPullingNewer: false,
       context: null, // {entries, moreBefore}: older entries that are shown instead, with a hole up to `entries`
       pending: [], isFlushing: false, typing: new Map(), left: false, open: false, adminsOnly: false,
-      mine: {}, draft: new Draft(saveDraft),
+      mine: {}, draft: new Draft(saveDraft), writers: new Set(),
     });
   }
 

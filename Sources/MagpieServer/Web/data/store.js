@@ -206,6 +206,7 @@ export class Store extends EventTarget {
     // The server's clock was set back: what other conversations say of their times is wrong.
     if (isNew && this.sorted()[0]?.lastAtMs > entry.atMs + CLOCK_SLACK_MS) this.loadAllSoon();
     conversation.stopsTyping(entry.from);
+    if (isNew && entry.message) this.noteWriter(conversation, entry.from);
     this.settle(conversation, entry.cid);
     if (conversation.isLoaded) {
       if (entry.seq === conversation.have + 1) this.append(conversation, entry);
@@ -221,6 +222,13 @@ export class Store extends EventTarget {
     if (!this.users.has(entry.from)) this.learnUsers([conversation]).then(() => this.changed(), () => {});
     this.changed();
     return { conversation, entry, isNew };
+  }
+
+  // Somebody's first message may make their presence visible, which only a new watch brings.
+  noteWriter({ writers }, user) {
+    if (writers.has(user) || this.stateOf(user) !== "OFFLINE") return;
+    writers.add(user);
+    this.socket.tell({ watch: { users: [user] } });
   }
 
   // A send moves our own marks on the server too, but only if they stood at the head there; a mark of a
