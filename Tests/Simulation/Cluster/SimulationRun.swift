@@ -188,7 +188,8 @@ package final class SimulationRun {
     }
 
     private func finishEpisodes() {
-        pass(ms: 180_000) { episodes.script.currentStep == nil }
+        // A clock that was ahead can put off chores by ten minutes.
+        pass(ms: 780_000) { episodes.script.currentStep == nil }
         if let step = episodes.script.currentStep { _ = fail("this never succeeds: \(step)") }
     }
 

@@ -53,12 +53,6 @@ extension Episode {
 
     // MARK: A deletion without an answer
 
-    /// Chores are due by the wall clock, so a jump can put them off for years.
-    var mayInterruptDeletion: Bool {
-        let faults = world.options.faults
-        return restriction.isDeletion && faults.contains(.kill) && !faults.contains(.clockJump)
-    }
-
     /// Nobody asks again once the account is gone: the leader must do the rest by itself.
     func planInterruptedDeletion() {
         step("delete, and kill the node") { [self] member, done in

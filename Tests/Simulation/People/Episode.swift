@@ -56,7 +56,7 @@ final class Episode: @unchecked Sendable {
     /// Adds the whole episode to the script.
     func plan() {
         planMeeting()
-        if mayInterruptDeletion, world.isDrawn(2) {
+        if restriction.isDeletion, world.options.faults.contains(.kill), world.isDrawn(2) {
             planInterruptedDeletion()
         } else {
             step("restrict") { [self] in restrict(on: $0, done: $1) }
