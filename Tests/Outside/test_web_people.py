@@ -183,6 +183,7 @@ def test_the_server_page(serve: Serve, tabs: Tabs) -> None:
     olga = new_operator(serve())
     olga.change("PATCH", f"/v1/conversations/{olga.group(title='Lobby')}", {"open": True})
     page = tabs.sign_in(olga)
+    wait_until(lambda: olga.get("/admin/server")["usedBytes"] != "0", "a reading of the disk", 120)
     go_to(page, "Server")
     status = olga.get("/admin/server")
     for text in (status["version"], "B used", *(words[1:] for words in status["warnings"])):

@@ -37,7 +37,7 @@ async function status(api) {
   return [
     ...warnings.map((warning) => el("p", { class: "notice" }, sentence(warning))),
     rows(
-      fact("box", "Storage", `${sizeOf(usedBytes)} used, ${sizeOf(freeBytes)} free`),
+      fact("box", "Storage", Number(usedBytes) ? `${sizeOf(usedBytes)} used, ${sizeOf(freeBytes)} free` : "Not measured yet"),
       fact("clock", "Last backup", lastBackupMs ? momentOf(lastBackupMs) : "None"),
       nodes > 1 && fact("server", "Nodes", `${nodesReady} of ${nodes} ready`),
       fact("check", "Version", version)),
