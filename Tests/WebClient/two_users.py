@@ -156,7 +156,7 @@ class Person:
         self.sees("#open-title", other.shown)
 
     def open(self, title):
-        self.sees("#list li", title).click()
+        self.sees("#list .name", title).click()
         self.sees("#open-title", title)
 
     def write(self, text):
