@@ -64,6 +64,7 @@ final class DiskWatch: @unchecked Sendable {
         self.search = search
         self.notice = notice
         ballast = try Ballast(files, directory, size: policy.ballastBytes)
+        if let first = try? reading() { latest.withLock { $0 = first } }
     }
 
     /// Gives the ballast up before a start that would find too little room for its own files.
