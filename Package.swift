@@ -276,7 +276,7 @@ let package = Package(
             copies: ["Golden"]),
         tests("Presence", ["Bytes", "ChatModel"]),
         tests("FanOut", ["Bytes", "ChatModel"]),
-        tests("WireProtocol", ["Bytes", "ChatModel"]),
+        tests("WireProtocol", ["Bytes", "ChatModel", protobuf]),
         tests("WebSocketCodec", ["Bytes", nioCore]),
         tests(
             "ShardStore",
