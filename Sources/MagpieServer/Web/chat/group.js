@@ -1,6 +1,6 @@
 // The details of a group: its members, the ways in, and the owners' switches.
 import { actionList, personHead, row, rows, switchRow, tag } from "../parts/controls.js";
-import { ask, warn } from "../parts/dialog.js";
+import { ask, toast, warn } from "../parts/dialog.js";
 import { el } from "../parts/dom.js";
 import { Listing } from "../parts/listing.js";
 import { Picker } from "../people/finder.js";
@@ -52,6 +52,19 @@ function memberRow(store, c, { user: id, role }) {
     (isOwner || (c.isAdmin && isPlain)) && { icon: "leave", label: "Remove from the group", isBad: true, run: remove },
   ]);
   return row(personHead(user, id !== store.me.id && show, store.stateOf(id)), tag(ROLES[role]));
+}
+
+// Whoever left an open group could join it again. Of a large group only the first members are known,
+// so this also holds for its later ones, whom the same call removes.
+export function mayBar(store, c, user) {
+  return c.open && c.isAdmin && user.id !== store.me.id && !user.deleted && !c.members.some((member) => member.user === user.id);
+}
+
+export function bar(store, c, user) {
+  warn(`Bar ${user.displayName} from the group?`, ["They are out, and can return only when an admin adds them. Their messages stay."], async () => {
+    await store.api.removeMember(c.id, user.id);
+    return () => toast(`${user.displayName} is barred`);
+  }, "Bar");
 }
 
 function showMembers(store, c) {

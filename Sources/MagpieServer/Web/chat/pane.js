@@ -6,6 +6,7 @@ import { dayOf, lastSeen } from "../parts/times.js";
 import { report } from "../people/person.js";
 import { Composer } from "./composer.js";
 import { Details } from "./details.js";
+import { bar, mayBar } from "./group.js";
 import { beginsRun, messageNode, pendingNode } from "./message.js";
 import { eventText } from "./summary.js";
 
@@ -206,7 +207,7 @@ export class Pane {
       if (entry.message) {
         const isMine = entry.from === store.me.id, isFirst = beginsRun(entry, last), author = store.user(entry.from);
         const state = isMine && !store.isNotes(c) ? this.stateOf(c, entry) : undefined;
-        const look = [entry.message.revision, entry.atMs, state, isFirst, author.displayName, author.avatarUrl, readOnly].join("|");
+        const look = [entry.message.revision, entry.atMs, state, isFirst, author.displayName, author.avatarUrl, readOnly, mayBar(store, c, author)].join("|");
         wanted.push(this.node(`e${entry.seq}`, look, () => messageNode(entry, {
           author, isMine, isFirst, state, isInGroup: c.kind === "GROUP", actions: this.actionsOf(c, entry), renew: () => this.renewMedia(c, entry),
         })));
@@ -234,11 +235,14 @@ export class Pane {
 
   actionsOf(c, entry) {
     const { store, composer } = this, { text, erased } = entry.message, isMine = entry.from === store.me.id;
-    return erased ? [] : [
+    const author = store.user(entry.from);
+    const barring = mayBar(store, c, author) ? [{ icon: "leave", label: "Bar from the group", isBad: true, run: () => bar(store, c, author) }] : [];
+    return erased ? barring : [
       text && { icon: "copy", label: "Copy text", run: () => copy(text) },
       isMine && !store.whyReadOnly(c) && { icon: "edit", label: "Edit", run: () => composer.startEditing(entry) },
       isMine && !c.left && { icon: "bin", label: "Erase", isBad: true, run: () => composer.erase(entry) },
-      !isMine && { icon: "alert", label: "Report", isBad: true, run: () => report(store, store.user(entry.from), entry) },
+      !isMine && { icon: "alert", label: "Report", isBad: true, run: () => report(store, author, entry) },
+      ...barring,
     ].filter(Boolean);
   }
 
