@@ -23,7 +23,8 @@ import { showServer } from "./server/server.js";
 const TYPING_MS = 6000;
 const REFUSED = "The server answers, but the live connection that messages need is refused. Please tell who runs it:"
   + " the server's log names the reason, or a proxy in front of it does not pass WebSockets on.";
-const api = new Api(), welcome = new Welcome(api, start);
+const welcome = new Welcome(new Api(), start);
+let api = new Api(); // one for each session, so that its late calls never carry the token of the next
 let store, socket, list, pane, search, isPaintDue = false;
 
 // ---- the end of a session, and its renewal ----
@@ -45,6 +46,12 @@ function signedOut(message) {
   end(message);
 }
 
+// For an answer that may come long after the socket has closed: somebody else may have signed in since.
+function signedOutLater() {
+  const own = store;
+  return (message) => { if (store === own) signedOut(message); };
+}
+
 // A guest cannot sign in again, whatever ended the session.
 function denied(message) { signedOut(store.me.guest ? "Your time as a guest is over. Ask for a new link to come back." : message); }
 
@@ -54,12 +61,13 @@ function switchAccount() {
 }
 
 function askToSignOut() {
+  const done = signedOutLater();
   ask("Sign out of this device?", [
     store.me.guest && "Guests have no password, so you will need a new link to come back.",
     actionList([{ icon: "person", label: "Use another account in this tab only", run: switchAccount }]),
   ], async () => {
     try { await api.signOut(); } catch (problem) { if (problem.code !== "unauthenticated") throw problem; }
-    signedOut();
+    done();
   }, "Sign out");
 }
 
@@ -81,6 +89,7 @@ setInterval(renew, 3_600_000);
 // ---- a session ----
 
 function start({ token, user, home }) {
+  api = new Api();
   api.token = token;
   store = new Store(api, user);
   store.restoreOutbox();
@@ -90,8 +99,8 @@ function start({ token, user, home }) {
   list = new List(store, open, close);
   pane = new Pane(store, close);
   search = new Search(store, { jump, current: () => pane.current });
-  const mine = socket;
-  const on = (type, take) => socket.addEventListener(type, (event) => { if (socket === mine && api.token) take(event.detail); });
+  const own = api;
+  const on = (type, take) => socket.addEventListener(type, (event) => { if (own.token) take(event.detail); });
   on("ready", ready);
   on("frame", take);
   on("pong", (pong) => store.takePong(pong));
@@ -104,7 +113,7 @@ function start({ token, user, home }) {
   on("denied", denied);
   store.addEventListener("change", repaint);
   store.addEventListener("people", watchPeople);
-  store.addEventListener("entered", ({ detail }) => { closeDialogs(); open(detail); });
+  store.addEventListener("entered", ({ detail }) => { if (own.token) { closeDialogs(); open(detail); } });
   paintMe();
 }
 
@@ -119,7 +128,7 @@ function showOwnMenu() {
   showMenu({ x, y: y + 6 }, [
     isMember && { icon: "add", label: "People", run: () => showPeople(store) },
     isMember && { icon: "people", label: "Open groups", run: () => showGroups(store) },
-    { icon: "person", label: "Settings", run: () => showSettings(store, signedOut) },
+    { icon: "person", label: "Settings", run: () => showSettings(store, signedOutLater()) },
     store.account.operator && { icon: "server", label: "Server", run: () => showServer(store) },
     { icon: "out", label: "Sign out", run: askToSignOut },
   ], el("div", { class: "card-me" }, personHead(store.user(store.me.id))));
@@ -136,6 +145,7 @@ $("list-invite").onclick = () => invite(store);
 $("requests").onclick = () => showPeople(store);
 
 async function ready(frame) {
+  const own = api;
   banner("");
   store.takeReady(frame);
   store.flushAll();
@@ -143,15 +153,16 @@ async function ready(frame) {
   store.loadAccount();
   if (!store.me.guest) store.relations.load().catch(() => {});
   try { await store.loadAll(); } catch (problem) {
-    if (problem.status === 401) denied("Please sign in again.");
+    if (problem.status === 401 && own.token) denied("Please sign in again.");
     return; // lost again: the next ready goes on
   }
+  if (!own.token) return;
   for (const conversation of store.conversations.values()) store.sendMarks(conversation, false);
   sayActivity();
   search.ready();
   if (pane.current) await pane.reopen();
   else await route();
-  await offerInvitation(store, switchAccount);
+  if (own.token) await offerInvitation(store, switchAccount);
 }
 
 // The people of the newest direct conversations, and friends: those whose dots are on the screen.
@@ -219,7 +230,8 @@ function open(conversation, seq) {
 
 // To a message that was found, among its neighbours.
 async function jump({ conversation: id, seq }) {
-  const conversation = await store.known(id);
+  const own = api, conversation = await store.known(id);
+  if (!own.token) return;
   if (conversation.kind) await open(conversation, seq);
   else tell("This conversation cannot be opened", "You can no longer read it, or there is no connection.");
 }

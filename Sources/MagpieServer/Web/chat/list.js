@@ -20,6 +20,7 @@ export class List {
     this.showsLeft = false; // groups that one left, too
     this.rows = new Map(); // id → {node, look}
     $("list").replaceChildren();
+    for (const id of ["requests", "list-empty", "list-invite", "list-archived", "list-left"]) $(id).hidden = true; // of the account before
     $("filter").value = "";
     $("filter").oninput = () => { this.active = null; this.paint(); };
     $("list").onkeydown = (event) => this.key(event);

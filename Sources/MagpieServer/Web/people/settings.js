@@ -15,6 +15,7 @@ const passwordField = (label, autocomplete) => field(label, { type: "password", 
 // `signedOut(message)` ends the session.
 export async function showSettings(store, signedOut) {
   await store.loadAccount();
+  if (!store.api.token) return; // signed out meanwhile
   showPages("Settings", [
     { icon: "person", label: "Profile", make: (again) => profile(store, again) },
     { icon: "lock", label: "Privacy", make: () => privacy(store) },
@@ -104,8 +105,7 @@ function deletion(store, signedOut) {
     const proof = hasPassword(store) && passwordField("Your password", "current-password"), erases = checkbox("Also erase all my messages");
     warn("Delete your account?", ["This cannot be undone.", proof, erases], async () => {
       await store.api.call("DELETE", "v1/me", { password: proof.control?.value, eraseMessages: erases.control.checked });
-      // The socket closes long before many messages are erased: somebody else may have signed in since.
-      if (!store.api.token || store.api.token === store.socket.token) signedOut("Your account was deleted.");
+      signedOut("Your account was deleted.");
     }, "Delete");
   };
   return [

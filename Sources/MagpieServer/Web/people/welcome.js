@@ -67,7 +67,7 @@ export class Welcome {
     // Somebody who had an account is asked next whether they want to join the group.
     if (isNew || !invitation?.conversation) forgetInvitation();
     if (isNew && invitation?.conversation) history.replaceState(null, "", `#${invitation.conversation}`);
-    form.password.value = "";
+    form.password.value = form.displayName.value = "";
     $("welcome").hidden = true;
     this.start(keep(answer, form.stay.checked));
   }

@@ -20,7 +20,8 @@ export function accountsPage(store) {
   return [textButton("Add an account", () => addAccount(store.api, () => listing.load())), listing.node];
 }
 
-function showPassword({ username, password }) {
+function showPassword(api, { username, password }) {
+  if (!api.token) return; // the operator has signed out meanwhile
   ask(`Password for @${username}`, ["Pass it on now: it is shown only once. They can change it in their settings.", handout("Password", password)]);
 }
 
@@ -31,7 +32,7 @@ function addAccount(api, added) {
   ask("Add an account", [shown, name], async () => {
     const made = await api.call("POST", withQuery("admin/users", { name: name.control.value, displayName: shown.control.value.trim() }));
     added();
-    return () => showPassword(made);
+    return () => showPassword(api, made);
   }, "Add");
 }
 
@@ -41,7 +42,7 @@ export async function showAccount({ api, me }, id, changed) {
   const erases = checkbox("Also erase all their messages"), name = user.displayName;
   const done = (now) => { changed(now); return () => toast("Done"); };
   const post = (verb) => () => api.call("POST", `${path}/${verb}`).then(done);
-  const reset = async () => { const made = await api.call("POST", `${path}/reset-password`); return () => showPassword(made); };
+  const reset = async () => { const made = await api.call("POST", `${path}/reset-password`); return () => showPassword(api, made); };
   const remove = () => api.call("DELETE", withQuery(path, { eraseMessages: erases.control.checked })).then(done);
   const action = (how, icon, label, question, body, submit) => ({ icon, label, isBad: how === warn, run: () => how(question, body, submit, label) });
   const actions = [
