@@ -5,7 +5,7 @@ const WRITING_MS = 15_000; // for this long after a key, no other device replace
 
 export class Draft {
   constructor(send) {
-    Object.assign(this, { send, text: "", stored: "", isUnsaved: false, isSaving: false, typedAt: -Infinity });
+    Object.assign(this, { send, text: "", stored: "", isUnsaved: false, isSaving: false, isInDoubt: false, typedAt: -Infinity });
   }
 
   type(text) {
@@ -33,10 +33,12 @@ export class Draft {
     try {
       while (this.isUnsaved) {
         this.isUnsaved = false;
-        if (this.text !== this.stored) await this.send(this.text);
+        if (this.text !== this.stored || this.isInDoubt) await this.send(this.text);
+        this.isInDoubt = false;
       }
     } catch {
       this.isUnsaved = true; // the next key or connection tries again
+      this.isInDoubt = true; // perhaps only the answer was lost
     } finally { this.isSaving = false; }
   }
 }
