@@ -94,13 +94,13 @@ export class Composer {
   }
 
   async saveEdit(text) {
-    const { seq, message } = this.editing, conversation = this.current.id;
+    const { editing } = this, { seq, message } = editing, conversation = this.current.id;
     if (text !== message.text) {
       try {
         await this.change("edit", { conversation, target: String(seq), text });
       } catch (error) { return tell("The change was not kept", error.message); }
     }
-    this.stopEditing();
+    if (this.editing === editing) this.stopEditing();
   }
 
   erase(entry) {
