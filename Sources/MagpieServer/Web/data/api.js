@@ -98,7 +98,7 @@ export class Api {
   }
 
   // Who may make an account. Servers that do not know the question let everybody.
-  registration() { return this.get("v1/registration").catch(() => ({ open: true })); }
+  registration(known = { open: true }) { return this.get("v1/registration").catch(() => known); }
 
   // Whether the server can be reached and serves, apart from sockets.
   async isReady() {

@@ -65,7 +65,9 @@ export class Store extends EventTarget {
 
   // No frame tells of new rights, so they are read again where they count. Offline, the known ones stay.
   async loadAccount() {
-    [this.account, this.registration] = await Promise.all([this.api.get("v1/me/account").catch(() => this.account), this.api.registration()]);
+    [this.account, this.registration] = await Promise.all([
+      this.api.get("v1/me/account").catch(() => this.account), this.api.registration(this.registration),
+    ]);
     this.changed();
   }
 
