@@ -62,7 +62,7 @@ struct HTTPRoutesTests {
             expect(401, "unauthenticated", try await get("/v1/me", "bad"))
             expect(404, "not_found", try await get("/v1/none", "good-a"))
             expect(404, "not_found", try await get("/nothing"))
-            expect(404, "not_found", try await get("/v1/friends"))
+            expect(401, "unauthenticated", try await get("/v1/friends"))
             expect(404, "not_found", try await get("/v1/conversations/nope", "good-a"))
             let delete = try await gateway.request("DELETE", "/v1/conversations", token: "good-a")
             expect(405, "method_not_allowed", delete)
