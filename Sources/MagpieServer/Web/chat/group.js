@@ -76,10 +76,17 @@ function showMembers(store, c) {
   ask("Members", [new Listing({ read, row: (member) => memberRow(store, c, member) }).node]);
 }
 
+async function isMember(store, c, id) {
+  const part = await store.api.part(`v1/conversations/${c.id}/members`, "members", { cursor: id, limit: 1 });
+  return part.items[0]?.user === id;
+}
+
 function addPeople(store, c) {
   const members = c.members.map((member) => member.user), picker = new Picker(store, members);
   ask("Add people", [picker.node], async () => {
     for (const id of await picker.ids()) {
+      // The page knows only the first members, and adding an admin again would demote them.
+      if (await isMember(store, c, id)) continue;
       await store.api.putMember(c.id, id).catch((problem) => { throw new Error(`${store.name(id)} was not added. ${problem.message}`); });
     }
   }, "Add");
