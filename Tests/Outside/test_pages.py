@@ -80,12 +80,12 @@ def test_an_invitation_opens_the_form(site: Site, page: Page) -> None:
     """The code leaves the address bar, survives a reload, and goes with the new account."""
     answer(page, "/v1/registration", 200, {"open": False})
     answer(page, "/v1/invites/k7fq-2m9x", 200, {"code": "k7fq-2m9x"})
-    page.goto(f"{site.url}/#invite=k7fq-2m9x")
+    page.goto(f"{site.url}/#invite=k7fq-2m9x).")
     expect(page.locator("[name=displayName]")).to_be_visible()
     assert page.url == f"{site.url}/"
     page.reload()
     expect(page.locator("[name=displayName]")).to_be_visible()
-    account = sign_up(page, new_name(site)).post_data_json
+    account = sign_up(page, f"@{new_name(site).title()} ").post_data_json
     assert account and account["invite"] == "k7fq-2m9x"
     expect(page.locator("#me")).to_be_visible()
 

@@ -7,7 +7,8 @@ const DEAD = "This invitation no longer works: it has expired, was used up or wa
 
 // The code leaves the address bar, and stays in this tab until it is used.
 export function takeInvitation() {
-  const code = new URLSearchParams(location.hash.slice(1)).get("invite");
+  // A link that was copied from a sentence may end in a full stop or a bracket.
+  const code = new URLSearchParams(location.hash.slice(1)).get("invite")?.match(/[\w-]+/)?.[0];
   if (!code) return false;
   sessionStorage.setItem(KEY, code);
   history.replaceState(null, "", location.pathname);

@@ -40,6 +40,7 @@ export class Welcome {
     for (const name of SIGN_UP.fields) form[name].disabled = form[name].parentNode.hidden = !way.fields.includes(name);
     form.displayName.required = way === GUEST;
     form.password.autocomplete = way === SIGN_UP ? "new-password" : "current-password";
+    form.username.placeholder = way === SIGN_UP ? "For signing in, as in anna.berg" : "";
     form.password.placeholder = way === SIGN_UP ? "At least 8 characters" : "";
     this.paint();
     if (hasKeyboard) form[way.fields[0]].focus();
@@ -60,6 +61,7 @@ export class Welcome {
   async submit() {
     const { form, way, invitation } = this, isNew = way !== SIGN_IN;
     const body = Object.fromEntries(way.fields.map((name) => [name, name === "password" ? form[name].value : form[name].value.trim()]));
+    body.username = body.username?.replace("@", "");
     const answer = await this.api.call("POST", way.path, { ...body, device: deviceName(), ...(isNew && { invite: invitation?.code }) }).catch((problem) => {
       const words = { unauthenticated: "User name and password do not match.", conflict: way === SIGN_UP && `The name “${body.username}” is taken.` };
       throw new Error(words[problem.code] || problem.message);

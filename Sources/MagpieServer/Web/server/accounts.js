@@ -26,11 +26,11 @@ function showPassword(api, { username, password }) {
 }
 
 function addAccount(api, added) {
-  const { pattern, title, minLength, maxLength } = $("auth").username;
+  const { pattern, title } = $("auth").username;
   const shown = field("Name", { maxLength: 60 });
-  const name = field("User name", { required: true, pattern, title, minLength, maxLength, autocapitalize: "none", spellcheck: false });
+  const name = field("User name", { required: true, pattern, title, autocapitalize: "none", spellcheck: false });
   ask("Add an account", [shown, name], async () => {
-    const made = await api.call("POST", withQuery("admin/users", { name: name.control.value, displayName: shown.control.value.trim() }));
+    const made = await api.call("POST", withQuery("admin/users", { name: name.control.value.replace("@", ""), displayName: shown.control.value.trim() }));
     added();
     return () => showPassword(api, made);
   }, "Add");
