@@ -38,7 +38,8 @@ function addAccount(api, added) {
 
 // `changed` gets the account after a change, or null when it was deleted.
 export async function showAccount({ api, me }, id, changed) {
-  const path = `admin/users/${id}`, account = await api.get(path), { user, disabled, operator, provider, guestUntilMs, devices = 0 } = account;
+  const account = await api.get(`admin/users/${id}`), { user, disabled, operator, provider, guestUntilMs, devices = 0 } = account;
+  const path = `admin/users/${user.username || id}`; // the audit log repeats it
   const erases = checkbox("Also erase all their messages"), name = user.displayName;
   const done = (now) => { changed(now); return () => toast("Done"); };
   const post = (verb) => () => api.call("POST", `${path}/${verb}`).then(done);
