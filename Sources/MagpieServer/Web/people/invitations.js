@@ -39,7 +39,7 @@ export function invitationsPage(store, path = OWN) {
   const makerOf = ({ by }) => (by && by.id !== store.me.id ? `, by ${by.displayName}` : "");
   const listing = new Listing({
     empty: "No invitation is open.", read: (fields) => store.api.part(path, "invites", fields),
-    row: (one) => row(head(tile("link"), titleOf(one), termsOf(one) + makerOf(one), () => showLink(one)), textButton("Revoke", () => revoke(one))),
+    row: (one) => row(head(tile("link"), titleOf(one), `${termsOf(one)}${makerOf(one)}. Link ends in ${one.code.slice(-4)}`, () => showLink(one)), textButton("Revoke", () => revoke(one))),
   });
   return [
     "Links for a group and for its guests are made in the details of that group.",
