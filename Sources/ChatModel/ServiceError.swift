@@ -61,7 +61,7 @@ package struct ServiceError: Error, Equatable, Sendable {
         .unavailable, "not every node runs this release yet: start or upgrade the others first")
     /// For a block and for a setting alike.
     package static let unwelcome = ServiceError(
-        .permissionDenied, "this person does not accept that from you")
+        .permissionDenied, "this person does not accept messages or requests from you")
     /// For whatever a disabled or deleted account asks.
     package static let accountClosed = ServiceError(
         .permissionDenied, "this account is closed: ask the operator of this server")

@@ -90,7 +90,7 @@ struct ServerOverview {
     }
 
     private var backupWarning: String? {
-        let remedy = "Back up the data directory, then touch the file last-backup in it."
+        let remedy = "Back up the data directory, then run 'touch last-backup' in it."
         guard let lastBackupMs else { return "No backup is recorded. \(remedy)" }
         let days = (Int64(nowMs / 1_000) - Int64(lastBackupMs / 1_000)) / Self.daySeconds
         return days > Self.backupDaysMax ? "The last backup is \(days) days old. \(remedy)" : nil

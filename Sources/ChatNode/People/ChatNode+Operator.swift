@@ -84,7 +84,7 @@ extension ChatNode {
         var closed: [ConversationID] = []
         for case .setDefaultGroup(let group, true) in changes {
             guard try queries.group(group, asker: nil) != nil else {
-                throw ServiceError(.notFound, "addGroup: no such open group")
+                throw ServiceError(.notFound, "addGroup: no such open group; its owner can open it")
             }
             // They are not shown, and must not use up the room.
             closed = try queries.defaultGroups().filter { try queries.group($0, asker: nil) == nil }

@@ -26,7 +26,7 @@ struct ShownSize: Decodable, CustomStringConvertible {
     let description: String
 
     init(from decoder: any Decoder) throws {
-        description = "\(try UInt64(decimalIn: decoder) >> 20) MB"
+        description = "\(try UInt64(decimalIn: decoder) / 1_000_000) MB"
     }
 }
 
