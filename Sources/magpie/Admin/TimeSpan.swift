@@ -5,7 +5,8 @@ struct TimeSpan {
     private static let units: [(names: [Substring], seconds: UInt64)] = [
         (["s", "sec", "second", "seconds"], 1), (["m", "min", "minute", "minutes"], 60),
         (["h", "hour", "hours"], 3_600), (["d", "day", "days"], 86_400),
-        (["w", "week", "weeks"], 7 * 86_400), (["y", "year", "years"], 365 * 86_400),
+        (["w", "week", "weeks"], 7 * 86_400), (["mo", "month", "months"], 30 * 86_400),
+        (["y", "year", "years"], 365 * 86_400),
     ]
     /// The server would take much more for a time since 1970.
     private static let secondsMax: UInt64 = 30 * 365 * 86_400
