@@ -19,36 +19,36 @@ package struct Limits: Equatable, Sendable {
     /// Most bytes of a title, a display name or a file's name: 255 characters of any writing.
     package var nameBytes = 1_024
     /// Entries of a page.
-    package var pageMax = 200
+    package let pageMax = 200
     /// Entries of a page when none is asked for.
-    package var pageDefault = 50
+    package let pageDefault = 50
     /// Conversations in one `changed`.
     package var changedMax = 200
     /// Entries streamed per conversation on resume.
-    package var resumeTailMax = 200
+    package let resumeTailMax = 200
     /// Conversations in a resume's `have`.
-    package var haveMax = 200
+    package let haveMax = 200
     /// Most members of a group whose members see each other's marks, feeds and presence.
     package var smallGroupMembers = 256
     /// Sends per user in ``sendWindowMs``.
     package var sendsPerWindow = 60
     /// The window of ``sendsPerWindow``.
-    package var sendWindowMs: Milliseconds = 10_000
+    package let sendWindowMs: Milliseconds = 10_000
     /// How often a user may be shown typing in ``sendWindowMs``.
-    package var typingsPerWindow = 20
+    package let typingsPerWindow = 20
     /// Failed sign-ins per user and network and minute.
-    package var failedSignInsPerMinute = 5
+    package let failedSignInsPerMinute = 5
     /// Failed sign-ins per network in ten minutes, whoever is named: schools and offices have one
     /// address for all.
     package var failedSignInsPerNetwork = 200
     /// New accounts per network and hour.
-    package var accountsPerNetwork = 1_000
+    package let accountsPerNetwork = 1_000
     /// Reports per user and hour.
-    package var reportsPerHour = 20
+    package let reportsPerHour = 20
     /// Milliseconds of the node's work that one user may ask for at once.
     package var workMs = 2_000
     /// So long it takes until they may ask for as much again.
-    package var workWindowMs: Milliseconds = 20_000
+    package let workWindowMs: Milliseconds = 20_000
     /// False: `--rate-limits off`.
     package var isRateLimited = true
     /// By how many times these are higher than usual.
@@ -64,13 +64,13 @@ package struct Limits: Equatable, Sendable {
     /// So long a device stays signed in without being used: a token's life.
     package var tokenMs: Milliseconds = 180 * 24 * 3_600_000
     /// A ticket's life.
-    package var ticketMs: Milliseconds = 60_000
+    package let ticketMs: Milliseconds = 60_000
     /// Bytes unsent above which ephemeral frames are dropped.
-    package var ephemeralBacklogBytes = 64 << 10
+    package let ephemeralBacklogBytes = 64 << 10
     /// Bytes unsent above which a conversation's queued entries become one gap.
-    package var collapseBacklogBytes = 256 << 10
+    package let collapseBacklogBytes = 256 << 10
     /// Bytes unsent above which a socket is closed.
-    package var closeBacklogBytes = 1 << 20
+    package let closeBacklogBytes = 1 << 20
     /// No progress for so long closes a socket that has something unsent.
     package var stalledMs: Milliseconds = 15_000
 

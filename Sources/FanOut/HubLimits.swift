@@ -5,11 +5,11 @@ package struct HubLimits: Equatable, Sendable {
     /// Live sockets of one user.
     package var endpointsPerUser = 64
     /// Event loops that deliver; few, and never forgotten.
-    package var loops = 256
+    package let loops = 256
     /// Conversations that one socket watches.
     package var watchedConversations = 64
     /// Users that one socket watches.
-    package var watchedUsers = 512
+    package let watchedUsers = 512
     /// Receivers (socket and event) collected before the hub flushes by itself.
     package var collectedReceivers = 65_536
 

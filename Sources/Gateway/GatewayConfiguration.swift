@@ -25,23 +25,23 @@ package struct GatewayConfiguration: Sendable {
     /// that there is no room.
     package var connectionsMax = 50_000
     /// Connections beyond these that are being told so; further ones wait in the kernel's queue.
-    package var refusalsMax = 32
+    package let refusalsMax = 32
     /// Connections that the kernel queues.
     package var backlog = 4_096
     /// Connections taken from that queue in one turn of the event loop.
-    package var acceptsPerTurn: UInt = 256
+    package let acceptsPerTurn: UInt = 256
     /// Bytes of one header field.
-    package var headerFieldBytesMax = 8 << 10
+    package let headerFieldBytesMax = 8 << 10
     /// Bytes of all header fields of a request.
-    package var headerBytesMax = 32 << 10
+    package let headerBytesMax = 32 << 10
     /// Header fields of a request.
-    package var headerFieldsMax = 100
+    package let headerFieldsMax = 100
     /// Bytes of a request body other than media.
     package var bodyBytesMax = 256 << 10
     /// So long a request's body may be slow, see ``BodyPace``.
     package var bodyGrace = TimeAmount.seconds(30)
     /// Bytes of a page of entries; a longer one gets fewer, as on a WebSocket.
-    package var pageBytesMax = 512 << 10
+    package let pageBytesMax = 512 << 10
     /// Until the first request's head is here.
     package var headerTimeout = TimeAmount.seconds(10)
     /// A kept connection without a request.
@@ -56,19 +56,19 @@ package struct GatewayConfiguration: Sendable {
     package var shutdownTimeout = TimeAmount.seconds(10)
 
     /// Bytes that the system takes of a connection before they can go out.
-    package var kernelUnsentBytes = 256 << 10
+    package let kernelUnsentBytes = 256 << 10
     /// Bytes read from a WebSocket at a time: small, since most sockets are idle.
-    package var socketReceiveBytes = 2_048
+    package let socketReceiveBytes = 2_048
     /// Bytes of frames that may wait for their turn before no more are read.
-    package var socketBacklogBytes = 16 << 10
+    package let socketBacklogBytes = 16 << 10
     /// So long at most nothing is read from a socket whose user has asked for too much.
     package var restMsMax: Milliseconds = 1_000
     /// Events that wait for one event loop; more are dropped, and sessions reconcile.
-    package var loopInboxMax = 65_536
+    package let loopInboxMax = 65_536
     /// After a close frame, until the connection is cut.
     package var closeTimeoutMs: Milliseconds = 5_000
     /// The longest that a client is asked to wait after a restart, so that not all come at once.
-    package var restartWaitMs: Milliseconds = 2_000
+    package let restartWaitMs: Milliseconds = 2_000
 
     /// The defaults.
     package init(host: String, port: Int) {

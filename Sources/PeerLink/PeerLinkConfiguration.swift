@@ -20,7 +20,7 @@ package struct PeerLinkConfiguration: Sendable {
     /// From the connection to the end of the handshake, TLS included.
     package var handshakeTimeout = TimeAmount.seconds(3)
     /// The wait before the second attempt to reach a peer; it doubles from attempt to attempt.
-    package var reconnectMin = TimeAmount.milliseconds(50)
+    package let reconnectMin = TimeAmount.milliseconds(50)
     /// The longest wait between attempts.
     package var reconnectMax = TimeAmount.seconds(1)
     /// How often each side says that it lives.
@@ -28,7 +28,7 @@ package struct PeerLinkConfiguration: Sendable {
     /// A channel on which nothing was heard for so long is dead.
     package var silenceMax = TimeAmount.seconds(3)
     /// The same refusal is told again only after so long.
-    package var refusalInterval = TimeAmount.seconds(60)
+    package let refusalInterval = TimeAmount.seconds(60)
     /// Seed of the jitter between attempts; different on each node.
     package var seed: UInt64 = 0
 

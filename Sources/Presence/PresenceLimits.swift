@@ -11,7 +11,7 @@ package struct PresenceLimits: Equatable, Sendable {
     /// Leases of all users, those included that wait for their wheel entry.
     package var leases = 16_000_000
     /// Leases of one user.
-    package var leasesPerUser = 64
+    package let leasesPerUser = 64
     /// Wheel entries looked at in one tick; the rest is carried over to the next.
     package var visitsPerTick = 40_000
 

@@ -8,7 +8,7 @@ package import ChatModel
 /// all receivers share.
 package struct SessionLimits: Equatable, Sendable {
     /// Time for a valid `auth` after the socket opened.
-    package var authMs: Milliseconds = 10_000
+    package let authMs: Milliseconds = 10_000
     /// Requests that wait for the node; above it they are refused.
     package var outstanding = 1_024
     /// Pages and searches among them, whose questions are kept here until their turn.
@@ -26,34 +26,34 @@ package struct SessionLimits: Equatable, Sendable {
     /// Conversations in one `mark` frame, and with coalesced marks.
     package var marks = 256
     /// Coalesced marks proposed at a time.
-    package var marksPerFlush = 64
+    package let marksPerFlush = 64
     /// Marks of one conversation within this time become one command.
-    package var markMs: Milliseconds = 250
+    package let markMs: Milliseconds = 250
     /// How long an answer waits for the entries before it, and a feed's news for its entry.
-    package var reorderMs: Milliseconds = 300
+    package let reorderMs: Milliseconds = 300
     /// Conversations in one `watch`.
     package var watchedConversations = 64
     /// Users in one `watch`.
-    package var watchedUsers = 512
+    package let watchedUsers = 512
     /// Pages and searches being answered at a time; more wait.
     package var readsInFlight = 2
     /// Bytes of one answered page, which is cut and says `more` when it is longer, and of one
     /// answer to a search, which is made of fewer hits then.
-    package var pageBytes = 128 << 10
+    package let pageBytes = 128 << 10
     /// Bytes of one conversation's tail on resume; above it a `gap`.
-    package var tailBytes = 256 << 10
+    package let tailBytes = 256 << 10
     /// Bytes of one `ready` or `changed`.
-    package var changedBytes = 128 << 10
+    package let changedBytes = 128 << 10
     /// Frames that a client may send at once.
-    package var frameBurst = 240
+    package let frameBurst = 240
     /// The time in which that allowance refills: 60 frames a second.
-    package var frameWindowMs: Milliseconds = 4_000
+    package let frameWindowMs: Milliseconds = 4_000
     /// Frames refused, without a pause between, before the socket is closed with 4006.
     package var refusedFrames = 600
     /// How often frames refresh the user's presence.
     package var presenceMs: Milliseconds = 30_000
     /// Wait asked of a client whose socket closes for a passing reason.
-    package var comeBackMs: Milliseconds = 1_000
+    package let comeBackMs: Milliseconds = 1_000
     /// Wait asked of a client whose socket the node could not take in.
     package var crowdedMs: Milliseconds = 10_000
 
