@@ -24,7 +24,6 @@ package final class CertificateKeeper: Sendable {
         /// At least 32 secret bytes, equal on all nodes of a cluster.
         package var accountSeed: [UInt8]
 
-        /// A configuration.
         package init(
             domains: [String], directory: String, email: String? = nil,
             authorityFile: String? = nil, folder: String, accountSeed: [UInt8]

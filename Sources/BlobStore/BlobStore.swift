@@ -13,7 +13,6 @@ package struct BlobStoreOptions: Sendable {
     /// Volumes kept open.
     package var openFilesMax: Int
 
-    /// Sizes of a blob store.
     package init(
         volumeBytes: UInt64 = 256 << 20, sharedBytesMax: Int = 1 << 20,
         blobBytesMax: UInt64 = 4 << 30, openFilesMax: Int = 64

@@ -9,7 +9,6 @@ package struct PictureSize: Equatable, Sendable {
     /// From top to bottom.
     package var height: UInt32
 
-    /// A size.
     package init(width: UInt32, height: UInt32) {
         self.width = width
         self.height = height

@@ -74,6 +74,5 @@ package struct Limits: Equatable, Sendable {
     /// No progress for so long closes a socket that has something unsent.
     package var stalledMs: Milliseconds = 15_000
 
-    /// The defaults.
     package init() {}
 }

@@ -95,7 +95,6 @@ package final class ChatNode: NodePort {
         /// open, ``ChatNode/whatIsAwaited`` says it.
         package var progress: @Sendable (String) -> Void
 
-        /// Hooks.
         package init(
             ready: @escaping @Sendable () -> Void,
             failed: @escaping @Sendable (NodeFailure) -> Void,

@@ -77,7 +77,6 @@ package struct NodeSeams: Sendable {
     /// Other nodes; nil for a node without a cluster.
     package var peers: PeerPort?
 
-    /// The world.
     package init(
         fileSystem: any FileSystem, clock: any Clock, random: any RandomSource,
         scheduler: any Scheduler, peers: PeerPort? = nil

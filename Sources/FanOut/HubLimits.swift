@@ -13,6 +13,5 @@ package struct HubLimits: Equatable, Sendable {
     /// Receivers (socket and event) collected before the hub flushes by itself.
     package var collectedReceivers = 65_536
 
-    /// The defaults.
     package init() {}
 }

@@ -7,7 +7,6 @@ package struct SessionEndpoint: Hashable, Sendable {
     /// The socket's number at that loop, never reused.
     package let slot: UInt64
 
-    /// An endpoint.
     package init(loop: any DeliveryLoop, slot: UInt64) {
         self.loop = loop
         self.slot = slot
@@ -38,7 +37,6 @@ package struct Delivery: Sendable {
     /// Sockets of the loop.
     package let slots: [UInt64]
 
-    /// A delivery.
     package init(event: SharedEvent, slots: [UInt64]) {
         self.event = event
         self.slots = slots

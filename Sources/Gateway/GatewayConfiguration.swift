@@ -70,7 +70,6 @@ package struct GatewayConfiguration: Sendable {
     /// The longest that a client is asked to wait after a restart, so that not all come at once.
     package let restartWaitMs: Milliseconds = 2_000
 
-    /// The defaults.
     package init(host: String, port: Int) {
         self.host = host
         self.port = port

@@ -11,6 +11,5 @@ package struct GatewayPolicy: Equatable, Sendable {
     /// Who may make an account.
     package var registration = Registration.Mode.open
 
-    /// The defaults.
     package init() {}
 }

@@ -14,7 +14,6 @@ package struct ClusterSettings: Codable, Equatable, Sendable {
         /// Where clients reach it.
         package var url: String
 
-        /// A node.
         package init(number: UInt16, peer: String, url: String) {
             self.number = number
             self.peer = peer
@@ -71,7 +70,6 @@ package struct ClusterSettings: Codable, Equatable, Sendable {
     /// Nil: none, which a new cluster may only have on one machine.
     package var tls: Protection?
 
-    /// A cluster.
     package init(
         name: String, number: UInt16, peerListen: String? = nil, nodes: [Node],
         tls: Protection? = nil

@@ -32,7 +32,6 @@ package struct PeerLinkConfiguration: Sendable {
     /// Seed of the jitter between attempts; different on each node.
     package var seed: UInt64 = 0
 
-    /// The defaults.
     package init(listenHost: String, listenPort: Int, tls: PeerTLS? = nil) {
         self.listenHost = listenHost
         self.listenPort = listenPort

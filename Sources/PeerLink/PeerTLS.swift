@@ -11,7 +11,6 @@ package struct PeerTLS: Sendable {
     /// Its private key, not encrypted.
     package var keyFile: String
 
-    /// Three paths.
     package init(caFile: String, certificateFile: String, keyFile: String) {
         self.caFile = caFile
         self.certificateFile = certificateFile

@@ -29,7 +29,6 @@ package struct PresenceMoment: Equatable, Sendable {
     /// Milliseconds since 1970: last seen.
     package var wallMs: Milliseconds
 
-    /// A moment.
     package init(nowMs: Milliseconds, wallMs: Milliseconds) {
         self.nowMs = nowMs
         self.wallMs = wallMs
@@ -41,7 +40,6 @@ package struct LeaseID: Hashable, Sendable {
     /// The number.
     package let rawValue: UInt64
 
-    /// A lease's name.
     package init(rawValue: UInt64) { self.rawValue = rawValue }
 }
 
@@ -52,7 +50,6 @@ package struct LastSeenRow: Equatable, Sendable {
     /// The last activity.
     package var atMs: Milliseconds
 
-    /// A row.
     package init(user: UserID, atMs: Milliseconds) {
         self.user = user
         self.atMs = atMs

@@ -103,7 +103,6 @@ package struct RaftOptions: Sendable {
     /// Reads that wait for the confirmation of their leader.
     package var readsMax = 16_384
 
-    /// The defaults.
     package init() {}
 
     func check() {

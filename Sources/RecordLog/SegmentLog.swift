@@ -10,7 +10,6 @@ package struct SegmentLogOptions: Sendable {
     /// then.
     package var mayBeNew = true
 
-    /// Sizes of a log.
     package init(segmentBytes: Int = 8 << 20, recycledMax: Int = 2) {
         precondition(segmentBytes >= 4096, "a segment has at least a block")
         self.segmentBytes = segmentBytes

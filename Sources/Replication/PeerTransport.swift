@@ -14,7 +14,6 @@ package struct PeerHello: Equatable, Sendable {
     /// The highest level of shards that its program knows, from 1.
     package var level: UInt8
 
-    /// A node's introduction.
     package init(
         node: NodeNumber, incarnation: UInt64, cluster: [UInt8], clusterName: String,
         level: UInt8 = 1

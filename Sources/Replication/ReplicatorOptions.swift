@@ -29,7 +29,6 @@ package struct ReplicatorOptions: Sendable {
     /// Seed of the generators that draw election timeouts.
     package var seed: UInt64 = 0
 
-    /// The defaults.
     package init() {}
 }
 

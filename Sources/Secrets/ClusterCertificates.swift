@@ -5,7 +5,6 @@ package struct CertificatePair: Equatable, Sendable {
     /// `BEGIN PRIVATE KEY` (PKCS #8, not encrypted): for its owner's eyes only.
     package var key: String
 
-    /// A pair.
     package init(certificate: String, key: String) {
         self.certificate = certificate
         self.key = key

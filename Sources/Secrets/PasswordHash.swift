@@ -17,7 +17,6 @@ package enum PasswordHash {
         /// 16 MiB and five passes: OWASP's choice for little memory.
         package static let standard = Cost(logN: 14, r: 8, p: 5)
 
-        /// A cost.
         package init(logN: UInt8, r: UInt8, p: UInt8) {
             self.logN = logN
             self.r = r

@@ -15,7 +15,6 @@ package struct Identity: Equatable, Sendable {
     /// Nil on a socket, where each question needs its own read barrier.
     package var confirmed: ReadScope?
 
-    /// An identity.
     package init(user: UserID, device: DeviceID, expiresAtMs: Milliseconds) {
         self.user = user
         self.device = device
@@ -140,7 +139,6 @@ package struct NodeFacts: Sendable {
     /// Configured public URL, or nil: follow the request's Host.
     package var publicURL: String?
 
-    /// Facts.
     package init(id: String, epoch: UInt64, limits: Limits, publicURL: String?) {
         self.id = id
         self.epoch = epoch
@@ -156,7 +154,6 @@ package struct Ticket: Equatable, Sendable {
     /// When it ends: milliseconds since 1970.
     package var expiresAtMs: Milliseconds
 
-    /// A ticket.
     package init(ticket: String, expiresAtMs: Milliseconds) {
         self.ticket = ticket
         self.expiresAtMs = expiresAtMs
@@ -172,7 +169,6 @@ package struct UploadRequest: Sendable {
     /// `X-Content-SHA256`, when given: 32 bytes.
     package var contentHash: [UInt8]?
 
-    /// A request.
     package init(type: String, size: UInt64?, contentHash: [UInt8]?) {
         self.type = type
         self.size = size
@@ -207,7 +203,6 @@ package struct MediaLink: Equatable, Sendable {
     /// Its end, in milliseconds since 1970.
     package var expiresAtMs: Milliseconds
 
-    /// A link.
     package init(blob: BlobID, place: MediaPlace?, expiresAtMs: Milliseconds) {
         self.blob = blob
         self.place = place

@@ -12,7 +12,6 @@ package struct SessionMoment: Equatable, Sendable {
     /// When the system last took bytes, by the clock of `nowMs`; `nowMs` when nothing is unsent.
     package var progressMs: Milliseconds
 
-    /// A moment.
     package init(
         nowMs: Milliseconds, wallMs: Milliseconds, unsentBytes: Int, progressMs: Milliseconds
     ) {
@@ -28,7 +27,6 @@ package struct QuestionToken: Hashable, Sendable {
     /// The question's number.
     package let rawValue: UInt64
 
-    /// A name.
     package init(rawValue: UInt64) { self.rawValue = rawValue }
 }
 

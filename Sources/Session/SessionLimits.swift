@@ -57,6 +57,5 @@ package struct SessionLimits: Equatable, Sendable {
     /// Wait asked of a client whose socket the node could not take in.
     package var crowdedMs: Milliseconds = 10_000
 
-    /// The defaults.
     package init() {}
 }

@@ -19,7 +19,6 @@ package struct ShardPlacement: Equatable, Sendable {
     /// True when the shard's time says which rows have expired.
     package let isTimed: Bool
 
-    /// A placement.
     package init(
         shard: ShardID, replica: ReplicaID, configuration: Configuration, ranges: [KeyRange] = [],
         isTimed: Bool = true

@@ -9,7 +9,6 @@ package struct LaneDelay: Sendable {
     /// On average so much more.
     package var meanNanoseconds: UInt64
 
-    /// A delay.
     package init(minimumNanoseconds: UInt64, meanNanoseconds: UInt64) {
         self.minimumNanoseconds = minimumNanoseconds
         self.meanNanoseconds = meanNanoseconds

@@ -58,6 +58,7 @@ import Testing
         #expect(findings("/// Says.\n@inline(__always)\npackage func a() {}\n").isEmpty)
         #expect(findings("package import Bytes\nfunc b() {}\n").isEmpty)
         #expect(findings("package extension Int {}\n").isEmpty)
+        #expect(findings("package init(a: Int) {}\n").isEmpty)
     }
 
     @Test("Long files, lines and functions are found")

@@ -183,6 +183,7 @@ enum CodeRules {
         }
     }
 
+    /// Initializers are exempt: most only list the documented properties.
     static func documentation(_ file: SourceFile) -> [Finding] {
         guard file.target != nil else { return [] }
         var findings: [Finding] = []
@@ -211,7 +212,7 @@ enum CodeRules {
     private static func isDeclaration(_ text: String) -> Bool {
         let words = text.split(whereSeparator: { " (<".contains($0) }).map(String.init)
         let keywords: Set<String> = [
-            "func", "init", "subscript", "var", "let", "struct", "class", "enum", "protocol",
+            "func", "subscript", "var", "let", "struct", "class", "enum", "protocol",
             "typealias", "actor", "case", "associatedtype",
         ]
         guard !words.contains("import"), !words.contains("extension") else { return false }

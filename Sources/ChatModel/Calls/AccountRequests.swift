@@ -27,7 +27,6 @@ package struct Registration: Equatable, Sendable {
     /// See ``SignInRequest/network``.
     package var network: String
 
-    /// A request.
     package init(
         username: String, password: String, displayName: String?, deviceName: String,
         invite: String? = nil, network: String = ""
@@ -53,7 +52,6 @@ package struct SignInRequest: Equatable, Sendable {
     /// nothing tells clients apart, as behind a proxy that does not say for whom it asks.
     package var network: String
 
-    /// A request.
     package init(username: String, password: String, deviceName: String, network: String = "") {
         self.username = username
         self.password = password
@@ -79,7 +77,6 @@ package struct ProfileRequest: Equatable, Sendable {
     /// Who may add them to groups.
     package var adders: Circle?
 
-    /// A request.
     package init(
         displayName: String? = nil, avatar: String? = nil, password: String? = nil,
         currentPassword: String? = nil, isLastSeenVisible: Bool? = nil
@@ -105,7 +102,6 @@ package struct ProviderSignIn: Equatable, Sendable {
     /// For the next check.
     package var grant: Grant
 
-    /// With all its parts.
     package init(
         subject: String, username: String, displayName: String, deviceName: String, grant: Grant
     ) {

@@ -5,7 +5,6 @@ package struct ClientFrame: Equatable, Sendable {
     /// What the client says; nil for an empty frame, which only counts as a sign of life.
     package var body: ClientFrameBody?
 
-    /// A frame.
     package init(id: String?, body: ClientFrameBody?) {
         self.id = id
         self.body = body
@@ -43,7 +42,6 @@ package struct Resume: Equatable, Sendable {
     /// Server time up to which it knows others' names and pictures; nil: it has none.
     package var usersMs: Milliseconds?
 
-    /// A position.
     package init(
         epoch: UInt64, feed: FeedPosition, have: [HaveMark], usersMs: Milliseconds? = nil
     ) {
@@ -61,7 +59,6 @@ package struct HaveMark: Equatable, Sendable {
     /// Contiguous up to here.
     package var seq: EntrySequence
 
-    /// A mark.
     package init(conversation: ConversationID, seq: EntrySequence) {
         self.conversation = conversation
         self.seq = seq
@@ -77,7 +74,6 @@ package struct MarkRequest: Equatable, Sendable {
     /// Read up to here; nil keeps.
     package var read: EntrySequence?
 
-    /// A request.
     package init(
         conversation: ConversationID, delivered: EntrySequence?, read: EntrySequence?
     ) {
@@ -122,7 +118,6 @@ package struct Hello: Equatable, Sendable {
     /// What this server takes.
     package var limits: Limits
 
-    /// A greeting.
     package init(
         version: UInt32, node: String, serverTimeMs: Milliseconds, heartbeatSeconds: Int,
         limits: Limits
@@ -146,7 +141,6 @@ package struct Ready: Equatable, Sendable {
     /// What changed; its `position` is the feed to store once complete.
     package var changes: FeedChanges
 
-    /// An answer.
     package init(user: UserID, device: DeviceID, epoch: UInt64, changes: FeedChanges) {
         self.user = user
         self.device = device

@@ -67,7 +67,6 @@ package struct TextSpan: Equatable, Sendable {
     /// How long it is.
     package var length: Int
 
-    /// A stretch.
     package init(start: Int, length: Int) {
         self.start = start
         self.length = length
@@ -83,7 +82,6 @@ package struct SearchHitView: Equatable, Sendable {
     /// Those words in `snippet`, ascending, apart.
     package var highlights: [TextSpan]
 
-    /// A hit.
     package init(entry: Entry, snippet: String, highlights: [TextSpan]) {
         self.entry = entry
         self.snippet = snippet
@@ -108,7 +106,6 @@ package struct SearchView: Equatable, Sendable {
     /// Parts of the query that look like an operator and are none: they were searched for as words.
     package var notUnderstood: [String]
 
-    /// An answer.
     package init(
         hits: [SearchHitView], cursor: String?, atLeast: Int, isPartial: Bool, isIndexing: Bool,
         isSealedNotSearched: Bool, notUnderstood: [String] = []

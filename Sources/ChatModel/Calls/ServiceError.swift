@@ -49,7 +49,6 @@ package struct ServiceError: Error, Equatable, Sendable {
     /// When to try again.
     package let retryAfterMs: Milliseconds?
 
-    /// A refusal.
     package init(_ code: ErrorCode, _ detail: String, retryAfterMs: Milliseconds? = nil) {
         self.code = code
         self.detail = detail

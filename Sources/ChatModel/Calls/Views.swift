@@ -13,7 +13,6 @@ package struct UserView: Equatable, Sendable {
     /// The account is gone, and so is its user name.
     package var isDeleted = false
 
-    /// A view.
     package init(id: UserID, username: String, displayName: String, avatar: String) {
         self.id = id
         self.username = username
@@ -31,7 +30,6 @@ package struct DeviceView: Equatable, Sendable {
     /// When it signed in.
     package var createdAtMs: Milliseconds
 
-    /// A view.
     package init(id: DeviceID, name: String, createdAtMs: Milliseconds) {
         self.id = id
         self.name = name
@@ -48,7 +46,6 @@ package struct MemberView: Equatable, Sendable {
     /// The entry that made them a member.
     package var joinedSeq: EntrySequence
 
-    /// A view.
     package init(user: UserID, role: Role, joinedSeq: EntrySequence) {
         self.user = user
         self.role = role
@@ -65,7 +62,6 @@ package struct MarkView: Equatable, Sendable {
     /// Read up to here.
     package var read: EntrySequence
 
-    /// A view.
     package init(user: UserID, delivered: EntrySequence, read: EntrySequence) {
         self.user = user
         self.delivered = delivered
@@ -98,7 +94,6 @@ package struct ChangedView: Equatable, Sendable {
     /// The asker's own settings, once there are any.
     package var own: OwnSettings?
 
-    /// A view.
     package init(
         conversation: ConversationID, head: EntrySequence, m: MessageNumber, floor: EntrySequence,
         unread: UInt64, delivered: EntrySequence, read: EntrySequence, marks: [MarkView],
@@ -142,7 +137,6 @@ package struct ConversationView: Equatable, Sendable {
     /// The pinned messages that the asker may read, ascending.
     package var pins: [EntrySequence]
 
-    /// A view.
     package init(
         kind: ConversationKind, title: String, memberCount: UInt64, members: [MemberView],
         role: Role, state: ChangedView, lastAtMs: Milliseconds, isHistoryOpen: Bool = false,
@@ -187,7 +181,6 @@ package struct PageView: Equatable, Sendable {
     /// The first seq the asker may read.
     package var floor: EntrySequence
 
-    /// A page.
     package init(
         conversation: ConversationID, entries: [Entry], hasMore: Bool, hasMoreBefore: Bool,
         hasMoreAfter: Bool, floor: EntrySequence
@@ -208,7 +201,6 @@ package struct ListView<Element: Equatable & Sendable>: Equatable, Sendable {
     /// Opaque; nil at the end.
     package var cursor: String?
 
-    /// A part.
     package init(items: [Element], cursor: String?) {
         self.items = items
         self.cursor = cursor
@@ -226,7 +218,6 @@ package struct FeedChanges: Equatable, Sendable {
     /// True when nothing is left above `position`.
     package var isComplete: Bool
 
-    /// Changes.
     package init(changed: [ChangedView], position: FeedPosition, isComplete: Bool) {
         self.changed = changed
         self.position = position
@@ -250,7 +241,6 @@ package struct PresenceView: Equatable, Sendable {
     /// Last activity; nil when unknown, hidden, or online.
     package var lastSeenMs: Milliseconds?
 
-    /// A view.
     package init(user: UserID, state: PresenceState, lastSeenMs: Milliseconds?) {
         self.user = user
         self.state = state
@@ -273,7 +263,6 @@ package struct BlobView: Equatable, Sendable {
     /// What the message that shows it calls it.
     package var name: String?
 
-    /// A view.
     package init(
         blob: BlobID, url: String, size: UInt64, type: String, contentHash: [UInt8],
         name: String? = nil
@@ -298,7 +287,6 @@ package struct SignedIn: Equatable, Sendable {
     /// When it ends.
     package var expiresAtMs: Milliseconds
 
-    /// A session.
     package init(user: UserView, device: DeviceID, token: String, expiresAtMs: Milliseconds) {
         self.user = user
         self.device = device
@@ -318,7 +306,6 @@ package struct NodeView: Equatable, Sendable {
     /// True for the node that answers.
     package var isSelf: Bool
 
-    /// A node.
     package init(id: String, url: String, load: Double, isSelf: Bool) {
         self.id = id
         self.url = url

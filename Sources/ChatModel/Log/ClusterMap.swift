@@ -20,7 +20,6 @@ package struct ClusterMap: Equatable, Sendable {
         /// Its replicas are leaving their groups.
         package var isLeaving: Bool
 
-        /// A node.
         package init(number: UInt16, peerAddress: String, url: String, isLeaving: Bool = false) {
             self.number = number
             self.peerAddress = peerAddress
@@ -39,7 +38,6 @@ package struct ClusterMap: Equatable, Sendable {
     /// The numbers of those who stay, ascending.
     package var staying: [UInt16] { nodes.filter { !$0.isLeaving }.map(\.number) }
 
-    /// A map.
     package init(epoch: UInt64, nodes: [Node]) {
         self.epoch = epoch
         self.nodes = nodes.sorted { $0.number < $1.number }
@@ -86,7 +84,6 @@ package struct ClusterKey: Equatable, Sendable {
     /// 32 bytes of chance.
     package var bytes: [UInt8]
 
-    /// A key.
     package init(number: UInt64, bytes: [UInt8]) {
         self.number = number
         self.bytes = bytes

@@ -82,7 +82,6 @@ package struct Author: Equatable, Hashable, Sendable {
     /// Made once per message; a retry repeats it.
     package var cid: ClientMessageID
 
-    /// An author.
     package init(user: UserID, cid: ClientMessageID) {
         self.user = user
         self.cid = cid
@@ -104,7 +103,6 @@ package struct NewAccount: Equatable, Sendable {
     /// Its name.
     package var deviceName: String
 
-    /// A user to be.
     package init(
         user: UserID, name: String, displayName: String, credential: [UInt8], device: DeviceID,
         deviceName: String
@@ -129,7 +127,6 @@ package struct ProfileChange: Equatable, Sendable {
     /// Whether others may see when this user was last seen.
     package var isLastSeenVisible: Bool?
 
-    /// A change.
     package init(
         displayName: String? = nil, avatar: String? = nil, credential: [UInt8]? = nil,
         isLastSeenVisible: Bool? = nil
@@ -152,7 +149,6 @@ package struct NewGroup: Equatable, Sendable {
     /// Shown to people.
     package var title: String
 
-    /// A group to be.
     package init(conversation: ConversationID, creator: UserID, members: [UserID], title: String) {
         self.conversation = conversation
         self.creator = creator
@@ -177,7 +173,6 @@ package struct FeedTouch: Equatable, Sendable {
     /// user's changes must look at it themselves.
     package var isLarge: Bool
 
-    /// A touch.
     package init(
         conversation: ConversationID, change: UInt64, head: EntrySequence, m: MessageNumber,
         leftSeq: EntrySequence? = nil, isLarge: Bool = false
@@ -214,7 +209,6 @@ package struct BlobRecord: Equatable, Sendable {
     /// Pixels of an image, when known.
     package var height: UInt32?
 
-    /// A record.
     package init(
         blob: BlobID, contentHash: [UInt8], uploader: UserID, type: String, size: UInt64,
         width: UInt32? = nil, height: UInt32? = nil
@@ -256,7 +250,6 @@ package struct Sent: Equatable, Sendable {
     /// True when an earlier try had made it.
     package var isDuplicate: Bool
 
-    /// An answer.
     package init(
         conversation: ConversationID, seq: EntrySequence, m: MessageNumber, atMs: Milliseconds,
         cid: ClientMessageID, isDuplicate: Bool

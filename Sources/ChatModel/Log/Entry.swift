@@ -150,7 +150,6 @@ package struct Reaction: Equatable, Sendable {
     /// The reader is one of them; known in pages only.
     package var isMine: Bool
 
-    /// A reaction.
     package init(emoji: String, count: UInt64, isMine: Bool = false) {
         self.emoji = emoji
         self.count = count

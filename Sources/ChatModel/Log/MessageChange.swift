@@ -145,7 +145,6 @@ package struct MessageRequest: Equatable, Sendable {
     /// What is to be done.
     package var change: MessageChange
 
-    /// A request.
     package init(_ target: SendTarget, cid: ClientMessageID, _ change: MessageChange) {
         self.target = target
         self.cid = cid

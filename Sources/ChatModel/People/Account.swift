@@ -51,7 +51,6 @@ package struct Account: Equatable, Sendable {
     /// When the shard's leader is to finish what a change means for other partitions.
     package var choreDueMs: Milliseconds?
 
-    /// The defaults.
     package init() {}
 
     /// Whether it is gone for good.
@@ -112,7 +111,6 @@ package struct Grant: Equatable, Sendable {
     /// When to ask next.
     package var dueMs: Milliseconds
 
-    /// A grant.
     package init(token: String, dueMs: Milliseconds) {
         self.token = token
         self.dueMs = dueMs

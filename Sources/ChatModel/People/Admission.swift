@@ -14,7 +14,6 @@ package struct Admission: Equatable, Sendable {
     /// Checked when they join.
     package var ground: Ground
 
-    /// An admission.
     package init(_ conversation: ConversationID, _ ground: Ground) {
         self.conversation = conversation
         self.ground = ground

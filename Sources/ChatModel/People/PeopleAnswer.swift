@@ -29,7 +29,6 @@ package struct AccountView: Equatable, Sendable {
     /// How many are signed in.
     package var devices: Int
 
-    /// With all its parts.
     package init(
         user: UserView, account: Account, isLastSeenVisible: Bool, mayInvite: Bool, devices: Int
     ) {
@@ -50,7 +49,6 @@ package struct InvitationView: Equatable, Sendable {
     /// Of its group, or empty.
     package var title: String
 
-    /// With all its parts.
     package init(invitation: Invitation, maker: UserView?, title: String) {
         self.invitation = invitation
         self.maker = maker
@@ -69,7 +67,6 @@ package struct GroupView: Equatable, Sendable {
     /// The reader is a member.
     package var hasJoined: Bool
 
-    /// With all its parts.
     package init(id: ConversationID, title: String, memberCount: UInt64, hasJoined: Bool) {
         self.id = id
         self.title = title
@@ -91,7 +88,6 @@ package struct ReportView: Equatable, Sendable {
     /// The message, as the reporter sees it now.
     package var entry: Entry?
 
-    /// With all its parts.
     package init(id: ReportID, reporter: UserView, user: UserView, reason: String, entry: Entry?) {
         self.id = id
         self.reporter = reporter

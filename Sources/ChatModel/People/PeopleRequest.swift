@@ -41,7 +41,6 @@ package struct Listing: Equatable, Sendable {
     /// Most items.
     package var limit: Int
 
-    /// With all its parts.
     package init(query: String = "", cursor: String? = nil, limit: Int = 50) {
         self.query = query
         self.cursor = cursor

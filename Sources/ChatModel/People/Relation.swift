@@ -46,7 +46,6 @@ package struct RelationView: Equatable, Sendable {
     /// The reader has blocked them.
     package var isBlocked: Bool
 
-    /// A view.
     package init(user: UserID, state: FriendState?, isBlocked: Bool) {
         self.user = user
         self.state = state

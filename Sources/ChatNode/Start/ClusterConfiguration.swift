@@ -13,7 +13,6 @@ package struct ClusterConfiguration: Equatable, Sendable {
     /// Whoever reaches a peer port can act as a node, and nobody has said that this is meant.
     package var isExposed: Bool
 
-    /// A cluster.
     package init(
         name: String, node: NodeNumber, nodes: [ClusterMap.Node], isExposed: Bool = false
     ) {

@@ -7,7 +7,6 @@ package struct StartFailure: Error, Sendable, CustomStringConvertible {
     /// What is wrong, where, and what to do.
     package let description: String
 
-    /// A failure.
     package init(_ description: String) { self.description = description }
 }
 

@@ -13,7 +13,6 @@ package struct StaticFile: Sendable {
     /// Names the content; stands between quotes in the entity tag.
     package var tag: String
 
-    /// A file.
     package init(bytes: ByteBuffer, gzip: ByteBuffer? = nil, type: String, tag: String) {
         self.bytes = bytes
         self.gzip = gzip

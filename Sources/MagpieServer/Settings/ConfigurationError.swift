@@ -11,7 +11,6 @@ package struct ConfigurationError: Error, Equatable, Sendable {
         self.isUsage = isUsage
     }
 
-    /// One mistake.
     package init(_ mistake: String) { self.init([mistake]) }
 }
 

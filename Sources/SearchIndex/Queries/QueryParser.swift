@@ -30,7 +30,6 @@ package struct QueryCondition: Equatable, Sendable {
     /// There is a blank before the value, so that it may be no operator: "from: Ann".
     package var isLoose = false
 
-    /// An operator.
     package init(_ name: Name, _ value: String, written: String) {
         self.name = name
         self.value = value

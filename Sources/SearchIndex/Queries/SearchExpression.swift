@@ -40,7 +40,6 @@ package struct SearchSpan: Equatable, Sendable {
     /// From which message to which.
     package var seqs: ClosedRange<UInt64>
 
-    /// A stretch.
     package init(conversation: SearchID, seqs: ClosedRange<UInt64>) {
         self.conversation = conversation
         self.seqs = seqs

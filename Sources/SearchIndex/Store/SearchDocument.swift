@@ -81,7 +81,6 @@ package struct SearchDocument: Equatable, Sendable {
     /// What it has.
     package var flags: DocumentFlags
 
-    /// A message.
     package init(key: DocumentKey, time: UInt64, sender: SearchID, flags: DocumentFlags) {
         self.key = key
         self.time = time

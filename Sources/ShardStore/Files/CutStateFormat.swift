@@ -73,7 +73,6 @@ package struct ShardPosition: Equatable, Sendable {
     /// Who is in the group as of that entry.
     package var configuration: Configuration
 
-    /// A position.
     package init(
         shard: GroupID, replica: ReplicaID, index: LogIndex = 0, term: Term = 0, hash: UInt64 = 0,
         configuration: Configuration

@@ -10,7 +10,6 @@ package final class PeerPort: Sendable {
         let hello: PeerHello
         let take: @Sendable (PeerEvent) -> Void
 
-        /// A consumer.
         package init(hello: PeerHello, take: @escaping @Sendable (PeerEvent) -> Void) {
             self.hello = hello
             self.take = take

@@ -25,7 +25,6 @@ package struct TableOptions: Equatable, Sendable {
     /// Whether rows are mostly looked up one by one: row blocks get buckets then.
     package var isPointRead: Bool
 
-    /// Options with their defaults.
     package init(
         keyspace: UInt8, blockBytes: Int = 8 << 10, indexBlockBytes: Int = 4 << 10,
         isCompressed: Bool = false, filterBitsPerKey: Int = 10, filterPrefixLength: Int? = nil,

@@ -22,7 +22,6 @@ package struct SendRequest: Sendable {
         case erase(EntrySequence)
     }
 
-    /// A request.
     package init(
         number: UInt64, client: Int, user: UserID, cid: ClientMessageID,
         conversation: ConversationID, body: Body

@@ -7,7 +7,6 @@ package struct Violation: Sendable, Codable, CustomStringConvertible {
     /// What was seen and what was expected.
     package let text: String
 
-    /// A violation.
     package init(invariant: Invariant, text: String) {
         self.invariant = invariant
         self.text = text

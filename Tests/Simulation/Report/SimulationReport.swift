@@ -11,7 +11,6 @@ package struct SimulationFailure: Sendable, Codable {
     /// The bug that was planted.
     package var plant: Plant?
 
-    /// A failure.
     package init(
         seed: UInt64, options: String, violation: Violation, trace: [String], plant: Plant?
     ) {
