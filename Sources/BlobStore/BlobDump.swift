@@ -3,7 +3,7 @@ package import Platform
 
 /// Volumes as text for people, one line a field.
 package enum BlobDump {
-    /// Lines for the head of the volume and for each of its blobs, then what is damaged and where
+    /// Lines for the head of the volume and for each of its blobs, then what is corrupt and where
     /// the records end.
     package static func lines(_ file: any File, id: UInt64) throws(BlobError) -> [String] {
         let scan = try onDisk { () throws(DiskError) in
@@ -23,10 +23,10 @@ package enum BlobDump {
             lines.append("  length    \(location.length)")
             lines.append("  pages     \(BlobFormat.pages(location.length))")
         }
-        for damage in scan.damage {
-            lines.append("rot at \(damage.offset)")
-            lines.append("  expected  \(damage.expected)")
-            lines.append("  found     \(damage.found)")
+        for corruption in scan.corruption {
+            lines.append("rot at \(corruption.offset)")
+            lines.append("  expected  \(corruption.expected)")
+            lines.append("  found     \(corruption.found)")
         }
         lines.append("end at \(scan.end), proved durable up to \(scan.mark)")
         return lines

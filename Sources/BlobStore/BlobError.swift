@@ -25,7 +25,7 @@ package enum BlobError: DiskErrorCarrier, Equatable, Sendable, CustomStringConve
     case range(UInt64)
     /// The blob is longer than the store takes.
     case tooLong(maximum: UInt64)
-    /// Stored bytes are damaged.
+    /// Stored bytes are corrupt.
     case corrupt(BlobCorruption)
     /// The disk refused.
     case disk(DiskError)
@@ -43,7 +43,7 @@ package enum BlobError: DiskErrorCarrier, Equatable, Sendable, CustomStringConve
         case .missing(let hash): "no blob \(hash)"
         case .range(let length): "the range is not inside a blob of \(length) bytes"
         case .tooLong(let maximum): "the blob is longer than \(maximum) bytes"
-        case .corrupt(let damage): "\(damage)"
+        case .corrupt(let corruption): "\(corruption)"
         case .disk(let error): "\(error)"
         case .dead: "the blob store is dead: an earlier sync failed"
         case .finished: "the upload has ended"

@@ -4,7 +4,7 @@ import Synchronization
 
 extension BlobStore {
     /// Calls `visit` with the bytes of `range`, in order, in pieces of at most 64 KiB, each checked
-    /// before. A piece lives as long as the call. Nothing wrong is ever shown: damage
+    /// before. A piece lives as long as the call. Nothing wrong is ever shown: corruption
     /// throws ``BlobError/corrupt(_:)``, after whole good pieces may have been visited.
     ///
     /// - Parameter range: bytes of the blob; nil: all.
@@ -55,12 +55,12 @@ extension BlobStore {
         let bytes = try onDisk { () throws(DiskError) in
             try file.read(count + BlobFormat.checksumBytes, at: offset)
         }
-        if let (expected, found) = VolumePage.damage(
+        if let (expected, found) = VolumePage.corruption(
             in: bytes, count: count, salt: salt, offset: offset)
         {
             // From now on the blob counts as missing, so that a good copy can be put in its place.
             state.withLock { state in
-                if state.index[hash] == location { state.damaged.insert(hash) }
+                if state.index[hash] == location { state.corrupt.insert(hash) }
             }
             throw .corrupt(
                 BlobCorruption(file: file.path, offset: offset, expected: expected, found: found))

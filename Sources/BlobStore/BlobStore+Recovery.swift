@@ -8,7 +8,7 @@ extension BlobStore {
     ///
     /// Unfinished uploads are removed, torn tails are cut, and what no mark proves to be durable is
     /// checked page by page and written again. What can't be read although it was durable is
-    /// left as it is and told in ``damage``; its blobs are missing.
+    /// left as it is and told in ``corruption``; its blobs are missing.
     ///
     /// - Parameter random: gives each volume its salt.
     package static func open(
@@ -18,7 +18,7 @@ extension BlobStore {
         let files = VolumeFiles(
             fileSystem: fileSystem, directory: directory, openMax: options.openFilesMax)
         var state = State()
-        var damage: [BlobCorruption] = []
+        var corruption: [BlobCorruption] = []
         do throws(DiskError) {
             try fileSystem.makeDirectory(directory)
             for name in try fileSystem.list(directory) {
@@ -27,7 +27,7 @@ extension BlobStore {
                 if isUpload {
                     try fileSystem.unlink("\(directory)/\(name)")
                 } else {
-                    damage += try read(id, files, options, &state)
+                    corruption += try read(id, files, options, &state)
                 }
             }
             try fileSystem.syncDirectory(directory)
@@ -36,10 +36,10 @@ extension BlobStore {
         }
         return BlobStore(
             fileSystem: fileSystem, directory: directory, options: options, random: random,
-            files: files, state: state, damage: damage)
+            files: files, state: state, corruption: corruption)
     }
 
-    /// Takes one volume into the index; what is damaged in it.
+    /// Takes one volume into the index; what is corrupt in it.
     private static func read(
         _ id: UInt64, _ files: VolumeFiles, _ options: BlobStoreOptions, _ state: inout State
     ) throws(DiskError) -> [BlobCorruption] {
@@ -47,20 +47,20 @@ extension BlobStore {
         let scan = try VolumeScanner.scan(file, id: id)
         guard let header = scan.header else {
             if scan.isStillborn { try files.remove(id) }
-            return scan.damage
+            return scan.corruption
         }
-        // Later copies win: they were written because an earlier one was damaged.
+        // Later copies win: they were written because an earlier one was corrupt.
         for blob in scan.blobs { state.note(blob.location, of: blob.hash) }
         state.salts[id] = header.salt
         if header.kind == .shared {
             try settle(file, scan)
-            if scan.damage.isEmpty, scan.end < options.volumeBytes {
+            if scan.corruption.isEmpty, scan.end < options.volumeBytes {
                 state.shared = Volume(
                     id: id, salt: header.salt, file: file, end: scan.end, durableEnd: scan.end,
                     blobEnd: scan.end, markedEnd: scan.mark)
             }
         }
-        return scan.damage
+        return scan.corruption
     }
 
     /// Cuts what lies behind the end, and makes durable what may have been read from memory only.

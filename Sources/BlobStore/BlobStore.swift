@@ -55,7 +55,7 @@ package final class BlobStore: Sendable {
         var salts: [UInt64: UInt64] = [:]
         /// Written, not synced, in the order of their offsets.
         var unsynced: [(hash: BlobHash, location: BlobLocation)] = []
-        var damaged: Set<BlobHash> = []
+        var corrupt: Set<BlobHash> = []
         /// The volume that takes short blobs.
         var shared: Volume?
         var nextID: UInt64 = 1
@@ -76,11 +76,12 @@ package final class BlobStore: Sendable {
     /// Held while something is synced: so no sync can hide the failure of another.
     private let syncing = Mutex(())
     /// What the start could not read, below what was durable.
-    package let damage: [BlobCorruption]
+    package let corruption: [BlobCorruption]
 
     init(
         fileSystem: any FileSystem, directory: String, options: BlobStoreOptions,
-        random: any RandomSource, files: VolumeFiles, state: sending State, damage: [BlobCorruption]
+        random: any RandomSource, files: VolumeFiles, state: sending State,
+        corruption: [BlobCorruption]
     ) {
         self.fileSystem = fileSystem
         self.directory = directory
@@ -88,12 +89,12 @@ package final class BlobStore: Sendable {
         self.random = random
         self.files = files
         self.state = Mutex(state)
-        self.damage = damage
+        self.corruption = corruption
     }
 
     // MARK: Looking
 
-    /// True when the blob is here, durable, and not known to be damaged.
+    /// True when the blob is here, durable, and not known to be corrupt.
     package func contains(_ hash: BlobHash) -> Bool { location(hash) != nil }
 
     /// Bytes of the blob; nil when it is not here.
@@ -104,13 +105,13 @@ package final class BlobStore: Sendable {
 
     /// Where the blob stands; nil when it is not here.
     package func location(_ hash: BlobHash) -> BlobLocation? {
-        state.withLock { $0.damaged.contains(hash) ? nil : $0.index[hash] }
+        state.withLock { $0.corrupt.contains(hash) ? nil : $0.index[hash] }
     }
 
     /// All blobs that are here, sorted by hash.
     package var hashes: [BlobHash] {
         state.withLock { state in
-            state.index.keys.filter { !state.damaged.contains($0) }.sorted()
+            state.index.keys.filter { !state.corrupt.contains($0) }.sorted()
         }
     }
 
@@ -155,7 +156,7 @@ package final class BlobStore: Sendable {
         _ bytes: [UInt8], _ hash: BlobHash, _ state: inout State
     ) throws(BlobError) -> Written {
         if state.isDead { throw .dead }
-        if let known = state.index[hash], !state.damaged.contains(hash) { return .durable(known) }
+        if let known = state.index[hash], !state.corrupt.contains(hash) { return .durable(known) }
         if let pending = state.unsynced.first(where: { $0.hash == hash }) {
             return .unsynced(pending.location)
         }
@@ -265,7 +266,7 @@ package final class BlobStore: Sendable {
             state.shared?.durableEnd = volume.end
             while let first = state.unsynced.first, first.location.offset < volume.end {
                 state.note(first.location, of: first.hash)
-                state.damaged.remove(first.hash)
+                state.corrupt.remove(first.hash)
                 state.unsynced.removeFirst()
             }
         }
@@ -318,7 +319,7 @@ package final class BlobStore: Sendable {
             state.withLock { state in
                 state.note(location, of: hash)
                 state.salts[location.volume] = salt
-                state.damaged.remove(hash)
+                state.corrupt.remove(hash)
             }
         }
         return result

@@ -5,7 +5,7 @@ import Platform
 struct VolumeScan {
     /// Blobs in the order of their offsets.
     var blobs: [(hash: BlobHash, location: BlobLocation)] = []
-    var damage: [BlobCorruption] = []
+    var corruption: [BlobCorruption] = []
     var header: VolumeHeader?
     /// Where the records end.
     var end = BlobFormat.firstRecord
@@ -37,7 +37,7 @@ struct VolumeScanner {
             if size <= BlobFormat.firstRecord {
                 scan.isStillborn = true
             } else {
-                addDamage(0, "a volume header", "other bytes")
+                addCorruption(0, "a volume header", "other bytes")
             }
             return
         }
@@ -51,7 +51,7 @@ struct VolumeScanner {
     private mutating func readSingle(_ header: VolumeHeader) throws(DiskError) {
         let offset = BlobFormat.firstRecord
         guard let record = try record(at: offset, header.salt), record.kind == .blob else {
-            addDamage(offset, "the record of a single blob", "other bytes")
+            addCorruption(offset, "the record of a single blob", "other bytes")
             return
         }
         add(record, offset)
@@ -69,7 +69,7 @@ struct VolumeScanner {
                 continue
             }
             guard let next = try nextRecord(behind: offset, header.salt) else { break }
-            addDamage(offset, "a record", "other bytes up to \(next)")
+            addCorruption(offset, "a record", "other bytes up to \(next)")
             offset = next
         }
         scan.end = offset
@@ -138,7 +138,7 @@ struct VolumeScanner {
             let start = page * UInt64(BlobFormat.pageBytes)
             let count = Int(min(UInt64(BlobFormat.pageBytes), location.length - start))
             let bytes = try file.read(count + BlobFormat.checksumBytes, at: offset)
-            if VolumePage.damage(in: bytes, count: count, salt: salt, offset: offset) != nil {
+            if VolumePage.corruption(in: bytes, count: count, salt: salt, offset: offset) != nil {
                 return false
             }
         }
@@ -150,8 +150,8 @@ struct VolumeScanner {
         scan.blobs.append((record.hash, location))
     }
 
-    private mutating func addDamage(_ offset: UInt64, _ expected: String, _ found: String) {
-        scan.damage.append(
+    private mutating func addCorruption(_ offset: UInt64, _ expected: String, _ found: String) {
+        scan.corruption.append(
             BlobCorruption(file: file.path, offset: offset, expected: expected, found: found))
     }
 }
@@ -159,7 +159,7 @@ struct VolumeScanner {
 /// Pages with their checksums.
 enum VolumePage {
     /// What is wrong with a page of `count` bytes and its checksum behind; nil: nothing.
-    static func damage(
+    static func corruption(
         in bytes: [UInt8], count: Int, salt: UInt64, offset: UInt64
     ) -> (expected: String, found: String)? {
         guard bytes.count == count + BlobFormat.checksumBytes else {

@@ -16,8 +16,8 @@ package struct Identifier<Kind>: Hashable, Comparable, Sendable, CustomStringCon
         self.low = low
     }
 
-    /// The identifier made of the first 16 bytes of a hash or of chance, with version 8 and the
-    /// RFC 9562 variant set.
+    /// The identifier made of the first 16 bytes of a hash or of random bytes, with version 8 and
+    /// the RFC 9562 variant set.
     ///
     /// - Precondition: at least 16 bytes.
     package init(hash: [UInt8]) {

@@ -119,7 +119,7 @@ package final class ChatNode: NodePort {
         let shards = ShardMap(dataShards: configuration.dataShards)
         let hasPeers = configuration.cluster.map { $0.nodes.count > 1 } ?? false
         let fail: @Sendable (NodeFailure) -> Void = { [meters] failure in
-            if hasPeers, failure.isDamage { NodeOpening.markForRebuild(directory, seams) }
+            if hasPeers, failure.isCorrupt { NodeOpening.markForRebuild(directory, seams) }
             let wasStopping = meters.isStopping.exchange(true, ordering: .relaxed)
             if !wasStopping { hooks.failed(failure) }
         }
@@ -281,7 +281,7 @@ package final class ChatNode: NodePort {
     }
 
     /// The members of a cluster scrub one after the other, each in its part of the day: a member
-    /// that finds rot is rebuilt, and two that find some at once would be a lost quorum.
+    /// that finds corruption is rebuilt, and two that find some at once would be a lost quorum.
     private func isScrubHour(_ nowMs: Milliseconds) -> Bool {
         guard let members = configuration.cluster?.nodes.map(\.number).sorted(),
             let place = members.firstIndex(of: cluster.node)
@@ -311,7 +311,8 @@ package final class ChatNode: NodePort {
         }
     }
 
-    /// Writes down how far the media volumes are durable, so that rot is told from a torn tail.
+    /// Writes down how far the media volumes are durable, so that corruption is told from a torn
+    /// tail.
     private func markBlobs() {
         _ = blobLanes.run { [blobs, fail] in
             do throws(BlobError) {

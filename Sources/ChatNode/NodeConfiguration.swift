@@ -18,7 +18,7 @@ package struct NodeConfiguration: Sendable {
     package var diskBudget: UInt64?
     /// Files that it may hold open for storage; see ``openFiles(ofAllowed:)``.
     package var openFilesMax = OpenFileShares.most
-    /// Bytes per second at which tables are read again to find rot; 0: they are not.
+    /// Bytes per second at which tables are read again to find corruption; 0: they are not.
     package var scrubBytesPerSecond = 4 << 20
     /// Cost of one password hash.
     package var passwordCost = PasswordHash.Cost.standard
@@ -70,7 +70,7 @@ package struct NodeSeams: Sendable {
     package var fileSystem: any FileSystem
     /// Time.
     package var clock: any Clock
-    /// Chance.
+    /// Randomness.
     package var random: any RandomSource
     /// Threads.
     package var scheduler: any Scheduler

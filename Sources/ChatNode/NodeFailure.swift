@@ -18,6 +18,6 @@ package enum NodeFailure: Error, Sendable, CustomStringConvertible {
         }
     }
 
-    /// True when tables were found damaged: what they hold must come from elsewhere.
-    var isDamage: Bool { if case .store(let failure) = self { failure.isDamage } else { false } }
+    /// True when tables were found corrupt: what they hold must come from elsewhere.
+    var isCorrupt: Bool { if case .store(let failure) = self { failure.isCorrupt } else { false } }
 }

@@ -115,9 +115,9 @@ extension SearchIndexer {
     /// A shard's index cannot be gone on with; the operator hears it once.
     func fail(_ shard: SearchShard, _ error: any Error) {
         // Rows that cannot be read may be missing in the index.
-        let isDamaged = (error as? SearchError)?.needsRebuild
-        let mustRebuild = isDamaged ?? true
-        if shard.fail(nowNs, mustRebuild: mustRebuild, isDamaged: isDamaged ?? false) {
+        let isCorrupt = (error as? SearchError)?.needsRebuild
+        let mustRebuild = isCorrupt ?? true
+        if shard.fail(nowNs, mustRebuild: mustRebuild, isCorrupt: isCorrupt ?? false) {
             tellTrouble(shard, error, mustRebuild ? "is made anew" : "is opened again")
         }
     }
@@ -130,7 +130,7 @@ extension SearchIndexer {
 
     /// A search met a file of an index that it cannot read. What is reported of an index that was
     /// thrown away meanwhile is no news.
-    func takeDamage(_ error: SearchError) {
+    func takeCorruption(_ error: SearchError) {
         let path: String
         switch error {
         case .corrupt(let file, _, _, _), .otherFormat(let file, _): path = file

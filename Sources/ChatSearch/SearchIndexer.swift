@@ -27,7 +27,7 @@ package final class SearchIndexer: @unchecked Sendable {
         /// What can be searched of these shards, everything applied until now included.
         case look([GroupID], answer: @Sendable ([GroupID: SearchShardView]) -> Void)
         /// A search could not read a segment.
-        case damaged(SearchError)
+        case corrupt(SearchError)
         case merged(GroupID, Result<MergedSegment, SearchError>)
     }
 
@@ -120,7 +120,7 @@ package final class SearchIndexer: @unchecked Sendable {
     }
 
     /// A search could not read a segment: when it is corrupt or lost, its shard is made anew.
-    package func noteDamage(_ error: SearchError) { _ = box.put(.damaged(error)) }
+    package func noteCorruption(_ error: SearchError) { _ = box.put(.corrupt(error)) }
 
     /// Makes everything that was applied durable, as far as the disk lets it, and ends. Called when
     /// the apply lane has ended, and before the tree makes its last cut: so the next start finds an
@@ -159,7 +159,7 @@ package final class SearchIndexer: @unchecked Sendable {
         for input in inputs {
             switch input {
             case .look(let shards, let answer): looks.append((shards, answer))
-            case .damaged(let error): takeDamage(error)
+            case .corrupt(let error): takeCorruption(error)
             case .merged(let shard, let result): takeMerge(shard, result)
             }
         }

@@ -187,10 +187,10 @@ final class SearchShard {
     /// It cannot be gone on with: it is opened again later, and later each time. True the first
     /// time.
     ///
-    /// - Parameter isDamaged: searches would meet what is wrong with the store again and again, so
+    /// - Parameter isCorrupt: searches would meet what is wrong with the store again and again, so
     ///   they do without.
-    func fail(_ nowNs: UInt64, mustRebuild: Bool, isDamaged: Bool) -> Bool {
-        if isDamaged {
+    func fail(_ nowNs: UInt64, mustRebuild: Bool, isCorrupt: Bool) -> Bool {
+        if isCorrupt {
             nextFileID = store?.nextFileID ?? nextFileID
             store = nil
             forgetStages()
@@ -314,7 +314,7 @@ final class SearchShard {
     /// What the store is made of.
     var contents: SearchSnapshot { store?.snapshot ?? .empty }
 
-    /// True when a damaged file is one of the store's, not of one that was thrown away.
+    /// True when a corrupt file is one of the store's, not of one that was thrown away.
     func hasSegment(at path: String) -> Bool { store?.hasSegment(at: path) ?? false }
 }
 

@@ -34,7 +34,7 @@ extension Tree {
     /// Does a slice of the compaction that has right of way; the install lane takes the result.
     private func compactOnce() {
         if isStopping { return compactor.discard() }
-        discardDamaged()
+        discardCorrupt()
         guard let run = nextRun() else { return wakeWaiters() }
         do throws(TableError) {
             if let result = try run.step(bytes: options.sliceBytes) {

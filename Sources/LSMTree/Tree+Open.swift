@@ -18,12 +18,12 @@ extension Tree {
     /// - Parameters:
     ///   - cache: shared with other trees; nil: one of the options' size.
     ///   - onFailure: called once, on a lane of the tree, when background work fails for good.
-    ///   - onDamage: called on a lane of the tree for each table that goes into quarantine.
+    ///   - onCorruption: called on a lane of the tree for each table that goes into quarantine.
     package static func open(
         fileSystem: any FileSystem, directory: String, options: TreeOptions,
         scheduler: any Scheduler, cache: BlockCache? = nil,
         onFailure: @escaping @Sendable (TreeError) -> Void,
-        onDamage: @escaping @Sendable (TreeError) -> Void = { _ in }
+        onCorruption: @escaping @Sendable (TreeError) -> Void = { _ in }
     ) throws(TreeError) -> Tree {
         let installLane = scheduler.lane("tree-install")
         let compactionLane = scheduler.lane("tree-compact")
@@ -39,8 +39,8 @@ extension Tree {
             let tree = Tree(
                 options: options, store: store, manifest: manifest, recovered: recovered,
                 installLane: installLane, compactionLane: compactionLane, onFailure: onFailure,
-                onDamage: onDamage)
-            store.alarm.listen { [weak tree] in tree?.noteDamage($0, $1) }
+                onCorruption: onCorruption)
+            store.alarm.listen { [weak tree] in tree?.noteCorruption($0, $1) }
             tree.wakeCompaction()
             return tree
         } catch {

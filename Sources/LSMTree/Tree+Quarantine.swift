@@ -2,19 +2,19 @@ import Platform
 import SortedTable
 import Synchronization
 
-// Tables in which damage was found.
+// Tables in which corruption was found.
 //
 // Whoever reads a bad block, a reader, a merge or the scrub, puts the whole table into
 // **quarantine**: from then on a read that would have to look into the table fails with the one
 // error that was found first, and every other read goes on. That is stricter than refusing the bad
-// block alone, since damage of one kind (order, separators) makes sound blocks answer wrongly.
+// block alone, since corruption of one kind (order, separators) makes sound blocks answer wrongly.
 //
 // Compaction does not read the table any more; ``CompactionPicker`` works around it. It goes when
 // it can go unread, expired or under a range delete. Nothing of this is on disk: after a restart
-// the next read or round of the scrub finds the damage again.
+// the next read or round of the scrub finds the corruption again.
 extension Tree {
     /// Any thread, also in the middle of a read: no I/O, no waiting.
-    func noteDamage(_ fileID: UInt64, _ error: TableError) {
+    func noteCorruption(_ fileID: UInt64, _ error: TableError) {
         state.withLock { _ = $0.quarantined.insert(fileID) }
         installLane.submit { [weak self] in self?.quarantine(fileID, error) }
     }
@@ -39,7 +39,7 @@ extension Tree {
         }
         guard isListed else { return }
         dropRetiredViews()
-        onDamage(TreeError(error))
+        onCorruption(TreeError(error))
         // A table of level 0 may have to make way.
         wakeCompaction()
     }
@@ -53,22 +53,22 @@ extension Tree {
     }
 
     /// On the compaction lane: gives up merges of tables that went into quarantine meanwhile.
-    func discardDamaged() {
+    func discardCorrupt() {
         if compactor.runs.isEmpty { return }
         let quarantined = state.withLock { $0.quarantined }
         if quarantined.isEmpty { return }
-        let isDamaged = compactor.runs.contains { run in
+        let isCorrupt = compactor.runs.contains { run in
             (run.plan.inputs + run.plan.outputs).contains { quarantined.contains($0.fileID) }
         }
-        if isDamaged { compactor.discard() }
+        if isCorrupt { compactor.discard() }
     }
 
     /// True while a table is in quarantine.
-    package var hasDamage: Bool { state.withLock { !$0.quarantined.isEmpty } }
+    package var hasCorruption: Bool { state.withLock { !$0.quarantined.isEmpty } }
 
     /// True when a read of a key of `lower ..< upper` may need a table that is in quarantine, in
     /// whatever keyspace.
-    package func isDamaged(_ lower: [UInt8], _ upper: [UInt8]?) -> Bool {
+    package func isCorrupt(_ lower: [UInt8], _ upper: [UInt8]?) -> Bool {
         let view = state.withLock { $0.view }
         return view.keyspaces.contains { levels in
             levels.levels.joined().contains {

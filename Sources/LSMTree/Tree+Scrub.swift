@@ -12,7 +12,7 @@ package struct ScrubRound: Equatable, Sendable {
     package var tables = 0
     /// Bytes of theirs.
     package var bytes: UInt64 = 0
-    /// Tables in which the scrub found damage.
+    /// Tables in which the scrub found corruption.
     package var findings = 0
     /// Tables that the disk did not let it read.
     package var unread = 0
@@ -33,7 +33,7 @@ package struct ScrubStatistics: Equatable, Sendable {
 }
 
 // The scrub: every table is read again from the disk, past the cache, and checked as a whole, so
-// that damage is found while other copies of the rows are still sound.
+// that corruption is found while other copies of the rows are still sound.
 //
 // It works on the compaction lane, in slices, and has the lowest priority: it gives way while a
 // flush or a compaction is under way, but for ten seconds at most at a time, since a store that is

@@ -67,7 +67,7 @@ package final class Tree: Sendable {
     let compactor = Compactor()
     let scrubber = Scrubber()
     let onFailure: @Sendable (TreeError) -> Void
-    let onDamage: @Sendable (TreeError) -> Void
+    let onCorruption: @Sendable (TreeError) -> Void
     /// All rows up to here are in the memtables or tables, and visible; those of an ingest as soon
     /// as it is installed.
     let published: Atomic<SequenceNumber>
@@ -80,7 +80,7 @@ package final class Tree: Sendable {
         options: TreeOptions, store: TableStore, manifest: Manifest, recovered: RecoveredTree,
         installLane: any Lane, compactionLane: any Lane,
         onFailure: @escaping @Sendable (TreeError) -> Void,
-        onDamage: @escaping @Sendable (TreeError) -> Void
+        onCorruption: @escaping @Sendable (TreeError) -> Void
     ) {
         context = TreeContext(options: options, gate: store.cache.gate)
         self.store = store
@@ -88,7 +88,7 @@ package final class Tree: Sendable {
         self.installLane = installLane
         self.compactionLane = compactionLane
         self.onFailure = onFailure
-        self.onDamage = onDamage
+        self.onCorruption = onCorruption
         published = Atomic(recovered.lastSequence)
         let memtable = Memtable(
             options.keyspaces, firstSequence: recovered.lastSequence + 1)

@@ -82,7 +82,7 @@ package struct TreeStatistics: Equatable, Sendable {
     }
 }
 
-/// A table in which damage was found.
+/// A table in which corruption was found.
 package struct QuarantinedTable: Equatable, Sendable {
     /// The keyspace's name.
     package var keyspace: String
@@ -91,7 +91,7 @@ package struct QuarantinedTable: Equatable, Sendable {
     /// Bytes of its file.
     package var bytes: UInt64
     /// What was found first: file, offset, expected, found.
-    package var damage: TreeError
+    package var corruption: TreeError
 }
 
 extension Tree {
@@ -130,10 +130,10 @@ extension Tree {
         zip(options.keyspaces, view.keyspaces).flatMap { options, levels in
             levels.levels.enumerated().flatMap { level, tables in
                 tables.compactMap { table in
-                    table.health.damage.map { damage in
+                    table.health.corruption.map { corruption in
                         QuarantinedTable(
                             keyspace: options.name, level: level, bytes: table.metadata.bytes,
-                            damage: TreeError(damage))
+                            corruption: TreeError(corruption))
                     }
                 }
             }

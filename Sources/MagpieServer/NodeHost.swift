@@ -9,7 +9,7 @@ import Session
 import ShardStore
 import Synchronization
 
-/// What the front end needs from the program: time, chance, how the node is, and the operator's
+/// What the front end needs from the program: time, randomness, how the node is, and the operator's
 /// word.
 final class NodeHost: GatewayHost {
     private let node: ChatNode
@@ -112,7 +112,7 @@ final class NodeHost: GatewayHost {
         let storage = node.storageReport()
         return ServerOverview(
             nowMs: wallMilliseconds(), registration: registration, nodes: node.nodeReports(),
-            disk: storage.disk, damagedTables: storage.quarantined.count,
+            disk: storage.disk, corruptTables: storage.quarantined.count,
             lastBackupMs: await ServerOverview.lastBackupMs(in: node.configuration.directory),
             certificate: certificate?.shown.validity, providerWarning: providerWarning())
     }

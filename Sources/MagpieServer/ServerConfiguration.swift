@@ -50,7 +50,7 @@ package struct ServerConfiguration: Sendable, Equatable {
     package var memoryMegabytes: Int
     /// Megabytes of disk that the node may take; nil: as many as the volume has.
     package var diskBudgetMegabytes: Int?
-    /// Megabytes of tables that are read again per second to find rot; 0: none.
+    /// Megabytes of tables that are read again per second to find corruption; 0: none.
     package var scrubMegabytes: Int
     /// From which level on the log has lines.
     package var logLevel: Logger.Level

@@ -31,7 +31,7 @@ enum GreetingError: Error, Equatable, Sendable {
     case notAPeer
     /// A node of another version of this protocol.
     case version(UInt16)
-    /// A node's greeting, but damaged or wrong inside.
+    /// A node's greeting, but corrupt or wrong inside.
     case malformed(DecodeError)
 }
 

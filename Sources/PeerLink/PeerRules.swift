@@ -74,7 +74,7 @@ enum PeerRules {
         text: "these two nodes run releases that don't form a cluster together: "
             + "stop all nodes, then start the new release on every one")
 
-    /// The refusal of a greeting that is damaged or wrong inside.
+    /// The refusal of a greeting that is corrupt or wrong inside.
     static func malformedRefusal(_ error: DecodeError) -> PeerRefusal {
         PeerRefusal(
             code: .malformed,

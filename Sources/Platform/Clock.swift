@@ -9,7 +9,7 @@ package protocol Clock: Sendable {
     func wallMilliseconds() -> WallMilliseconds
 }
 
-/// Chance as a seam: unpredictable bytes in production, a seeded stream in the simulator.
+/// Randomness as a seam: unpredictable bytes in production, a seeded stream in the simulator.
 package protocol RandomSource: Sendable {
     /// `count` fresh bytes; in production fit for keys.
     func bytes(_ count: Int) -> [UInt8]

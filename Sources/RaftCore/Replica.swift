@@ -1,7 +1,7 @@
 import Bytes
 
-/// One replica of one Raft group as a value: input in, effects out. No I/O, no clock, no chance of
-/// its own; a copy is a checkpoint.
+/// One replica of one Raft group as a value: input in, effects out. No I/O, no clock, no randomness
+/// of its own; a copy is a checkpoint.
 ///
 /// **How to drive it.** Feed it inputs (``tick()``, ``receive(_:)``, ``propose(_:kind:)``,
 /// ``stored(_:)``, ``applied(through:)``, ``requestRead()``, …). Then take what it wants done:
@@ -138,7 +138,7 @@ package struct Replica: Sendable {
     }
 
     /// No run of elections that a replica slept through comes near it: a message from further ahead
-    /// is damaged, and would use up the terms there are.
+    /// is corrupt, and would use up the terms there are.
     private static let termStepMax: Term = 1 << 32
 
     /// Takes a message. Those for another replica and those that contradict themselves, or a leader

@@ -61,7 +61,7 @@ package final class LogReader: Sendable {
         }
         if raw.count < total { throw corruption("\(total) bytes", "\(raw.count)") }
         if let (expected, found) = raw.withUnsafeBytes({
-            RecordScanner.damage(in: $0, header, seed: seed)
+            RecordScanner.corruption(in: $0, header, seed: seed)
         }) {
             throw corruption(expected, found)
         }

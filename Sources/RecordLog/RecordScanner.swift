@@ -46,7 +46,7 @@ struct RecordScanner: ~Copyable {
                 expected: "a record of \(total) bytes", found: "\(size - offset) bytes")
         }
         let raw = try bytes(at: offset, count: total)
-        if let (expected, found) = Self.damage(in: raw, header, seed: seed) {
+        if let (expected, found) = Self.corruption(in: raw, header, seed: seed) {
             return .unreadable(expected: expected, found: found)
         }
         let payload = UnsafeRawBufferPointer(
@@ -59,7 +59,7 @@ struct RecordScanner: ~Copyable {
     }
 
     /// What is wrong with the whole record in `raw`, whose header is plausible; nil: nothing.
-    static func damage(
+    static func corruption(
         in raw: UnsafeRawBufferPointer, _ header: RecordHeader, seed: UInt64
     ) -> (expected: String, found: String)? {
         let payloadEnd = RecordFormat.headerBytes + header.length

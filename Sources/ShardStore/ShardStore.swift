@@ -72,13 +72,13 @@ package final class ShardStore: Sendable {
     ///   - isOwn: true for replica ids that this node ever had, see ``StoreFiles``.
     ///   - isCheckpoint: a tree alone is opened, whose log is elsewhere.
     ///   - failed: called when the store has to stop, on one of its lanes.
-    ///   - damaged: called for each table that goes into quarantine.
+    ///   - corrupt: called for each table that goes into quarantine.
     package init(
         fileSystem: any FileSystem, directory: String, clock: any Clock,
         scheduler: any Scheduler, options: ShardStoreOptions, shards: [ShardPlacement],
         cluster: ClusterLinks = .alone, isOwn: (ReplicaID) -> Bool = { _ in false },
         isCheckpoint: Bool = false, failed: @escaping @Sendable (StoreFailure) -> Void,
-        damaged: @escaping @Sendable (TreeError) -> Void = { _ in }
+        corrupt: @escaping @Sendable (TreeError) -> Void = { _ in }
     ) throws(ShardStoreError) {
         let lanes = StoreLanes(scheduler)
         let consensusBox = InputBox<ConsensusLoop.Input>(
@@ -94,7 +94,7 @@ package final class ShardStore: Sendable {
                     consensusBox.putCompletion(.installed(cut))
                     applyBox.putCompletion(.installed(cut.positions))
                 },
-                onTreeFailure: { failed(.tree($0)) }, onTreeDamage: damaged)
+                onTreeFailure: { failed(.tree($0)) }, onTreeCorruption: corrupt)
         } catch {
             lanes.stop()
             throw error

@@ -37,7 +37,7 @@ extension LogError {
 
 extension TreeError {
     /// True when bytes that were durable can't be read.
-    package var isDamage: Bool { if case .corrupt = self { true } else { false } }
+    package var isCorrupt: Bool { if case .corrupt = self { true } else { false } }
     /// True when the disk has no room.
     package var isFull: Bool {
         diskError?.reason == .noSpace

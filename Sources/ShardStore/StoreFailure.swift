@@ -33,11 +33,11 @@ package enum StoreFailure: Error, Sendable, CustomStringConvertible {
         }
     }
 
-    /// True when tables were found damaged: what they hold must come from elsewhere.
-    package var isDamage: Bool {
+    /// True when tables were found corrupt: what they hold must come from elsewhere.
+    package var isCorrupt: Bool {
         switch self {
         case .tree(let error), .apply(_, index: _, let error):
-            (error as? TreeError)?.isDamage ?? false
+            (error as? TreeError)?.isCorrupt ?? false
         case .log, .diverged: false
         }
     }

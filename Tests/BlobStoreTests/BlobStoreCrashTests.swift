@@ -14,7 +14,7 @@ import Testing
     private static func check(
         _ store: BlobStore, finished: [UInt64], among all: [UInt64], _ comment: String
     ) throws {
-        #expect(store.damage.isEmpty, "\(store.damage) \(comment)")
+        #expect(store.corruption.isEmpty, "\(store.corruption) \(comment)")
         let known = Dictionary(uniqueKeysWithValues: all.map { (BlobWorld.hash($0), $0) })
         for hash in store.hashes {
             let number = try #require(known[hash], "\(comment)")
@@ -96,7 +96,8 @@ import Testing
                 for number in numbers {
                     let hash = BlobWorld.hash(number)
                     guard corrupt.contains(hash) else {
-                        #expect(corrupt.damage.contains { $0.file == path }, "\(path) \(offset)")
+                        #expect(
+                            corrupt.corruption.contains { $0.file == path }, "\(path) \(offset)")
                         continue
                     }
                     do {
@@ -150,7 +151,7 @@ import Testing
         disk.flipBit(path, offset: Int(location.offset) + 8, bit: 0)
         let again = try BlobWorld.open(disk, options: Self.options)
         #expect(again.hashes == [BlobWorld.hash(1)])
-        #expect(again.damage.map(\.offset) == [location.offset])
+        #expect(again.corruption.map(\.offset) == [location.offset])
     }
 
     @Test("What a start shows is still there after power goes, even if a sync had failed before")
@@ -169,7 +170,7 @@ import Testing
             #expect(shown.count == 3)
             disk.powerCycle(seed: seed)
             let third = try BlobWorld.open(disk, options: Self.options)
-            #expect(third.hashes == shown && third.damage.isEmpty, "seed \(seed)")
+            #expect(third.hashes == shown && third.corruption.isEmpty, "seed \(seed)")
             for hash in shown { try third.verify(hash) }
         }
     }

@@ -24,7 +24,7 @@ import Testing
             #expect(location.length == UInt64(length))
         }
         for reader in [store, try BlobWorld.open(disk)] {
-            #expect(reader.damage.isEmpty && reader.hashes.count == lengths.count)
+            #expect(reader.corruption.isEmpty && reader.hashes.count == lengths.count)
             var generator = SplitMix64(seed: 8)
             for (index, length) in lengths.enumerated() {
                 let hash = BlobWorld.hash(UInt64(index))
@@ -166,7 +166,7 @@ import Testing
         try BlobWorld.put(store, 3, count: 70)
         try BlobWorld.put(store, 4, count: 400_000)
         let again = try BlobWorld.open(disk)
-        #expect(again.hashes == store.hashes && again.damage.isEmpty && again.hashes.count == 3)
+        #expect(again.hashes == store.hashes && again.corruption.isEmpty && again.hashes.count == 3)
         #expect(try disk.list("/blobs").allSatisfy { $0.hasSuffix(".volume") })
     }
 
@@ -225,7 +225,7 @@ import Testing
             let store = try BlobStore.open(
                 fileSystem: files, directory: directory, options: BlobWorld.options,
                 random: SystemRandom())
-            #expect(store.hashes.count == Int(life) * 4 && store.damage.isEmpty)
+            #expect(store.hashes.count == Int(life) * 4 && store.corruption.isEmpty)
             for number in 0..<4 as Range<UInt64> {
                 try BlobWorld.put(store, life * 4 + number, count: Int(number) * 90_000)
             }

@@ -53,7 +53,7 @@ def usage():
         prog="Tools/chaos", description="Harms a cluster of three real processes under load, and checks that nothing is lost.",
         epilog=f"Faults: {', '.join(KINDS)}.")
     parser.add_argument("--seconds", type=float, default=300, help="how long new faults begin (default 300)")
-    parser.add_argument("--seed", type=int, help="of faults and load (default: chance)")
+    parser.add_argument("--seed", type=int, help="of faults and load (default: random)")
     parser.add_argument("--faults", help="only these, with commas (default: all)")
     parser.add_argument("--rate", type=float, default=120, help="messages a second at most (default 120)")
     parser.add_argument("--calm", type=float, default=2, help="seconds between faults (default 2)")

@@ -73,9 +73,9 @@ import Testing
         let rows = try Harness.rows(stage.tree.snapshot(), Harness.heads, lower: [2])
         #expect(rows == stage.model.sorted(1, lower: [2]))
         let quarantined = try #require(stage.tree.statistics.quarantined.first)
-        #expect(quarantined.damage == bad && quarantined.level == 0)
+        #expect(quarantined.corruption == bad && quarantined.level == 0)
         #expect(quarantined.keyspace == "heads")
-        #expect(stage.tree.isDamaged([1, 3], [1, 4]) && !stage.tree.isDamaged([2], nil))
+        #expect(stage.tree.isCorrupt([1, 3], [1, 4]) && !stage.tree.isCorrupt([2], nil))
         // What is written over it is read without it.
         stage.write(batch(1, rows: 1))
         #expect(try stage.tree.snapshot().get(Harness.heads, key: [1, 0]) != nil)
@@ -182,8 +182,8 @@ import Testing
                 guard case .corrupt(let file, _, _, _) = error else { throw error }
                 #expect(stage.files.contents(file) != nil)
                 stage.scheduler.runUntilIdle()
-                #expect(stage.tree.statistics.quarantined.contains { $0.damage == error })
-                #expect(stage.tree.isDamaged(key, KeyOrder.successor(key)))
+                #expect(stage.tree.statistics.quarantined.contains { $0.corruption == error })
+                #expect(stage.tree.isCorrupt(key, KeyOrder.successor(key)))
                 refused += 1
             }
         }

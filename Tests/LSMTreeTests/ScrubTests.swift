@@ -114,7 +114,7 @@ import Testing
             return
         }
         #expect(file.hasSuffix(path) && damages.all.count == 1 && failures.all == [])
-        #expect(tree.statistics.quarantined.map(\.damage) == damages.all)
+        #expect(tree.statistics.quarantined.map(\.corruption) == damages.all)
     }
 
     @Test("a round over sound tables reads every byte of them and is written down")

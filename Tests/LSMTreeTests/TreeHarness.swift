@@ -82,7 +82,7 @@ enum Harness {
     ) throws(TreeError) -> Tree {
         try Tree.open(
             fileSystem: fileSystem, directory: directory, options: options, scheduler: scheduler,
-            onFailure: { failures.add($0) }, onDamage: { damages.add($0) })
+            onFailure: { failures.add($0) }, onCorruption: { damages.add($0) })
     }
 
     /// A key out of few, so that overwrites, deletes and ranges meet.

@@ -64,7 +64,7 @@ struct DumpToolTests {
         #expect(lines.contains { $0.hasPrefix("corrupt: \(path) at offset ") })
     }
 
-    @Test("finds rot in a manifest, a missing table, a foreign table")
+    @Test("finds corruption in a manifest, a missing table, a foreign table")
     func findsTreeTrouble() throws {
         let manifest = data.files(".manifest")[0]
         data.disk.flipBit(manifest, offset: 30, bit: 1)

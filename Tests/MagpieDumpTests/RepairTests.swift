@@ -97,19 +97,20 @@ struct RepairTests {
         #expect(rows == data.cuts.last)
     }
 
-    @Test("goes on from the last readable record of a rotten manifest", arguments: [false, true])
+    @Test("goes on from the last readable record of a corrupt manifest", arguments: [false, true])
     func repairsRottenManifest(hasLog: Bool) throws {
         var exact = 0
         var fromTables = 0
         for seed in UInt64(50)..<70 {
-            // What merges have replaced, a rotten manifest can't bring back; flushed tables it can.
+            // What merges have replaced, a corrupt manifest can't bring back; flushed tables it
+            // can.
             let merges = seed % 2 == 0
             let data = try RepairFixture(seed: seed, deletes: merges, merges: merges)
             if hasLog { try data.writeLog(1...60, base: 0) }
             let manifest = data.files(".manifest")[0]
             let size = data.disk.contents(manifest)?.count ?? 0
             var generator = SplitMix64(seed: seed)
-            // The last records have no mark behind them: rot there is a torn tail.
+            // The last records have no mark behind them: corruption there is a torn tail.
             let offset = Int(generator.next() % UInt64(size * 2 / 3))
             data.disk.flipBit(manifest, offset: offset, bit: 2)
             #expect(throws: TreeError.self) { try RepairFixture.read(data.disk) }
@@ -159,7 +160,7 @@ struct RepairTests {
         #expect(rows == data.cuts.last && cut == 24)
     }
 
-    @Test("names the rows of a lost or rotten table and keeps the others", arguments: 0..<6)
+    @Test("names the rows of a lost or corrupt table and keeps the others", arguments: 0..<6)
     func namesLostRows(place: Int) throws {
         let data = try RepairFixture(seed: 80, deletes: false)
         let tables = data.files(".sst")

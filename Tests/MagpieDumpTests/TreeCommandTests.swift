@@ -101,10 +101,10 @@ struct TreeCommandTests {
     }
 
     @Test("every line of JSON parses", arguments: [false, true])
-    func printsJSON(isDamaged: Bool) throws {
+    func printsJSON(isCorrupt: Bool) throws {
         let data = try RepairFixture(seed: 13)
         try data.writeLog(31...40, base: 30)
-        if isDamaged { try data.disk.unlink("/data/tree/CURRENT") }
+        if isCorrupt { try data.disk.unlink("/data/tree/CURRENT") }
         let (lines, _) = try data.disk.inspect(json: true) { places, report in
             let tables = TableInspector(places: places, report: report)
             let trees = ManifestInspector(places: places, report: report)
@@ -114,14 +114,14 @@ struct TreeCommandTests {
             try LogInspector(places: places, report: report).gaps("/data")
             try RepairInspector(places: places, report: report).repair(
                 "/data", .init(source: .tables))
-            if isDamaged { return }
+            if isCorrupt { return }
             try trees.summarize("/data", every: 7)
             try trees.space("/data", by: .conversation, top: 3)
             try trees.writePage("/data", to: "/page.html")
             try TreeComparison(places: places, report: report).digest("/data")
             try TreeComparison(places: places, report: report).compare("/data", with: "/data")
         }
-        #expect(lines.count > (isDamaged ? 20 : 50))
+        #expect(lines.count > (isCorrupt ? 20 : 50))
         for line in lines {
             let parsed = try? JSONSerialization.jsonObject(with: Data(line.utf8))
             #expect(parsed is [String: Any], "\(line)")

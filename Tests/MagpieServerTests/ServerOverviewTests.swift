@@ -19,7 +19,7 @@ struct ServerOverviewTests {
         let nowMs = Milliseconds(Self.now * 1_000)
         var overview = ServerOverview(
             nowMs: nowMs, registration: .invite, nodes: nodes,
-            disk: DiskReport(freeBytes: 100, usedBytes: 900), damagedTables: 0, lastBackupMs: nowMs)
+            disk: DiskReport(freeBytes: 100, usedBytes: 900), corruptTables: 0, lastBackupMs: nowMs)
         change(&overview)
         return overview.warnings.map { $0.prefix { $0 != "." && $0 != "," } }
     }
@@ -31,7 +31,7 @@ struct ServerOverviewTests {
             findings { $0.disk.freeBytes = 99 }
                 == ["The server has used more than 90% of its disk space"])
         #expect(findings { $0.disk.room = .short } == ["The disk is nearly full"])
-        #expect(findings { $0.damagedTables = 1 } == ["Stored data is damaged"])
+        #expect(findings { $0.corruptTables = 1 } == ["Stored data is damaged"])
     }
 
     @Test("It names nodes that are away, unless they were removed")

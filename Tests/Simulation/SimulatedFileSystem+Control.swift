@@ -2,7 +2,7 @@ import Bytes
 import Platform
 import Synchronization
 
-// The test's side of the simulated disk: crashes, faults, rot, and looking in.
+// The test's side of the simulated disk: crashes, faults, corruption, and looking in.
 extension SimulatedFileSystem {
     // MARK: Crash and restart
 
@@ -110,7 +110,7 @@ extension SimulatedFileSystem {
         }
     }
 
-    // MARK: Looking in, and rot
+    // MARK: Looking in, and corruption
 
     /// The bytes of a file as a reader sees them; nil when there is none.
     package func contents(_ path: String) -> [UInt8]? {

@@ -94,7 +94,7 @@ struct SimulatedInode {
         unsynced = [:]
     }
 
-    /// Changes a byte on the platter and in memory, as rot does.
+    /// Changes a byte on the platter and in memory, as corruption does.
     mutating func flip(byte offset: Int, mask: UInt8) {
         precondition(offset >= 0 && offset < size, "a flip inside the file")
         var byte = [UInt8](repeating: 0, count: 1)

@@ -71,7 +71,7 @@ struct Places {
         names.flatMap { name -> [String] in
             let path = folder.hasSuffix("/") ? folder + name : folder + "/" + name
             if isWanted(name) { return [path] }
-            // What a node set aside is damaged for certain; name it to look at it.
+            // What a node set aside is corrupt for certain; name it to look at it.
             if name.hasPrefix("damaged-") { return [] }
             return walk(path, self.names(path) ?? [], isWanted)
         }

@@ -18,7 +18,7 @@ enum ServerList {
     }
 }
 
-/// What a run shares: event loops, chance, clock, servers.
+/// What a run shares: event loops, randomness, clock, servers.
 final class LoadContext: Sendable {
     let group: MultiThreadedEventLoopGroup
     let clock = LinuxClock()

@@ -2,15 +2,15 @@ import Bytes
 import Foundation
 
 extension Torture {
-    /// Batches that one turn of the log may hold: so many can be lost by rot in its last, unmarked
-    /// records, which looks as a torn write does.
+    /// Batches that one turn of the log may hold: so many can be lost by corruption in its last,
+    /// unmarked records, which looks as a torn write does.
     private static let turnMax = 64
 
     /// Flips one bit of one file in a copy of the stopped store; what was not seen, or nil.
     ///
     /// The copy must then show right data or refuse with the file's name. One thing is outside of
-    /// what a log alone can tell: records behind its last mark. Rot there is taken for a write that
-    /// the power cut, so that batches of that turn may be missing, and nothing else.
+    /// what a log alone can tell: records behind its last mark. Corruption there is taken for a
+    /// write that the power cut, so that batches of that turn may be missing, and nothing else.
     func flipOnce() throws -> String? {
         let files = FileManager.default
         let copy = directory + "/flipped"

@@ -4,8 +4,8 @@ package import LSMTree
 /// The replicated state machine of one shard: the same batches over the same rows give the same
 /// rows, results and events on every replica.
 ///
-/// A step function. It has no clock and no chance of its own, and its caches never show in what it
-/// answers. All replicas must run with equal ``Limits``.
+/// A step function. It reads no clock and draws no random numbers, and its caches never show in
+/// what it answers. All replicas must run with equal ``Limits``.
 package struct ChatEngine {
     /// Which shard.
     package let shard: UInt16

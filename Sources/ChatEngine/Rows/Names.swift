@@ -2,7 +2,7 @@ package import ChatModel
 import Secrets
 
 /// How identifiers come about: a hash of what they name, so that everybody in the cluster finds
-/// them without asking, or chance.
+/// them without asking, or random.
 ///
 /// Users and pairs are hashed under a secret, so that an identifier in a log or a URL tells nobody
 /// whose it is. Clusters of the first releases hashed the names alone: there the old identifiers

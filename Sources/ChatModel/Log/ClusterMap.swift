@@ -28,8 +28,8 @@ package struct ClusterMap: Equatable, Sendable {
         }
     }
 
-    /// The most nodes a map takes.
-    package static let nodesMax = 15
+    /// The most nodes that a stored map may list, those that leave included.
+    package static let encodedNodesMax = 15
     /// Grows by one with each change; a configured map that nobody has changed has 1.
     package var epoch: UInt64
     /// Ascending by number.
@@ -58,7 +58,7 @@ package struct ClusterMap: Equatable, Sendable {
     /// Reads a map; every byte is suspected.
     package init(from reader: inout ByteReader) throws(DecodeError) {
         let epoch = try reader.readCounter()
-        let count = try reader.readCount(max: Self.nodesMax)
+        let count = try reader.readCount(max: Self.encodedNodesMax)
         var nodes: [Node] = []
         for _ in 0..<count {
             let place = reader.offset
@@ -81,7 +81,7 @@ package struct ClusterMap: Equatable, Sendable {
 package struct ClusterKey: Equatable, Sendable {
     /// Counts the keys, from 1.
     package var number: UInt64
-    /// 32 bytes of chance.
+    /// 32 random bytes.
     package var bytes: [UInt8]
 
     package init(number: UInt64, bytes: [UInt8]) {

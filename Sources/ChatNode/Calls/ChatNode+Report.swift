@@ -30,7 +30,7 @@ package struct StorageReport: Sendable {
     package var garbage: TreeGarbage
     /// How far the scrub is.
     package var scrub: ScrubStatistics
-    /// Tables in which damage was found.
+    /// Tables in which corruption was found.
     package var quarantined: [QuarantinedTable]
 }
 

@@ -63,7 +63,7 @@ extension ChatNode {
                     views: views, shards: shards, names: names, clock: seams.clock)
                 return try search.run()
             } catch let error as SearchError {
-                indexer.noteDamage(error)
+                indexer.noteCorruption(error)
                 _ = report(error)
                 throw ServiceError(
                     .unavailable, "the search index cannot be read now",

@@ -18,10 +18,10 @@ extension ChatNode {
     /// What makes room is always taken: erasures. What users add to is refused first; what the node
     /// itself writes of it, feeds and last seen times, goes on until the room is used up.
     ///
-    /// Nor may a command whose partition lies in a damaged table: when it was decided it could not
+    /// Nor may a command whose partition lies in a corrupt table: when it was decided it could not
     /// be applied, and the node would have to stop. Only a node that is alone comes here with one.
     func storageRefusal(_ command: Command) -> ServiceError? {
-        if isOverDamage(command) {
+        if isOverCorruption(command) {
             return ServiceError(
                 .readOnly, "what this changes is in a damaged table: see the server's log",
                 retryAfterMs: Self.fullRetryMs)
@@ -60,14 +60,14 @@ extension ChatNode {
             .readOnly, "the server's disk is full; try again later", retryAfterMs: fullRetryMs)
     }
 
-    private func isOverDamage(_ command: Command) -> Bool {
-        guard store.tree.hasDamage else { return false }
+    private func isOverCorruption(_ command: Command) -> Bool {
+        guard store.tree.hasCorruption else { return false }
         // All keys of a partition begin with its slot, in every keyspace.
         let slot = command.slot.rawValue
         func bytes(_ value: UInt16) -> [UInt8] {
             withUnsafeBytes(of: value.bigEndian) { [UInt8]($0) }
         }
-        return store.tree.isDamaged(bytes(slot), bytes(slot + 1))
+        return store.tree.isCorrupt(bytes(slot), bytes(slot + 1))
     }
 }
 

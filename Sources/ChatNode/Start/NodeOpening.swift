@@ -10,10 +10,10 @@ import RecordLog
 import Replication
 import ShardStore
 
-/// Opens what a node keeps, and decides what becomes of a node whose log or tables are damaged.
+/// Opens what a node keeps, and decides what becomes of a node whose log or tables are corrupt.
 ///
 /// A node of a cluster whose durable bytes can't be read has forgotten promises: votes, entries it
-/// acknowledged. It must not go on as who it was. It sets the damaged files aside, takes a new
+/// acknowledged. It must not go on as who it was. It sets the corrupt files aside, takes a new
 /// incarnation, and its shards are let into their groups again as learners, from the tables that
 /// are sound or from nothing. A node that is alone has nobody to ask: it does not start.
 struct NodeOpening {
@@ -24,11 +24,11 @@ struct NodeOpening {
     let hooks: ChatNode.Hooks
     let fail: @Sendable (NodeFailure) -> Void
 
-    /// The file that says: the tables were found damaged, begin anew.
+    /// The file that says: the tables were found corrupt, begin anew.
     static let rebuildMark = "REBUILD"
 
     /// Has the next start begin anew, from the peers. When that can't be written down, the next
-    /// start finds the damage again.
+    /// start finds the corruption again.
     static func markForRebuild(_ directory: DataDirectory, _ seams: NodeSeams) {
         let path = directory.path + "/" + rebuildMark
         do {
@@ -65,7 +65,7 @@ struct NodeOpening {
         }
     }
 
-    /// Makes room for the start, and sets aside what was found damaged before it.
+    /// Makes room for the start, and sets aside what was found corrupt before it.
     private func prepare() throws {
         let files = seams.fileSystem
         let policy = configuration.diskPolicy
@@ -87,9 +87,9 @@ struct NodeOpening {
             return try openOnce()
         } catch let error as ShardStoreError where hasPeers {
             switch error {
-            case .log(let damage) where damage.isCorrupt:
+            case .log(let corruption) where corruption.isCorrupt:
                 try setAside(isTreeSound: true, "\(error)")
-            case .tree(let damage) where damage.isDamage:
+            case .tree(let corruption) where corruption.isCorrupt:
                 try setAside(isTreeSound: false, "\(error)")
             default: throw error
             }
@@ -142,16 +142,16 @@ struct NodeOpening {
                     + "server, also after it was started by root: chown -R USER: \(directory.path)")
         default: break
         }
-        guard Self.isDamage(error) else { return StartFailure("\(error)") }
+        guard Self.isCorrupt(error) else { return StartFailure("\(error)") }
         return StartFailure(
             "\(error). Nothing that holds data was removed or repaired: restore the file from a "
                 + "copy of this directory, or see what is left with magpie-dump db check and "
                 + "db repair")
     }
 
-    private static func isDamage(_ error: any Error) -> Bool {
+    private static func isCorrupt(_ error: any Error) -> Bool {
         switch error as? ShardStoreError {
-        case .tree(let error): error.isDamage
+        case .tree(let error): error.isCorrupt
         case .log(let error): error.isCorrupt
         default: DiskError.behind(error).map { $0.reason == .inputOutput } ?? true
         }
@@ -172,7 +172,7 @@ struct NodeOpening {
                 fileSystem: seams.fileSystem, directory: directory.blobPath,
                 options: BlobStoreOptions(openFilesMax: configuration.openFiles.volumes),
                 random: seams.random)
-            for damage in blobs.damage { hooks.incident("\(damage)") }
+            for corruption in blobs.corruption { hooks.incident("\(corruption)") }
             return (store, blobs, formation)
         } catch {
             opened?.stop()
@@ -243,11 +243,11 @@ struct NodeOpening {
                 port: hasPeers ? seams.peers : nil),
             isOwn: { ReplicaName.node(of: $0) == superblock.number },
             failed: { [fail] in fail(.store($0)) },
-            damaged: { [fail, hooks, hasPeers] damage in
+            corrupt: { [fail, hooks, hasPeers] corruption in
                 // What this node can't read its peers have: it stops, and gets it from them.
-                if hasPeers { return fail(.store(.tree(damage))) }
+                if hasPeers { return fail(.store(.tree(corruption))) }
                 hooks.incident(
-                    "\(damage). The table is in quarantine: what needs it fails, everything else "
+                    "\(corruption). The table is in quarantine: what needs it fails, everything else "
                         + "goes on")
             })
     }
@@ -294,7 +294,7 @@ struct NodeOpening {
         }
     }
 
-    /// Puts damaged files where nobody reads them but people, and becomes somebody else.
+    /// Puts corrupt files where nobody reads them but people, and becomes somebody else.
     private func setAside(isTreeSound: Bool, _ reason: String) throws {
         let files = seams.fileSystem
         let old = directory.superblock

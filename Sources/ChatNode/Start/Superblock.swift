@@ -146,7 +146,7 @@ struct Formation: Equatable, Sendable {
         let incarnation: UInt64
     }
 
-    /// 16 bytes of chance.
+    /// 16 random bytes.
     let cluster: [UInt8]
     /// What clients see; changes after a restore.
     let epoch: UInt64

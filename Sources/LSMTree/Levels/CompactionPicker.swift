@@ -1,7 +1,7 @@
 import SortedTable
 
-/// Chooses the next compaction. A pure function of the tables: no clock, no chance, no state, so
-/// a test can ask it anything.
+/// Chooses the next compaction. A pure function of the tables: no clock, no randomness, no state,
+/// so a test can ask it anything.
 ///
 /// In this order: tables that can go unread (wholly expired, or covered by a newer range delete);
 /// level 0 of the keyspace that has the most of it, unless the level it would go into is further

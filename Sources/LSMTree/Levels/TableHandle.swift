@@ -54,7 +54,8 @@ final class TableHandle: Sendable {
     }
 }
 
-/// Whether a table is in quarantine: any thread that finds damage says so here, once and for good.
+/// Whether a table is in quarantine: any thread that finds corruption says so here, once and for
+/// good.
 final class TableHealth: Sendable {
     private let fileID: UInt64
     private let alarm: TableAlarm
@@ -66,17 +67,17 @@ final class TableHealth: Sendable {
         self.alarm = alarm
     }
 
-    /// True once damage was found.
+    /// True once corruption was found.
     var isBad: Bool { isCondemned.load(ordering: .acquiring) }
 
-    /// The first damage that was found.
-    var damage: TableError? { finding.withLock { $0 } }
+    /// The first corruption that was found.
+    var corruption: TableError? { finding.withLock { $0 } }
 
     func refuse() throws(TableError) {
-        if let damage { throw damage }
+        if let corruption { throw corruption }
     }
 
-    /// Notes damage; the first is told.
+    /// Notes corruption; the first is told.
     func condemn(_ error: TableError) {
         let isFirst = finding.withLock { finding in
             if finding != nil { return false }
@@ -89,7 +90,7 @@ final class TableHealth: Sendable {
     }
 }
 
-/// Who hears of damaged tables: the tree, as soon as there is one.
+/// Who hears of corrupt tables: the tree, as soon as there is one.
 final class TableAlarm: Sendable {
     private let listener = Mutex<(@Sendable (UInt64, TableError) -> Void)?>(nil)
 

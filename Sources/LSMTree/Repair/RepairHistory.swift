@@ -4,17 +4,17 @@ package import SortedTable
 /// What can still be read of a tree's manifests.
 ///
 /// A manifest is read up to the first record that can't be, or that does not follow on those
-/// before: records before the damage are as good as ever. Of several manifests (a crash while one
-/// was replaced leaves two) the one that `CURRENT` names counts, else the newest whose opening is
-/// whole.
+/// before: records before the corruption are as good as ever. Of several manifests (a crash while
+/// one was replaced leaves two) the one that `CURRENT` names counts, else the newest whose opening
+/// is whole.
 package struct RepairHistory {
 
     /// What is wrong with `CURRENT`; nil when it names a manifest.
-    package private(set) var currentDamage: String?
+    package private(set) var currentCorruption: String?
     /// The manifest that was read; nil when none has a whole opening.
     package private(set) var manifest: UInt64?
     /// Why its records end before the file does; nil when it is whole.
-    package private(set) var damage: TreeError?
+    package private(set) var corruption: TreeError?
     /// Manifests that count before the one that was read, but whose opening is not whole, and why.
     package private(set) var unreadable: [(name: String, why: TreeError)] = []
     /// Records taken.
@@ -41,13 +41,13 @@ package struct RepairHistory {
                 ids.remove(at: place)
                 ids.insert(current, at: 0)
             } else if let current {
-                currentDamage = "it names \(ManifestFormat.name(current)), which is not there"
+                currentCorruption = "it names \(ManifestFormat.name(current)), which is not there"
             } else {
-                currentDamage = "it is not there"
+                currentCorruption = "it is not there"
             }
         } catch {
             guard error.isUnreadable else { throw error }
-            currentDamage = "\(error)"
+            currentCorruption = "\(error)"
         }
         for id in ids where manifest == nil {
             try read(fileSystem, directory, id)
@@ -87,7 +87,7 @@ package struct RepairHistory {
             return
         }
         manifest = id
-        damage = end
+        corruption = end
         records = count
         listed = contents.listed
         removed = gone

@@ -116,8 +116,8 @@ package struct TreeRepair {
     }
 
     /// Whether there is anything to repair.
-    package var isDamaged: Bool {
-        history.currentDamage != nil || history.damage != nil || !history.unreadable.isEmpty
+    package var isCorrupt: Bool {
+        history.currentCorruption != nil || history.corruption != nil || !history.unreadable.isEmpty
             || !losses().isEmpty
     }
 

@@ -121,7 +121,7 @@ extension Setting {
         Setting(
             "scrub", flag: "scrub", .number(0...1_024, of: "megabytes a second"),
             \.scrubMegabytes, default: 4,
-            "Megabytes of tables read again per second to find rot; 0 for none."),
+            "Megabytes of tables read again per second to find damage; 0 for none."),
     ]
 
     private static let logs = [

@@ -14,7 +14,7 @@ struct ServerOverview {
     var registration: Registration.Mode
     var nodes: [NodeReport]
     var disk: DiskReport
-    var damagedTables: Int
+    var corruptTables: Int
     var lastBackupMs: Milliseconds?
     /// The seconds since 1970 between which the certificate holds; nil if the node shows none.
     var certificate: (from: Int64, until: Int64)?
@@ -43,7 +43,7 @@ struct ServerOverview {
 
     /// Each says what is wrong and what to do; the most urgent come first.
     var warnings: [String] {
-        let urgent = [diskWarning, damageWarning] + nodes.map(Self.warning)
+        let urgent = [diskWarning, corruptionWarning] + nodes.map(Self.warning)
         return (urgent + [certificateWarning, providerWarning, registrationWarning, backupWarning])
             .compactMap(\.self)
     }
@@ -57,8 +57,8 @@ struct ServerOverview {
         return "The server has used more than 90% of its disk space. \(remedy)"
     }
 
-    private var damageWarning: String? {
-        guard damagedTables > 0 else { return nil }
+    private var corruptionWarning: String? {
+        guard corruptTables > 0 else { return nil }
         return "Stored data is damaged, so some messages or accounts cannot be read. Restore the "
             + "files that the server's log names from a backup."
     }

@@ -10,10 +10,10 @@ enum StorageStatus {
         let scrub = report.scrub
         let last = scrub.lastRound
         let quarantined = report.quarantined.map { table in
-            let damage = ClusterStatus.text("\(table.damage)")
+            let corruption = ClusterStatus.text("\(table.corruption)")
             return """
                 {"keyspace":"\(table.keyspace)","level":\(table.level),\
-                "bytes":"\(table.bytes)","damage":\(damage)}
+                "bytes":"\(table.bytes)","damage":\(corruption)}
                 """
         }
         return """

@@ -75,7 +75,7 @@ final class StoreFiles: @unchecked Sendable {
     ///   - installed: called on a lane of the tree when a cut is durable; hand it to
     ///     ``release(_:)`` on the consensus lane.
     ///   - onTreeFailure: called once when the tree's background work fails for good.
-    ///   - onTreeDamage: called on a lane of the tree for each table that goes into quarantine.
+    ///   - onTreeCorruption: called on a lane of the tree for each table that goes into quarantine.
     static func open(
         fileSystem: any FileSystem, directory: String, scheduler: any Scheduler,
         options: ShardStoreOptions, shards: [ShardPlacement],
@@ -83,13 +83,13 @@ final class StoreFiles: @unchecked Sendable {
         completed: @escaping @Sendable (LogCompletion) -> Void,
         installed: @escaping @Sendable (InstalledCut) -> Void,
         onTreeFailure: @escaping @Sendable (TreeError) -> Void,
-        onTreeDamage: @escaping @Sendable (TreeError) -> Void = { _ in }
+        onTreeCorruption: @escaping @Sendable (TreeError) -> Void = { _ in }
     ) throws(ShardStoreError) -> StoreFiles {
         let tree: Tree
         do throws(TreeError) {
             tree = try Tree.open(
                 fileSystem: fileSystem, directory: directory + "/tree", options: options.tree,
-                scheduler: scheduler, onFailure: onTreeFailure, onDamage: onTreeDamage)
+                scheduler: scheduler, onFailure: onTreeFailure, onCorruption: onTreeCorruption)
         } catch {
             throw .tree(error)
         }

@@ -222,15 +222,15 @@ final class SnapshotFetcher: @unchecked Sendable {
     }
 
     private func take(_ error: any Error, of fetch: Fetch) {
-        var damage = error as? TreeError
-        if case .tree(let inner) = error as? IngestError { damage = inner }
+        var corruption = error as? TreeError
+        if case .tree(let inner) = error as? IngestError { corruption = inner }
         // Nothing is lost by a shortage: the state is offered again, and taken when it is over.
-        if let damage, damage.isFull {
+        if let corruption, corruption.isFull {
             giveUp("the disk is full: shard \(fetch.shard) cannot be taken")
-        } else if let damage, damage.shortage == .openFiles {
+        } else if let corruption, corruption.shortage == .openFiles {
             giveUp("too many open files: shard \(fetch.shard) cannot be taken")
-        } else if let damage {
-            failed(.tree(damage))
+        } else if let corruption {
+            failed(.tree(corruption))
         } else {
             giveUp(
                 "node \(fetch.node) sent rows of shard \(fetch.shard) that make no sense: \(error)")

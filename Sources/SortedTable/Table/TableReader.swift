@@ -20,7 +20,7 @@ package final class TableReader: Sendable {
     private let lentGate: Unmanaged<EpochGate>
     private let loadedRoot: LoadedBlock
     private let fixedBytes: Int
-    private let onDamage: @Sendable (TableError) -> Void
+    private let onCorruption: @Sendable (TableError) -> Void
 
     /// Valid as long as the reader is.
     @inline(__always)
@@ -29,14 +29,14 @@ package final class TableReader: Sendable {
     private init(
         loader: BlockLoader, footer: TableFooter, properties: TableProperties,
         tombstones: [RangeTombstone], root: consuming LoadedBlock, cache: BlockCache,
-        onDamage: @escaping @Sendable (TableError) -> Void
+        onCorruption: @escaping @Sendable (TableError) -> Void
     ) {
         self.loader = loader
         self.footer = footer
         self.properties = properties
         self.rangeTombstones = tombstones
         self.cache = cache
-        self.onDamage = onDamage
+        self.onCorruption = onCorruption
         lentCache = .passUnretained(cache)
         lentGate = .passUnretained(cache.gate)
         let rootBytes = root.block.totalBytes
@@ -53,11 +53,12 @@ package final class TableReader: Sendable {
     /// Opens a table: reads footer, properties, root and range tombstones. The reader keeps the
     /// file; who opened it closes it after the last use.
     ///
-    /// - Parameter onDamage: told what a later read finds damaged, on the read's thread and before
+    /// - Parameter onCorruption: told what a later read finds corrupt, on the read's thread and
+    /// before
     ///   the read throws it.
     package static func open(
         file: any File, fileID: UInt64, cache: BlockCache,
-        onDamage: @escaping @Sendable (TableError) -> Void = { _ in }
+        onCorruption: @escaping @Sendable (TableError) -> Void = { _ in }
     ) throws(TableError) -> TableReader {
         let tail = try FileTail.read(file)
         let (loader, footer) = try TableFooter.read(tail, file, fileID: fileID)
@@ -83,7 +84,7 @@ package final class TableReader: Sendable {
         }
         return TableReader(
             loader: loader, footer: footer, properties: properties, tombstones: tombstones,
-            root: root, cache: cache, onDamage: onDamage)
+            root: root, cache: cache, onCorruption: onCorruption)
     }
 
     private static func readTombstones(
@@ -126,7 +127,7 @@ package final class TableReader: Sendable {
 
     /// The error of a read, after it was told.
     func told(_ error: TableError) -> TableError {
-        if case .corrupt = error { onDamage(error) }
+        if case .corrupt = error { onCorruption(error) }
         return error
     }
 

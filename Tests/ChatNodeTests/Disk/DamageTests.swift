@@ -47,7 +47,7 @@ struct DamageTests {
         disk.paths.filter { $0.contains(part) }
     }
 
-    /// A place of the segment in use whose flip is rot: the start finds it.
+    /// A place of the segment in use whose flip is corruption: the start finds it.
     private func rot(_ cluster: SimulatedCluster) throws -> SimulatedFileSystem {
         let sound = cluster.disk(2)
         for path in sound.paths where path.hasSuffix(".log") {
@@ -69,7 +69,7 @@ struct DamageTests {
         throw StartFailure("no flip is found")
     }
 
-    @Test("Rot in the log: the node sets it aside, is somebody else, and is let in again")
+    @Test("Corruption in the log: the node sets it aside, is somebody else, and is let in again")
     func log() throws {
         let cluster = try cluster(seed: 21)
         let disk = try rot(cluster)
@@ -221,7 +221,7 @@ struct DamageTests {
         #expect(renewed > 0)
     }
 
-    @Test("Rot that the scrub of a running member finds: it stops, and is rebuilt")
+    @Test("Corruption that the scrub of a running member finds: it stops, and is rebuilt")
     func scrub() throws {
         // Simulated days begin at 22:13 UTC, in node 2's part of the day.
         let cluster = try cluster(seed: 28)

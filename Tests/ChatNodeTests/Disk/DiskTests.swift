@@ -9,7 +9,7 @@ import Testing
 
 @testable import ChatNode
 
-/// A whole node on a disk that fills up, and one whose tables rot.
+/// A whole node on a disk that fills up, and one whose tables become corrupt.
 @Suite("A node and its disk")
 struct DiskTests {
     /// A node with two users whose conversation is compared with what was acknowledged.
@@ -281,9 +281,9 @@ struct DiskTests {
         stage.world.stop()
     }
 
-    // MARK: Rot
+    // MARK: Corruption
 
-    @Test("Alone, a node whose scrub finds rot says so, refuses what needs it, and goes on")
+    @Test("Alone, a node whose scrub finds corruption says so, refuses what needs it, and goes on")
     func scrubAlone() throws {
         let stage = try Stage(seed: 7)
         #expect(stage.fill(max: 60) == nil)

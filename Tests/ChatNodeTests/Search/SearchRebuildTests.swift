@@ -9,7 +9,7 @@ import Testing
 @testable import ChatNode
 @testable import SearchIndex
 
-/// What becomes of an index whose files are lost, rotten, old, or cannot be written.
+/// What becomes of an index whose files are lost, corrupt, old, or cannot be written.
 @Suite("A search index that is lost or damaged")
 struct SearchRebuildTests {
     private static func indexFiles(_ world: SimulatedNode) -> [String] {

@@ -280,10 +280,10 @@ final class Nemesis: @unchecked Sendable {
             path.hasSuffix(".log")
                 && member.disk.contents(path)?.prefix(8).contains { $0 != 0 } == true
         }
-        // Rot in the last batch of the log cannot be told from a torn tail: unless the log had the
-        // time to say how far it is durable, its newest segment is spared.
+        // Corruption in the last batch of the log cannot be told from a torn tail: unless the log
+        // had the time to say how far it is durable, its newest segment is spared.
         let spared = member.quietProbes >= 4 ? nil : living.last
-        // Files of the search index are many, and rot in one does less.
+        // Files of the search index are many, and corruption in one does less.
         let sparesIndex = world.draw(4) > 0
         let targets = member.disk.paths.filter { path in
             let isLog = path.hasSuffix(".log")
@@ -298,7 +298,7 @@ final class Nemesis: @unchecked Sendable {
         guard let offset = world.pick(written) else { return false }
         member.disk.flipBit(path, offset: offset, bit: world.draw(8))
         member.rottenPath = path
-        member.isDamaged = true
+        member.isCorrupt = true
         world.trace.note("node \(member.number): a bit of \(path) flips at byte \(offset)")
         world.marks.reach(.bitFlipped)
         return true

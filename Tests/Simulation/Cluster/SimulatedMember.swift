@@ -35,13 +35,13 @@ package final class SimulatedMember: @unchecked Sendable {
     /// Counts processes.
     private(set) var lives: UInt64 = 0
     /// Set by a fault that destroys what was durable, until the node is whole again.
-    var isDamaged = false
+    var isCorrupt = false
     /// Looks in a row at which nothing new was in its logs.
     var quietProbes = 0
     var lastIndexes: [UInt64] = []
     /// Its disk was replaced by an empty one, and it has not come back.
     var isEmpty = false
-    /// A file with a rotten bit, which may be found late.
+    /// A file with a corrupt bit, which may be found late.
     var rottenPath: String?
     /// The highest level of shards that its program knows.
     private(set) var program = ShardLevel.newest
@@ -69,10 +69,10 @@ package final class SimulatedMember: @unchecked Sendable {
     /// True while a start may fail for want of a good disk.
     var isDiskTroubled: Bool { world.nowMs < troubleUntilMs }
 
-    /// True while rot lies on its disk, or it does not yet vote everywhere after the loss of its
-    /// data: until then the others must not lose anybody.
+    /// True while corruption lies on its disk, or it does not yet vote everywhere after the loss of
+    /// its data: until then the others must not lose anybody.
     var isUnsound: Bool {
-        isDamaged || rottenPath.map { disk.contents($0) != nil } ?? false
+        isCorrupt || rottenPath.map { disk.contents($0) != nil } ?? false
     }
 
     /// True when a process runs.
@@ -160,9 +160,9 @@ package final class SimulatedMember: @unchecked Sendable {
     private func notice(_ text: String) {
         world.trace.note("node \(number) says: \(text)")
         if text.hasSuffix("this node is rebuilt from its peers") {
-            // The rot was found: what it hit is gone, and the node begins anew. A new file may get
-            // the rotten one's name.
-            isDamaged = true
+            // The corruption was found: what it hit is gone, and the node begins anew. A new file
+            // may get the corrupt one's name.
+            isCorrupt = true
             rottenPath = nil
             world.marks.reach(.rotRebuilt)
         }

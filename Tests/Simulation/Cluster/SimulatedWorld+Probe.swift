@@ -57,7 +57,7 @@ extension SimulatedWorld {
         }
         let store = node.store
         ownership.goes(member.number, by: node.clusterMap)
-        if member.isDamaged, member.isServing, votesEverywhere(store) { member.isDamaged = false }
+        if member.isCorrupt, member.isServing, votesEverywhere(store) { member.isCorrupt = false }
         if store.tree.memtableBytes > options.memtableBytesMax {
             verdict.fail(
                 .bounds,

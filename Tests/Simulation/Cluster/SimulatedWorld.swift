@@ -139,7 +139,7 @@ final class SimulatedWorld: @unchecked Sendable {
         member.platters.wiped()
         replicas.wiped(member.number)
         member.isEmpty = true
-        member.isDamaged = true
+        member.isCorrupt = true
         member.rottenPath = nil
     }
 

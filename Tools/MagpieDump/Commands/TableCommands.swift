@@ -37,8 +37,8 @@ struct TableCommands: ParsableCommand {
             abstract: "Checks block checksums and the digest of the whole file: quick.",
             discussion: Manual.page(
                 """
-                Finds rot, not mistakes of a writer: `sst check` looks at rows too. The digest is \
-                compared with the manifest beside the table when that lists it.
+                Finds damage, not mistakes of a writer: `sst check` looks at rows too. \
+                The digest is compared with the manifest beside the table when that lists it.
                 """,
                 examples: "sst verify ./data", "sst verify ./data/tree/00000000000000ab.sst"))
         @Argument(help: "Table files or directories.") var paths: [String]

@@ -28,7 +28,7 @@ extension LogInspector {
         }
     }
 
-    /// What the log under `path` holds of each group. Damage is reported.
+    /// What the log under `path` holds of each group. Corruption is reported.
     func coverage(_ path: String, announces: Bool = false) throws -> [GroupID: LogCoverage] {
         let all = try paths(path)
         let reusable = try Set(segmentsForReuse(all))

@@ -6,9 +6,9 @@ import Replication
 
 /// The `log` commands: segments of the replicated log, read only.
 ///
-/// A segment's own marks prove rot inside it. Between segments, each header says where the log
-/// left the one before (its layout is drawn in RecordLog's `SegmentHeader`), so a predecessor that
-/// ends earlier is rot.
+/// A segment's own marks prove corruption inside it. Between segments, each header says where the
+/// log left the one before (its layout is drawn in RecordLog's `SegmentHeader`), so a predecessor
+/// that ends earlier is corruption.
 struct LogInspector {
     let places: Places
     let report: Report

@@ -37,8 +37,8 @@ struct RepairInspector {
         if repair.history.manifest == nil, repair.sound.isEmpty, repair.unreadable.isEmpty {
             throw UsageMistake("\(tree) has neither a manifest nor tables: there is nothing")
         }
-        addDamage(repair, tree)
-        guard repair.isDamaged || wishes.source == .tables || !wishes.leftOut.isEmpty else {
+        addCorruption(repair, tree)
+        guard repair.isCorrupt || wishes.source == .tables || !wishes.leftOut.isEmpty else {
             report.add(
                 "sound", "\(tree) needs no repair: its manifest and all tables are whole",
                 ["directory": tree])
@@ -122,7 +122,7 @@ struct RepairInspector {
         let hasUnlisted = followed.unused.contains { $0.why == .unlisted }
         let isReplaced = followed.losses.contains(where: \.isMissing)
         let joins = Self.joins(repair.history.state, coverage)
-        if hasUnlisted, isReplaced || (repair.history.damage != nil && !joins) {
+        if hasUnlisted, isReplaced || (repair.history.corruption != nil && !joins) {
             return try repair.planFromTables()
         }
         return followed
@@ -138,20 +138,20 @@ struct RepairInspector {
 
     // MARK: Lines
 
-    private func addDamage(_ repair: TreeRepair, _ tree: String) {
+    private func addCorruption(_ repair: TreeRepair, _ tree: String) {
         let history = repair.history
-        if let damage = history.currentDamage {
-            addDamage(tree + "/CURRENT", damage)
+        if let corruption = history.currentCorruption {
+            addCorruption(tree + "/CURRENT", corruption)
         }
-        for (name, why) in history.unreadable { addDamage(tree + "/" + name, "\(why)") }
-        if let damage = history.damage {
-            addDamage(
+        for (name, why) in history.unreadable { addCorruption(tree + "/" + name, "\(why)") }
+        if let corruption = history.corruption {
+            addCorruption(
                 tree + "/" + (history.manifest ?? 0).hex + ".manifest",
-                "\(damage); the \(history.records) records before are taken")
+                "\(corruption); the \(history.records) records before are taken")
         }
     }
 
-    private func addDamage(_ file: String, _ what: String) {
+    private func addCorruption(_ file: String, _ what: String) {
         report.add(
             "damage", "damaged: \(file): \(what)", ["file": file, "what": what])
     }
@@ -229,7 +229,7 @@ struct RepairInspector {
         let summary = loss.summary
         let first = keys.describe([UInt8](summary.smallestUserKey), keyspace: summary.keyspace)
         let last = keys.describe([UInt8](summary.largestUserKey), keyspace: summary.keyspace)
-        let isReplaced = loss.isMissing && repair.history.damage != nil
+        let isReplaced = loss.isMissing && repair.history.corruption != nil
         report.addCorrupt(
             file: tree + "/" + TableName.make(summary.fileID),
             expected: "\(KeyText.keyspaceName(summary.keyspace)) level \(loss.level): "
