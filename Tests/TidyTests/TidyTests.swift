@@ -102,8 +102,7 @@ import Testing
         func findings(_ line: String, _ path: String = "docs/a.md") -> Int {
             TreeRules.document(path: path, text: "# A\n\(line)\n") { _ in true }.count
         }
-        for line in ["as of 30 November 2026", "on May 3, 2026", "since 2026-05-03", "in May 2026"]
-        {
+        for line in ["as of 30 November", "on May 3, 2026", "since 2026-05-03", "in May 2026"] {
             #expect(findings(line) == 1, "\(line)")
             #expect(findings(line, "docs/CHANGELOG.md") == 0)
             #expect(findings("`\(line)`") == 0 && findings("```\n\(line)\n```") == 0)

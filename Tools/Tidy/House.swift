@@ -95,6 +95,7 @@ enum House {
         "MagpieLoad": room(
             7, ["Platform", "ChatModel", "WireProtocol", "MagpieClient"],
             ["ArgumentParser", "Foundation", "Histogram", "NIOCore", "NIOPosix"]),
+        "MagpieSim": room(7, ["Platform"], ["ArgumentParser", "Foundation", "Simulation"]),
         "MagpieTorture": room(
             7,
             [

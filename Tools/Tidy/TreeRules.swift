@@ -111,12 +111,18 @@ enum TreeRules {
         return findings
     }
 
-    /// Whether a line names a day of a year outside of code.
+    private static let months: Set<Substring> = [
+        "January", "February", "March", "April", "May", "June", "July", "August", "September",
+        "October", "November", "December",
+    ]
+
+    /// Whether a line names a date outside of code.
     private static func hasDate(_ line: Substring) -> Bool {
         let parts = line.split(separator: "`", omittingEmptySubsequences: false)
         let text = stride(from: 0, to: parts.count, by: 2).map { parts[$0] }.joined(separator: " ")
-        let isDay = text.contains(/\b20\d\d-\d\d-\d\d\b/)
-        return isDay || text.contains(/\b[A-Z][a-z]{2,8}( \d{1,2},)? 20\d\d\b/)
+        return text.contains(/\b20\d\d-\d\d-\d\d\b/)
+            || text.contains(/\b[A-Z][a-z]{2,8}( \d{1,2},)? 20\d\d\b/)
+            || text.matches(of: /\b\d{1,2} ([A-Z][a-z]+)/).contains { months.contains($0.1) }
     }
 
     private static func links(in line: Substring) -> [String] {
