@@ -52,8 +52,6 @@ package struct Hub {
 
     /// Live sockets.
     package var endpointCount: Int { records.count }
-    /// Users with a live socket.
-    package var onlineUserCount: Int { seats.count }
 
     /// True when the user has a socket here.
     package func isOnline(_ user: UserID) -> Bool { seats[user] != nil }

@@ -201,7 +201,7 @@ struct HubTests {
             #expect(got == socket.expected, "seed \(seed) socket \(socket.endpoint.slot)")
         }
         #expect(hub.endpointCount == sockets.count)
-        #expect(hub.onlineUserCount == Set(sockets.map(\.user)).count)
+        #expect(hub.onlineUsers().count == Set(sockets.map(\.user)).count)
     }
 }
 
