@@ -70,10 +70,10 @@ package struct DecidedBatch {
     /// Tells whoever gave commands in here what became of them: a result for each command.
     package func answer(_ results: [CommandResult]) {
         for waiters in waiters {
-            for (number, answer) in waiters.answers.enumerated() {
+            for (number, proposal) in waiters.proposals.enumerated() {
                 let place = waiters.offset + number
                 let isThere = place < results.count
-                answer(isThere ? .success(results[place]) : .failure(.unknownOutcome))
+                proposal.answer(isThere ? .success(results[place]) : .failure(.unknownOutcome))
             }
         }
     }

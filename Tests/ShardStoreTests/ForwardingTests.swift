@@ -122,7 +122,8 @@ struct ForwardingTests {
             wire.frames.take()
             let frame = PeerFrame.propose(
                 .init(
-                    request: request, window: window, shard: shard, epoch: epoch, commands: commands
+                    request: request, window: window, shard: shard, epoch: epoch,
+                    commands: CommandList(commands)
                 ))
             receive(frame, from: 2)
             return wire.frames.take().first?.frame

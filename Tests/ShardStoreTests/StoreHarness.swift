@@ -85,7 +85,7 @@ final class NumberMachine: StateMachine {
     private(set) var replaced: [ShardID] = []
 
     func apply(_ entry: DecidedBatch) {
-        let numbers = entry.batch.commands.map(Commands.number)
+        let numbers = entry.batch.commands.map { Commands.number(Array($0)) }
         decided.append(Decided(shard: entry.shard, index: entry.index, numbers: numbers))
         var rows = WriteBatch()
         for number in numbers { rows.append(makeBatch(number, entry.shard)) }

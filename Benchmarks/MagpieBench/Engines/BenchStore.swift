@@ -8,7 +8,7 @@ import ShardStore
 /// shared log and the tree. What a node does beside storage (rules, sessions) is left out.
 final class BenchStore: Sendable {
     /// Turns the bytes of a command into rows.
-    typealias RowMaker = @Sendable (_ command: [UInt8], _ batch: inout WriteBatch) -> Void
+    typealias RowMaker = @Sendable (UnsafeRawBufferPointer, inout WriteBatch) -> Void
 
     private final class Machine: StateMachine {
         private let makeRows: RowMaker
@@ -18,9 +18,9 @@ final class BenchStore: Sendable {
 
         func apply(_ entry: DecidedBatch) {
             rows.removeAll()
-            for command in entry.batch.commands { makeRows(command, &rows) }
+            entry.batch.commands.visit { makeRows($0, &rows) }
             entry.write(rows)
-            entry.answer(entry.batch.commands.map { _ in .done })
+            entry.answer(Array(repeating: .done, count: entry.batch.commands.count))
         }
     }
 
@@ -29,10 +29,13 @@ final class BenchStore: Sendable {
 
     private let store: ShardStore
     private let window = WriteWindow(limit: windowMax)
+    /// One answer for all that ``send(_:)`` hands over.
+    private let leave: Answer<CommandResult>
     var tree: Tree { store.tree }
 
     /// Opens a store, or makes it, and starts it.
     init(directory: String, options: ShardStoreOptions, makeRows: @escaping RowMaker) throws {
+        leave = { [window] in window.leave(isGood: Self.isGood($0)) }
         store = try ShardStore(
             fileSystem: LinuxFileSystem(), directory: directory, clock: LinuxClock(),
             scheduler: ThreadScheduler(), options: options,
@@ -46,25 +49,26 @@ final class BenchStore: Sendable {
 
     /// Commits a command and waits until it is durable and visible.
     func commit(_ command: [UInt8], _ ticket: CommitTicket) throws {
-        submit(command) { ticket.post(isGood: $0) }
+        submit(command) { ticket.post(isGood: Self.isGood($0)) }
         try ticket.wait()
     }
 
     /// Hands a command over; one thread does so.
     func send(_ command: [UInt8]) throws {
         try window.enter()
-        submit(command) { [window] in window.leave(1, isGood: $0) }
+        submit(command, answer: leave)
     }
 
     /// A node refuses commands while writes come faster than tables; the benchmark waits, as its
     /// peers do inside.
-    private func submit(_ command: [UInt8], done: @escaping @Sendable (_ isGood: Bool) -> Void) {
-        let answer: Answer<CommandResult> = { result in
-            if case .success = result { done(true) } else { done(false) }
-        }
+    private func submit(_ command: [UInt8], answer: @escaping Answer<CommandResult>) {
         while !store.submit(command, to: Self.shard, answer: answer) {
             _ = Latch().wait(.milliseconds(1))
         }
+    }
+
+    private static func isGood(_ result: Result<CommandResult, ServiceError>) -> Bool {
+        if case .success = result { true } else { false }
     }
 
     /// Returns when everything sent is durable and visible.

@@ -60,9 +60,9 @@ final class WriteWindow: @unchecked Sendable {
         }
     }
 
-    /// Gives places back.
-    func leave(_ count: Int, isGood: Bool) {
-        let left = underWay.subtract(count, ordering: .sequentiallyConsistent).newValue
+    /// Gives a place back.
+    func leave(isGood: Bool) {
+        let left = underWay.subtract(1, ordering: .sequentiallyConsistent).newValue
         if isGood, left > awaited.load(ordering: .sequentiallyConsistent) { return }
         if isWaiting.exchange(false, ordering: .sequentiallyConsistent) {
             ticket.post(isGood: isGood)

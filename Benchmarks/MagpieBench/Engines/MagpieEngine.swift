@@ -50,12 +50,10 @@ final class MagpieEngine: StorageEngine {
 
     private static let plainRow: BenchStore.RowMaker = { command, batch in
         if command.isEmpty { return }
-        command.withUnsafeBytes { raw in
-            let end = 1 + Int(raw[0])
-            batch.put(
-                plain, key: UnsafeRawBufferPointer(rebasing: raw[1..<end]),
-                value: UnsafeRawBufferPointer(rebasing: raw[end...]))
-        }
+        let end = 1 + Int(command[0])
+        batch.put(
+            plain, key: UnsafeRawBufferPointer(rebasing: command[1..<end]),
+            value: UnsafeRawBufferPointer(rebasing: command[end...]))
     }
 
     func get(_ key: UnsafeRawBufferPointer) throws -> Int? {
@@ -122,17 +120,16 @@ final class MagpieEngine: StorageEngine {
         return { command, batch in
             if command.isEmpty { return }
             if command.count == ConversationName.bytes {
-                guard let upper = OrderedKey.successor(ofPrefix: command) else { return }
+                let lower = [UInt8](command)
+                guard let upper = OrderedKey.successor(ofPrefix: lower) else { return }
                 for keyspace in [Keyspace.entries, .dedup, .conversations] {
-                    batch.deleteRange(keyspace, from: command, to: upper)
+                    batch.deleteRange(keyspace, from: lower, to: upper)
                 }
                 return
             }
-            command.withUnsafeBytes { raw in
-                builder.rows(of: MagpieWriter.decode(raw)) { key, value in
-                    let rest = UnsafeRawBufferPointer(rebasing: key[1...])
-                    batch.put(Keyspace(rawValue: key[0]), key: rest, value: value)
-                }
+            builder.rows(of: MagpieWriter.decode(command)) { key, value in
+                let rest = UnsafeRawBufferPointer(rebasing: key[1...])
+                batch.put(Keyspace(rawValue: key[0]), key: rest, value: value)
             }
         }
     }

@@ -45,8 +45,8 @@ package struct ChatEngine {
         audiences.removeAll()
         var results: [CommandResult] = []
         results.reserveCapacity(batch.commands.count)
-        for (index, bytes) in batch.commands.enumerated() {
-            results.append(try applier.apply(try Self.decode(bytes, at: index)))
+        try batch.commands.visit { bytes in
+            results.append(try applier.apply(try Self.decode(bytes, at: results.count)))
         }
         audiences = applier.audiences
         return Applied(
@@ -61,7 +61,7 @@ package struct ChatEngine {
         audiences.removeAll()
     }
 
-    private static func decode(_ bytes: [UInt8], at index: Int) throws -> Command {
+    private static func decode(_ bytes: UnsafeRawBufferPointer, at index: Int) throws -> Command {
         do {
             return try CommandCodec.decode(bytes)
         } catch {

@@ -29,12 +29,10 @@ package struct CommandBatch: Equatable, Sendable {
     /// By which rules the leader wants it applied. Apply uses the larger of this and the shard's.
     package var level: ShardLevel
     /// What ``CommandCodec`` made of each command; they are decoded at apply.
-    package var commands: [[UInt8]]
+    package var commands: CommandList
 
     /// A batch of encoded commands.
-    package init(
-        stampMs: Milliseconds, level: ShardLevel = .first, commands: [[UInt8]]
-    ) {
+    package init(stampMs: Milliseconds, level: ShardLevel = .first, commands: CommandList) {
         self.stampMs = stampMs
         self.level = level
         self.commands = commands
@@ -42,16 +40,16 @@ package struct CommandBatch: Equatable, Sendable {
 
     /// A batch of commands, encoded here.
     package init(stampMs: Milliseconds, level: ShardLevel = .first, _ commands: [Command]) {
-        self.init(stampMs: stampMs, level: level, commands: commands.map(CommandCodec.encode))
+        let encoded = CommandList(commands.map(CommandCodec.encode))
+        self.init(stampMs: stampMs, level: level, commands: encoded)
     }
 
     /// The bytes of the batch; the layout is in ``CommandCodec``.
     package func encoded() -> [UInt8] {
-        var writer = ByteWriter(capacity: commands.reduce(16) { $0 + $1.count + 4 })
+        var writer = ByteWriter(capacity: commands.byteCount + 16)
         writer.write(level.rawValue)
         writer.write(fixed: stampMs)
-        writer.write(varint: UInt64(commands.count))
-        for command in commands { writer.write(prefixed: command) }
+        commands.write(to: &writer)
         return writer.bytes
     }
 
@@ -62,11 +60,7 @@ package struct CommandBatch: Equatable, Sendable {
         let level = ShardLevel(rawValue: try reader.readByte())
         guard level >= .first else { throw .invalid(offset: 0, what: "level") }
         let stampMs = try reader.readFixed(UInt64.self)
-        // An empty command takes one byte, so a count cannot make us reserve more than was sent.
-        let count = try reader.readCount(max: reader.remaining)
-        var commands: [[UInt8]] = []
-        commands.reserveCapacity(min(count, 4_096))
-        for _ in 0..<count { commands.append(try reader.readPrefixedBytes()) }
+        let commands = try CommandList(from: &reader)
         try reader.expectEnd()
         self.init(stampMs: stampMs, level: level, commands: commands)
     }

@@ -54,11 +54,21 @@ package enum CommandCodec {
 
     /// The command of `bytes`; throws ``DecodeError`` when they are not one.
     package static func decode(_ bytes: [UInt8]) throws -> Command {
-        try ByteReader.readAll(bytes) { try read(&$0) }
+        try bytes.withUnsafeBytes(decode)
     }
 
-    /// Whether this release can apply `bytes`.
-    package static func isReadable(_ bytes: [UInt8]) -> Bool { (try? decode(bytes)) != nil }
+    /// The same for a buffer.
+    package static func decode(_ bytes: UnsafeRawBufferPointer) throws -> Command {
+        var reader = ByteReader(bytes)
+        let command = try read(&reader)
+        try reader.expectEnd()
+        return command
+    }
+
+    /// Whether this release can apply all of `commands`.
+    package static func isReadable(_ commands: CommandList) -> Bool {
+        (try? commands.visit { _ = try decode($0) }) != nil
+    }
 
     private static func kind(of command: Command) -> UInt8 {
         switch command {

@@ -12,10 +12,10 @@ struct DecidedEntry: Sendable {
     struct Waiters: Sendable {
         /// The number of their first command in the entry.
         let offset: Int
-        let answers: [Answer<CommandResult>]
+        let proposals: [Proposal]
 
         func fail(_ error: ServiceError) {
-            for answer in answers { answer(.failure(error)) }
+            for proposal in proposals { proposal.answer(.failure(error)) }
         }
     }
 

@@ -26,9 +26,17 @@ struct Forwarding {
 
         /// A part of the batch.
         subscript(_ range: Range<Int>) -> Batch {
-            Batch(
+            if range.count == proposals.count { return self }
+            return Batch(
                 proposals: Array(proposals[range]), deadline: deadline,
                 age: age + UInt64(range.lowerBound))
+        }
+
+        var commands: CommandList {
+            // A length takes at most three bytes.
+            var commands = CommandList(capacity: Forwarding.bytes(proposals) + 3 * proposals.count)
+            for proposal in proposals { commands.append(proposal.command) }
+            return commands
         }
 
         func fail(_ error: ServiceError) {
@@ -155,7 +163,7 @@ extension ConsensusLoop {
         let window = forwarding.windows[shard] ?? .init(name: request, node: node)
         let frame = PeerFrame.ForwardedBatch(
             request: request, window: window.name, shard: shard, epoch: cluster.epoch,
-            commands: part.proposals.map(\.command))
+            commands: part.commands)
         guard cluster.send(.propose(frame), to: node) else { return false }
         forwarding.sent[request] = Forwarding.Sent(shard: shard, node: node, batch: part)
         forwarding.windows[shard] = window
@@ -174,12 +182,11 @@ extension ConsensusLoop {
         guard let sent = forwarding.take(request) else { return }
         switch outcome {
         case .accepted(let index, let term, let offset):
-            let answers = sent.batch.proposals.map(\.answer)
             // Applied already: its results went by, and nobody can tell them any more.
             guard index > (replicator.handedOut(sent.shard)) else {
                 return sent.batch.fail(.unknownOutcome)
             }
-            wait(answers, for: (sent.shard, index, term), offset: offset)
+            wait(sent.batch.proposals, for: (sent.shard, index, term), offset: offset)
         case .notLeader: park(sent.batch, of: sent.shard)
         case .overloaded, .tooLarge, .unreadable:
             sent.batch.fail(Self.error(outcome))
@@ -206,12 +213,11 @@ extension ConsensusLoop {
             return nil
         }
         // What stands in the log must be applied by every node, now and at each start.
-        guard batch.commands.allSatisfy(CommandCodec.isReadable) else {
+        guard CommandCodec.isReadable(batch.commands) else {
             refuse(origin, of: batch.shard, .unreadable)
             return nil
         }
-        let bytes = batch.commands.reduce(0) { $0 + $1.count }
-        return CommandGroup(commands: batch.commands, source: .node(origin), bytes: bytes)
+        return CommandGroup(commands: batch.commands, source: .node(origin))
     }
 
     /// Sends a node's batch back, and what follows it in its window.

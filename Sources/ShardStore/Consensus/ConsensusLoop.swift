@@ -70,9 +70,8 @@ final class ConsensusLoop: @unchecked Sendable {
             let window: UInt64
         }
 
-        let commands: [[UInt8]]
+        let commands: CommandList
         let source: Source
-        let bytes: Int
     }
 
     /// Those who wait for one entry, until it is decided.
@@ -181,9 +180,7 @@ final class ConsensusLoop: @unchecked Sendable {
     }
 
     static func commandGroup(_ batch: Forwarding.Batch) -> CommandGroup {
-        CommandGroup(
-            commands: batch.proposals.map(\.command), source: .here(batch),
-            bytes: Forwarding.bytes(batch.proposals))
+        CommandGroup(commands: batch.commands, source: .here(batch))
     }
 
     private func beat(_ shard: GroupID) {
@@ -235,7 +232,7 @@ final class ConsensusLoop: @unchecked Sendable {
         let stampMs = clock.wallMilliseconds()
         var first = 0
         while first < commandGroups.count {
-            let next = commandGroups.endOfEntry(from: first) { $0.bytes }
+            let next = commandGroups.endOfEntry(from: first) { $0.commands.byteCount }
             append(commandGroups[first..<next], to: shard, stampMs: stampMs)
             first = next
         }
@@ -244,16 +241,16 @@ final class ConsensusLoop: @unchecked Sendable {
     private func append(
         _ commandGroups: ArraySlice<CommandGroup>, to shard: GroupID, stampMs: Milliseconds
     ) {
-        let batch = CommandBatch(
-            stampMs: stampMs, level: cluster.level, commands: commandGroups.flatMap(\.commands))
+        var commands = commandGroups.first?.commands ?? []
+        for next in commandGroups.dropFirst() { commands.append(contentsOf: next.commands) }
+        let batch = CommandBatch(stampMs: stampMs, level: cluster.level, commands: commands)
         switch replicator.propose(group: shard, payload: batch.encoded()) {
         case .accepted(let index, let term):
             var offset = 0
             for commandGroup in commandGroups {
                 switch commandGroup.source {
                 case .here(let batch):
-                    let answers = batch.proposals.map(\.answer)
-                    wait(answers, for: (shard, index, term), offset: offset)
+                    wait(batch.proposals, for: (shard, index, term), offset: offset)
                 case .node(let origin):
                     reply(
                         origin.request, .accepted(index: index, term: term, offset: offset),
@@ -266,16 +263,16 @@ final class ConsensusLoop: @unchecked Sendable {
         }
     }
 
-    /// Has answers wait for an entry.
+    /// Has proposals wait for an entry.
     func wait(
-        _ answers: [Answer<CommandResult>],
-        for entry: (shard: GroupID, index: LogIndex, term: Term), offset: Int
+        _ proposals: [Proposal], for entry: (shard: GroupID, index: LogIndex, term: Term),
+        offset: Int
     ) {
-        if answers.isEmpty { return }
+        if proposals.isEmpty { return }
         let deadline = tickCount + StoreLimits.commandTicks
         pending[entry.shard, default: [:]][entry.index, default: []].append(
             Pending(
-                term: entry.term, waiters: .init(offset: offset, answers: answers),
+                term: entry.term, waiters: .init(offset: offset, proposals: proposals),
                 deadline: deadline))
         deadlines.append((deadline, entry.shard, entry.index))
     }

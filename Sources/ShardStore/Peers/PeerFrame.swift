@@ -38,7 +38,7 @@ enum PeerFrame: Equatable, Sendable {
         let window: UInt64
         let shard: GroupID
         let epoch: UInt64
-        let commands: [[UInt8]]
+        let commands: CommandList
     }
 
     /// What became of a forwarded batch.

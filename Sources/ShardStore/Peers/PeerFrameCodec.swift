@@ -17,11 +17,10 @@ extension PeerFrame {
             for item in messages { encoder.append(item.group, item.message, to: &writer) }
         case .propose(let batch):
             writer.write(UInt8(4))
-            for field in [
-                batch.request, batch.window, UInt64(batch.shard), batch.epoch,
-                UInt64(batch.commands.count),
-            ] { writer.write(varint: field) }
-            for command in batch.commands { writer.write(prefixed: command) }
+            for field in [batch.request, batch.window, UInt64(batch.shard), batch.epoch] {
+                writer.write(varint: field)
+            }
+            batch.commands.write(to: &writer)
         case .proposed(let request, let outcome): Self.write(request, outcome, &writer)
         case .readAsk(let request, let shards):
             writer.write(UInt8(6))
@@ -147,7 +146,7 @@ extension PeerFrame {
         ForwardedBatch(
             request: try reader.readVarint(), window: try reader.readVarint(),
             shard: try readShard(&reader), epoch: try reader.readVarint(),
-            commands: try readList(&reader) { try $0.readPrefixedBytes() })
+            commands: try CommandList(from: &reader))
     }
 
     private static func readOutcome(_ reader: inout ByteReader) throws -> ForwardOutcome {

@@ -38,8 +38,8 @@ import Testing
         let entry = RaftCore.Entry(
             index: position.index + 1, term: position.term, kind: .command,
             payload: batch.encoded())
-        let waiters = DecidedEntry.Waiters(
-            offset: 0, answers: [{ _ in heard.change { $0 += 1 } }])
+        let proposal = Proposal(shard: Self.shard, command: []) { _ in heard.change { $0 += 1 } }
+        let waiters = DecidedEntry.Waiters(offset: 0, proposals: [proposal])
         return .decided([DecidedEntry(shard: Self.shard, entry: entry, waiters: [waiters])])
     }
 
