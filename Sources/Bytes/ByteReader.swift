@@ -58,6 +58,7 @@ package struct ByteReader {
     }
 
     /// Takes a fixed-width little-endian integer.
+    @specialized(where Value == UInt64)
     package mutating func readFixed<Value: FixedWidthInteger>(
         _ type: Value.Type = Value.self
     ) throws(DecodeError) -> Value {

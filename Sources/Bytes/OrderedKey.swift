@@ -1,4 +1,5 @@
 /// Builds keys whose byte order is the order of their parts: integers big endian, text last.
+@usableFromInline
 package struct OrderedKey: Sendable {
     /// The key so far.
     package private(set) var bytes: [UInt8]
@@ -49,7 +50,7 @@ package struct OrderedKey: Sendable {
     }
 
     /// Below, at or above zero as `left` sorts before, with or after `right`.
-    @inline(__always)
+    @inlinable @inline(__always)
     package static func compare(
         _ left: UnsafeRawBufferPointer, _ right: UnsafeRawBufferPointer
     ) -> Int {

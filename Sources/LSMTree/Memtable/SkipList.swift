@@ -91,12 +91,23 @@ struct SkipList: @unchecked Sendable {
 
     // MARK: Search
 
+    /// Starts loading the node that a search compares next if it steps down from here. A search
+    /// mostly waits for memory, and this way it waits for two nodes at once.
+    @inline(__always)
+    func prefetch(below node: UInt32, _ level: Int) {
+        if level == 0 { return }
+        let below = next(node, level &- 1)
+        // Swift has no prefetch instruction, but the compiler keeps an atomic load.
+        if below != 0 { _ = next(below) }
+    }
+
     /// The last node whose user key sorts before `key`, the head when there is none.
     func lastBefore(_ key: UnsafeRawBufferPointer) -> UInt32 {
         var node = head
         var level = Int(height.pointee.load(ordering: .acquiring)) - 1
         while true {
             let after = next(node, level)
+            prefetch(below: node, level)
             if after != 0, KeyOrder.compare(userKey(after), key) < 0 {
                 node = after
             } else if level == 0 {

@@ -88,9 +88,11 @@ final class SkipListWriter: @unchecked Sendable {
         while level > 0 {
             level -= 1
             var after = list.next(before, level)
+            list.prefetch(below: before, level)
             while after != 0, KeyOrder.compare(list.userKey(after), key) < 0 {
                 before = after
                 after = list.next(before, level)
+                list.prefetch(below: before, level)
             }
             splice[level * 2] = before
             splice[level * 2 + 1] = after
