@@ -2,6 +2,7 @@ import Synchronization
 
 /// A bounded queue whose consumer is made after it: lanes that feed each other need doors before
 /// they have rooms.
+@usableFromInline
 package final class InputBox<Input: Sendable>: Sendable {
     /// A closure in a struct: a mutex over a bare closure type wraps it anew at every access.
     private struct Consumer: Sendable {
@@ -12,7 +13,7 @@ package final class InputBox<Input: Sendable>: Sendable {
         let consumer = Mutex<Consumer?>(nil)
     }
 
-    private let mailbox: Mailbox<Input>
+    @usableFromInline let mailbox: Mailbox<Input>
     private let door = Door()
 
     /// A box of at most `limit` inputs, completions apart.
@@ -32,12 +33,12 @@ package final class InputBox<Input: Sendable>: Sendable {
     }
 
     /// Queues an input; false when the queue is full or closed.
-    package func put(_ input: Input) -> Bool { mailbox.put(input) }
+    @inlinable package func put(_ input: Input) -> Bool { mailbox.put(input) }
 
     /// Queues an input whose number is bounded by what was asked for.
     ///
     /// - Parameter isHandedOver: the job that calls ends soon, see `Lane.handOver`.
-    package func putCompletion(_ input: Input, isHandedOver: Bool = false) {
+    @inlinable package func putCompletion(_ input: Input, isHandedOver: Bool = false) {
         mailbox.putCompletion(input, isHandedOver: isHandedOver)
     }
 

@@ -1,16 +1,20 @@
-import Synchronization
+public import Synchronization
 
 /// A bounded queue in front of a lane: many threads put items in, the lane's job takes all of them
 /// at once. One wake-up is under way at most, however many items arrive.
+///
+/// Putting is inlinable, so that callers get it specialized: generic code would look up type
+/// metadata while it holds the lock that all threads want.
+@usableFromInline
 package final class Mailbox<Item: Sendable>: Sendable {
-    private struct State {
-        var items: [Item] = []
-        var isWakeUpPending = false
-        var isClosed = false
+    @usableFromInline struct State {
+        @usableFromInline var items: [Item] = []
+        @usableFromInline var isWakeUpPending = false
+        @usableFromInline var isClosed = false
     }
 
-    private let state = Mutex(State())
-    private let limit: Int
+    @usableFromInline let state = Mutex(State())
+    @usableFromInline let limit: Int
     private let lane: any Lane
     private let drain: @Sendable ([Item]) -> Void
 
@@ -29,7 +33,7 @@ package final class Mailbox<Item: Sendable>: Sendable {
 
     /// Adds an item; false when the mailbox is full or closed, and then nothing happened.
     @discardableResult
-    package func put(_ item: Item) -> Bool {
+    @inlinable package func put(_ item: Item) -> Bool {
         enqueue(item, isLimited: true, isHandedOver: false)
     }
 
@@ -38,7 +42,7 @@ package final class Mailbox<Item: Sendable>: Sendable {
     /// - Parameter isHandedOver: the job that calls has little left to do, see
     ///   ``Lane/handOver(_:)``.
     @discardableResult
-    package func putCompletion(_ item: Item, isHandedOver: Bool = false) -> Bool {
+    @inlinable package func putCompletion(_ item: Item, isHandedOver: Bool = false) -> Bool {
         enqueue(item, isLimited: false, isHandedOver: isHandedOver)
     }
 
@@ -47,21 +51,23 @@ package final class Mailbox<Item: Sendable>: Sendable {
         state.withLock { $0.isClosed = true }
     }
 
-    private func enqueue(_ item: Item, isLimited: Bool, isHandedOver: Bool) -> Bool {
+    @inlinable func enqueue(_ item: Item, isLimited: Bool, isHandedOver: Bool) -> Bool {
         let (accepted, mustWake) = state.withLock { state -> (Bool, Bool) in
             if state.isClosed || (isLimited && state.items.count >= limit) { return (false, false) }
             state.items.append(item)
             defer { state.isWakeUpPending = true }
             return (true, !state.isWakeUpPending)
         }
-        if mustWake {
-            if isHandedOver {
-                lane.handOver { [self] in runDrain() }
-            } else {
-                lane.submit { [self] in runDrain() }
-            }
-        }
+        if mustWake { wake(isHandedOver: isHandedOver) }
         return accepted
+    }
+
+    @usableFromInline func wake(isHandedOver: Bool) {
+        if isHandedOver {
+            lane.handOver { [self] in runDrain() }
+        } else {
+            lane.submit { [self] in runDrain() }
+        }
     }
 
     private func runDrain() {
