@@ -236,8 +236,8 @@ let package = Package(
         library(
             "Fuzz",
             [
-                "Bytes", "Platform", "RaftCore", "RecordLog", "SortedTable", "LSMTree",
-                "Replication", "SearchIndex", "ShardStore",
+                "Bytes", "Platform", "RaftCore", "ChatModel", "RecordLog", "SortedTable",
+                "LSMTree", "Replication", "SearchIndex", "ShardStore",
             ], path: "Tests/Fuzz"),
         library("TestSupport", ["Bytes", "LSMTree", "Simulation"], path: "Tests/TestSupport"),
         tests(
@@ -246,7 +246,7 @@ let package = Package(
         .target(name: "CAllocationCount", path: "Tests/CAllocationCount"),
         tests("Platform", ["Bytes", "Simulation", "TestSupport"]),
         tests("RaftCore", ["Bytes", "TestSupport"], copies: ["Scenarios"]),
-        tests("ChatModel", ["Bytes", "TestSupport"], copies: ["Golden"]),
+        tests("ChatModel", ["Bytes", "Fuzz", "TestSupport"], copies: ["Golden"]),
         tests("Secrets", ["Bytes"]),
         tests("RecordLog", ["Bytes", "Platform", "Simulation", "TestSupport"], copies: ["Golden"]),
         tests("SortedTable", ["Bytes", "Platform", "TestSupport", "Fuzz"], copies: ["Golden"]),

@@ -1,5 +1,6 @@
 import Bytes
 import ChatModel
+import Fuzz
 import TestSupport
 import Testing
 

@@ -50,6 +50,10 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
     case tokens
     /// The beginning of a picture's file.
     case picture
+    /// The commands of a log entry.
+    case commands
+    /// The row of a conversation's entry.
+    case entry
 
     /// What became of an input.
     package enum Outcome: Sendable {
@@ -83,6 +87,8 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .searchText: FuzzSearch.text(input)
         case .tokens: FuzzSearch.tokens(input)
         case .picture: FuzzFormats.picture(input)
+        case .commands: FuzzChat.commands(input)
+        case .entry: FuzzChat.entry(input)
         }
     }
 
@@ -109,6 +115,8 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .searchText: FuzzSearch.textSeeds
         case .tokens: FuzzSearch.tokenSeeds
         case .picture: PictureSamples.all.map(\.bytes)
+        case .commands: FuzzChat.commandSeeds
+        case .entry: FuzzChat.entrySeeds
         }
     }
 

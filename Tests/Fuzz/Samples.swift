@@ -1,7 +1,8 @@
-import ChatModel
+package import ChatModel
 
-/// One of each command and entry, with every optional part both ways.
-enum Samples {
+/// One of each command and entry, with every optional part both ways. The golden files and the
+/// fuzzer both start from them.
+package enum Samples {
     static func id<Kind>(_ number: UInt64) -> Identifier<Kind> {
         Identifier(high: 0x0123_4567_89AB_8000 | number, low: 0x8000_0000_0000_0000 | number)
     }
@@ -14,7 +15,9 @@ enum Samples {
             MediaReference(blob: id(4), name: "b"),
         ])
 
-    static let commands = chatCommands + peopleCommands
+    /// Not stored: enums keep their case in spare bits of pointers, so the leak sanitizer would
+    /// take what they point to for lost.
+    package static var commands: [Command] { chatCommands + peopleCommands }
 
     private static let chatCommands: [Command] = [
         .createAccount(
@@ -74,7 +77,7 @@ enum Samples {
             .annotate(300, .pin(isRemoved: true))),
     ]
 
-    static let entries: [StoredEntry] = {
+    package static let entries: [StoredEntry] = {
         var bodies: [EntryBody] = [
             .message(Message(content: content, revision: 12)),
             .message(Message(content: content, editedAtMs: 99, revision: 13)),
