@@ -1,5 +1,7 @@
 """Finding people, friends, blocks, and who may reach whom."""
 
+import uuid
+
 from people import Answer, Site
 from rooms import Member
 from servers import wait_until
@@ -155,6 +157,16 @@ def test_who_may_add(sites: list[Site]) -> None:
             assert (added, approach(person, ada, "GROUP").status) == expected, circle
     stranger.add(shared, ada, "ADMIN")
     assert approach(stranger, ada, "DIRECT").status == 201
+
+
+def test_a_retry_finds_the_group_after_a_block(sites: list[Site]) -> None:
+    """The first answer may have been lost. Another group is refused."""
+    ada, ben = Member(sites[0]), Member(sites[1])
+    body = {"kind": "GROUP", "members": [ben.id], "cid": str(uuid.uuid4())}
+    group = ada.change("POST", "/v1/conversations", body)["id"]
+    ben.change("PUT", f"/v1/blocks/{ada.id}")
+    assert ada.change("POST", "/v1/conversations", body)["id"] == group
+    assert approach(ada, ben, "GROUP").status == 403
 
 
 def test_who_may_write(sites: list[Site]) -> None:

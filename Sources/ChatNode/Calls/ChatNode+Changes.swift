@@ -231,7 +231,9 @@ extension ChatNode {
         case .message(let message): return try lookUp(message, user, queries, isFresh: isFresh)
         case .createDirect(let peer):
             return Found(pair: try pair(user, peer, queries, isFresh: true))
-        case .createGroup(let members, _, _):
+        case .createGroup(let members, _, let cid):
+            // A retry gets the group that exists, whatever its members have decided since.
+            if let cid, try queries.change(of: Names.group(user, cid)) != nil { break }
             guard members.count <= configuration.limits.membersPerCall else {
                 throw ServiceError(
                     .invalidArgument,
