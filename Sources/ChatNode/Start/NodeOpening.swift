@@ -87,9 +87,9 @@ struct NodeOpening {
             return try openOnce()
         } catch let error as ShardStoreError where hasPeers {
             switch error {
-            case .log(let corruption) where corruption.isCorrupt:
+            case .log(let cause) where cause.isCorrupt:
                 try setAside(isTreeSound: true, "\(error)")
-            case .tree(let corruption) where corruption.isCorrupt:
+            case .tree(let cause) where cause.isCorrupt:
                 try setAside(isTreeSound: false, "\(error)")
             default: throw error
             }
@@ -247,8 +247,8 @@ struct NodeOpening {
                 // What this node can't read its peers have: it stops, and gets it from them.
                 if hasPeers { return fail(.store(.tree(corruption))) }
                 hooks.incident(
-                    "\(corruption). The table is in quarantine: what needs it fails, everything else "
-                        + "goes on")
+                    "\(corruption). The table is in quarantine: what needs it fails, everything "
+                        + "else goes on")
             })
     }
 

@@ -12,6 +12,8 @@ struct DecidedEntry: Sendable {
     struct Waiters: Sendable {
         /// The number of their first command in the entry.
         let offset: Int
+        /// Whole, because a list of their answers costs an allocation for each. They wait for at
+        /// most ``StoreLimits/commandTicks`` until they are decided.
         let proposals: [Proposal]
 
         func fail(_ error: ServiceError) {

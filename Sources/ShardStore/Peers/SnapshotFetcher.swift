@@ -222,15 +222,15 @@ final class SnapshotFetcher: @unchecked Sendable {
     }
 
     private func take(_ error: any Error, of fetch: Fetch) {
-        var corruption = error as? TreeError
-        if case .tree(let inner) = error as? IngestError { corruption = inner }
+        var cause = error as? TreeError
+        if case .tree(let inner) = error as? IngestError { cause = inner }
         // Nothing is lost by a shortage: the state is offered again, and taken when it is over.
-        if let corruption, corruption.isFull {
+        if let cause, cause.isFull {
             giveUp("the disk is full: shard \(fetch.shard) cannot be taken")
-        } else if let corruption, corruption.shortage == .openFiles {
+        } else if let cause, cause.shortage == .openFiles {
             giveUp("too many open files: shard \(fetch.shard) cannot be taken")
-        } else if let corruption {
-            failed(.tree(corruption))
+        } else if let cause {
+            failed(.tree(cause))
         } else {
             giveUp(
                 "node \(fetch.node) sent rows of shard \(fetch.shard) that make no sense: \(error)")

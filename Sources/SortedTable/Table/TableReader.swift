@@ -54,8 +54,7 @@ package final class TableReader: Sendable {
     /// file; who opened it closes it after the last use.
     ///
     /// - Parameter onCorruption: told what a later read finds corrupt, on the read's thread and
-    /// before
-    ///   the read throws it.
+    ///   before the read throws it.
     package static func open(
         file: any File, fileID: UInt64, cache: BlockCache,
         onCorruption: @escaping @Sendable (TableError) -> Void = { _ in }
