@@ -23,10 +23,9 @@ extension BlobStore {
         let pageBytes = UInt64(BlobFormat.pageBytes)
         for index in (range.lowerBound / pageBytes)...((range.upperBound - 1) / pageBytes) {
             let start = index * pageBytes
-            let count = Int(min(pageBytes, location.length - start))
-            let page = try self.page(index, count, location, salt, file, hash)
+            let page = try self.page(index, location, salt, file, hash)
             let from = Int(max(range.lowerBound, start) - start)
-            let to = Int(min(range.upperBound, start + UInt64(count)) - start)
+            let to = Int(min(range.upperBound, start + UInt64(page.count)) - start)
             try page.withUnsafeBytes { raw in
                 try visit(UnsafeRawBufferPointer(rebasing: raw[from..<to]))
             }
@@ -48,23 +47,18 @@ extension BlobStore {
     }
 
     private func page(
-        _ index: UInt64, _ count: Int, _ location: BlobLocation, _ salt: UInt64, _ file: any File,
+        _ index: UInt64, _ location: BlobLocation, _ salt: UInt64, _ file: any File,
         _ hash: BlobHash
     ) throws(BlobError) -> [UInt8] {
-        let offset = BlobFormat.pageOffset(record: location.offset, index: index)
-        let bytes = try onDisk { () throws(DiskError) in
-            try file.read(count + BlobFormat.checksumBytes, at: offset)
-        }
-        if let (expected, found) = VolumePage.corruption(
-            in: bytes, count: count, salt: salt, offset: offset)
-        {
+        do throws(BlobError) {
+            return try VolumePage.read(index, of: location, salt: salt, in: file)
+        } catch {
+            guard case .corrupt = error else { throw error }
             // From now on the blob counts as missing, so that a good copy can be put in its place.
             state.withLock { state in
                 if state.index[hash] == location { state.corrupt.insert(hash) }
             }
-            throw .corrupt(
-                BlobCorruption(file: file.path, offset: offset, expected: expected, found: found))
+            throw error
         }
-        return bytes
     }
 }

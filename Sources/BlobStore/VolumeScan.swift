@@ -134,11 +134,10 @@ struct VolumeScanner {
 
     private func isWhole(_ location: BlobLocation, _ salt: UInt64) throws(DiskError) -> Bool {
         for page in 0..<BlobFormat.pages(location.length) {
-            let offset = BlobFormat.pageOffset(record: location.offset, index: page)
-            let start = page * UInt64(BlobFormat.pageBytes)
-            let count = Int(min(UInt64(BlobFormat.pageBytes), location.length - start))
-            let bytes = try file.read(count + BlobFormat.checksumBytes, at: offset)
-            if VolumePage.corruption(in: bytes, count: count, salt: salt, offset: offset) != nil {
+            do throws(BlobError) {
+                _ = try VolumePage.read(page, of: location, salt: salt, in: file)
+            } catch {
+                if let error = error.diskError { throw error }
                 return false
             }
         }
@@ -158,21 +157,31 @@ struct VolumeScanner {
 
 /// Pages with their checksums.
 enum VolumePage {
-    /// What is wrong with a page of `count` bytes and its checksum behind; nil: nothing.
-    static func corruption(
-        in bytes: [UInt8], count: Int, salt: UInt64, offset: UInt64
-    ) -> (expected: String, found: String)? {
-        guard bytes.count == count + BlobFormat.checksumBytes else {
-            return ("\(count + BlobFormat.checksumBytes) bytes", "\(bytes.count)")
+    /// The bytes of one page of a blob, checked.
+    static func read(
+        _ index: UInt64, of location: BlobLocation, salt: UInt64, in file: any File
+    ) throws(BlobError) -> [UInt8] {
+        let offset = BlobFormat.pageOffset(record: location.offset, index: index)
+        let start = index * UInt64(BlobFormat.pageBytes)
+        let count = Int(min(UInt64(BlobFormat.pageBytes), location.length - start))
+        let size = count + BlobFormat.checksumBytes
+        var bytes = try onDisk { () throws(DiskError) in try file.read(size, at: offset) }
+        func corrupt(_ expected: String, _ found: String) -> BlobError {
+            .corrupt(
+                BlobCorruption(file: file.path, offset: offset, expected: expected, found: found))
         }
-        return bytes.withUnsafeBytes { raw in
-            let stored = UInt64(
-                littleEndian: raw.loadUnaligned(fromByteOffset: count, as: UInt64.self))
-            let computed = BlobFormat.pageChecksum(
-                UnsafeRawBufferPointer(rebasing: raw[..<count]), salt: salt, offset: offset)
-            if stored == computed { return nil }
-            return ("checksum \(String(stored, radix: 16))", String(computed, radix: 16))
+        guard bytes.count == size else { throw corrupt("\(size) bytes", "\(bytes.count)") }
+        let stored = bytes.withUnsafeBytes {
+            UInt64(littleEndian: $0.loadUnaligned(fromByteOffset: count, as: UInt64.self))
         }
+        bytes.removeLast(BlobFormat.checksumBytes)
+        let computed = bytes.withUnsafeBytes {
+            BlobFormat.pageChecksum($0, salt: salt, offset: offset)
+        }
+        guard stored == computed else {
+            throw corrupt("checksum \(String(stored, radix: 16))", String(computed, radix: 16))
+        }
+        return bytes
     }
 
     /// Appends the pages of `bytes`, the first at `offset`, with their checksums.
