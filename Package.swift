@@ -198,7 +198,7 @@ let package = Package(
             "MagpieDump",
             [
                 "Bytes", "Platform", "ChatModel", "ChatEngine", "RaftCore", "RecordLog",
-                "SortedTable", "LSMTree", "Replication", "SearchIndex", "ShardStore",
+                "SortedTable", "BlobStore", "LSMTree", "Replication", "SearchIndex", "ShardStore",
                 argumentParser,
             ], path: "Tools/MagpieDump"),
         tool(
@@ -308,8 +308,8 @@ let package = Package(
             "MagpieDump",
             [
                 "Bytes", "Platform", "ChatModel", "ChatEngine", "RaftCore", "RecordLog",
-                "SortedTable", "LSMTree", "Replication", "SearchIndex", "ShardStore", "Simulation",
-                "TestSupport",
+                "SortedTable", "BlobStore", "LSMTree", "Replication", "SearchIndex", "ShardStore",
+                "Simulation", "TestSupport",
             ]),
         tests(
             "MagpieClient",

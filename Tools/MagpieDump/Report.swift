@@ -1,3 +1,4 @@
+import BlobStore
 import LSMTree
 import Platform
 import RecordLog
@@ -38,6 +39,12 @@ final class Report {
             ["file": file, "offset": offset, "expected": expected, "found": found])
     }
 
+    func add(_ corruption: BlobCorruption) {
+        addCorrupt(
+            file: corruption.file, offset: corruption.offset, expected: corruption.expected,
+            found: corruption.found)
+    }
+
     /// Runs `body`; corruption is reported and the walk goes on, everything else is thrown.
     func guarding(_ file: String, _ body: () throws -> Void) throws {
         do {
@@ -48,6 +55,8 @@ final class Report {
             LogError.corrupt(let file, let offset, let expected, let found)
         {
             addCorrupt(file: file, offset: offset, expected: expected, found: found)
+        } catch BlobError.corrupt(let corruption) {
+            add(corruption)
         } catch LogError.rejected(let position, let why) {
             addCorrupt(
                 file: file, offset: position.offset, expected: "a record that makes sense",
@@ -57,7 +66,7 @@ final class Report {
                 file: file, expected: "a version of the format that this tool reads",
                 found: "version \(version)")
         } catch TableError.disk(let error), TreeError.disk(let error), LogError.disk(let error),
-            SearchError.disk(let error)
+            SearchError.disk(let error), BlobError.disk(let error)
         {
             try add(error)
         } catch let error as DiskError {

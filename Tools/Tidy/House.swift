@@ -90,7 +90,7 @@ enum House {
             7,
             [
                 "Platform", "RaftCore", "ChatModel", "RecordLog", "SortedTable", "LSMTree",
-                "Replication", "SearchIndex", "ChatEngine", "ShardStore",
+                "BlobStore", "Replication", "SearchIndex", "ChatEngine", "ShardStore",
             ], ["ArgumentParser", "Glibc"]),
         "MagpieLoad": room(
             7, ["Platform", "ChatModel", "WireProtocol", "MagpieClient"],

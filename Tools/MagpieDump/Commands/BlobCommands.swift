@@ -1,0 +1,73 @@
+import ArgumentParser
+
+/// `magpie-dump blob …`
+struct BlobCommands: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "blob", abstract: "Uploaded files.",
+        discussion: Manual.page(
+            """
+            The bytes of an upload are a blob. Blobs are stored in volumes, under a hash that is \
+            not the id that clients see. docs/formats/blob-volume.md describes both.
+            """,
+            examples: "blob check ./data", "blob list ./data", "blob show ./data 3fa4 --out a.jpg"),
+        subcommands: [Check.self, List.self, Show.self])
+
+    struct Check: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Reads every blob and verifies its checksums.",
+            discussion: Manual.page(
+                "A torn end is an upload that a crash interrupted. It is no damage.",
+                examples: "blob check ./data", "blob check 0000000000000001.volume --json"))
+        @Argument(help: "Volumes or directories.") var paths: [String]
+        @OptionGroup var common: CommonOptions
+
+        func run() throws {
+            try common.inspectBlobs(paths) { try $0.check($1) }
+        }
+    }
+
+    struct List: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Prints the hash, size and place of each blob.",
+            discussion: Manual.page(
+                "This reads headers only. `blob check` verifies the contents.",
+                examples: "blob list ./data", "blob list ./data/blobs --json"))
+        @Argument(help: "Volumes or directories.") var paths: [String]
+        @OptionGroup var common: CommonOptions
+
+        func run() throws {
+            try common.inspectBlobs(paths) { try $0.list($1) }
+        }
+    }
+
+    struct Show: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Verifies one blob, and can copy it to a file.",
+            discussion: Manual.page(
+                "A damaged blob is not copied.",
+                examples: "blob show ./data 3fa4", "blob show ./data 3fa4 --out photo.jpg"))
+        @Argument(help: "A volume or a directory.") var path: String
+        @Argument(help: "The hash from `blob list`, or its first digits.") var hash: String
+        @Option(help: "Copy the blob to this file, which must not exist.") var out: String?
+        @OptionGroup var common: CommonOptions
+
+        func validate() throws {
+            guard !hash.isEmpty, hash.allSatisfy(\.isHexDigit) else {
+                throw ValidationError("a hash has hexadecimal digits, not '\(hash)'")
+            }
+        }
+
+        func run() throws {
+            try common.inspectBlobs([path]) { try $0.show($1, prefix: hash, out: out) }
+        }
+    }
+}
+
+extension CommonOptions {
+    /// ``inspect(_:)`` for each path of a command about blobs.
+    func inspectBlobs(_ paths: [String], _ body: (BlobInspector, String) throws -> Void) throws {
+        try inspect { places, report, _ in
+            for path in paths { try body(BlobInspector(places: places, report: report), path) }
+        }
+    }
+}
