@@ -125,6 +125,7 @@ let package = Package(
         library("RaftCore", ["Bytes"]),
         // Rank 1
         library("ChatModel", ["Bytes"]),
+        library("MediaPrivacy"),
         library("Secrets", ["Bytes", "CCrypto"]),
         library("RecordLog", ["Bytes", "Platform"]),
         library("SortedTable", ["Bytes", "Platform"]),
@@ -172,7 +173,7 @@ let package = Package(
             [
                 "Bytes", "Platform", "RaftCore", "ChatModel", "Secrets", "RecordLog",
                 "SortedTable", "BlobStore", "LSMTree", "Replication", "SearchIndex", "Presence",
-                "FanOut", "ShardStore", "ChatEngine", "ChatSearch", "Session",
+                "FanOut", "ShardStore", "ChatEngine", "ChatSearch", "Session", "MediaPrivacy",
             ]),
         library(
             "MagpieClient",
@@ -237,7 +238,7 @@ let package = Package(
             "Fuzz",
             [
                 "Bytes", "Platform", "RaftCore", "ChatModel", "RecordLog", "SortedTable",
-                "LSMTree", "Replication", "SearchIndex", "ShardStore",
+                "LSMTree", "Replication", "SearchIndex", "ShardStore", "MediaPrivacy",
             ], path: "Tests/Fuzz"),
         library("TestSupport", ["Bytes", "LSMTree", "Simulation"], path: "Tests/TestSupport"),
         tests(
@@ -247,6 +248,7 @@ let package = Package(
         tests("Platform", ["Bytes", "Simulation", "TestSupport"]),
         tests("RaftCore", ["Bytes", "TestSupport"], copies: ["Scenarios"]),
         tests("ChatModel", ["Bytes", "Fuzz", "TestSupport"], copies: ["Golden"]),
+        tests("MediaPrivacy", ["Bytes", "Fuzz"]),
         tests("Secrets", ["Bytes"]),
         tests("RecordLog", ["Bytes", "Platform", "Simulation", "TestSupport"], copies: ["Golden"]),
         tests("SortedTable", ["Bytes", "Platform", "TestSupport", "Fuzz"], copies: ["Golden"]),

@@ -1,4 +1,5 @@
 import Bytes
+import MediaPrivacy
 import RaftCore
 import RecordLog
 import Replication
@@ -29,6 +30,13 @@ enum FuzzFormats {
         precondition(size.width > 0 && size.height > 0, "a picture has pixels")
         precondition(PictureSize(of: input + [0xFF]) == size, "what follows does not matter")
         return .accepted
+    }
+
+    static func location(_ input: [UInt8]) -> FuzzTarget.Outcome {
+        var filter = LocationFilter()
+        let result = filter.take(input) + filter.finish()
+        precondition(result.count == input.count, "a file keeps its length")
+        return result == input ? .refused : .accepted
     }
 
     static func configuration(_ input: [UInt8]) -> FuzzTarget.Outcome {

@@ -54,6 +54,8 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
     case commands
     /// The row of a conversation's entry.
     case entry
+    /// A photo or video, whose location is removed.
+    case location
 
     /// What became of an input.
     package enum Outcome: Sendable {
@@ -89,6 +91,7 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .picture: FuzzFormats.picture(input)
         case .commands: FuzzChat.commands(input)
         case .entry: FuzzChat.entry(input)
+        case .location: FuzzFormats.location(input)
         }
     }
 
@@ -117,6 +120,7 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .picture: PictureSamples.all.map(\.bytes)
         case .commands: FuzzChat.commandSeeds
         case .entry: FuzzChat.entrySeeds
+        case .location: LocatedSamples.all()
         }
     }
 

@@ -24,6 +24,7 @@ enum House {
         "RaftCore": room(0),
         "BlobStore": room(1, ["Platform"]),
         "ChatModel": room(1),
+        "MediaPrivacy": room(1),
         "Outbound": room(1, [], ["AsyncHTTPClient", "NIOCore", "NIOHTTP1", "NIOSSL"]),
         "RecordLog": room(1, ["Platform"]),
         "Secrets": room(1, [], ["CCrypto"]),
@@ -61,7 +62,7 @@ enum House {
             [
                 "Platform", "RaftCore", "BlobStore", "ChatModel", "RecordLog", "Secrets", "FanOut",
                 "LSMTree", "Presence", "Replication", "SearchIndex", "ChatEngine", "Session",
-                "ShardStore", "ChatSearch",
+                "ShardStore", "ChatSearch", "MediaPrivacy",
             ]),
         "MagpieClient": room(
             5, ["Platform", "ChatModel", "WebSocketCodec", "WireProtocol"],

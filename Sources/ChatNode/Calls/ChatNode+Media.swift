@@ -1,12 +1,10 @@
 import BlobStore
-import Bytes
 import ChatEngine
 package import ChatModel
 import Platform
 import Secrets
 package import Session
 import ShardStore
-import Synchronization
 
 /// Media: bytes go to the blob store under their hash, the log learns of a random id.
 extension ChatNode {
@@ -101,114 +99,6 @@ extension ChatNode {
     }
 }
 
-/// One upload: pieces are hashed and written on a blob lane, one at a time.
-private final class Upload: UploadPort {
-    private struct State: ~Copyable {
-        var digest = SHA256Stream()
-        /// The beginning of a picture, which says how large it is.
-        var head: [UInt8] = []
-        var isOver = false
-    }
-
-    /// Cameras put previews and colour profiles before the size.
-    private static let headBytes = 256 << 10
-
-    private let node: ChatNode
-    private let writer: BlobWriter
-    private let request: UploadRequest
-    private let identity: Identity
-    private let state = Mutex(State())
-
-    init(
-        _ node: ChatNode, _ writer: BlobWriter, _ request: UploadRequest, _ identity: Identity
-    ) {
-        self.node = node
-        self.writer = writer
-        self.request = request
-        self.identity = identity
-    }
-
-    deinit { abandon() }
-
-    func append(_ bytes: [UInt8], answer: @escaping Answer<Void>) {
-        onLane(answer) { [self] in
-            guard writer.length + UInt64(bytes.count) <= node.configuration.limits.mediaBytes
-            else { throw node.tooLarge }
-            try writer.append(bytes)
-            state.withLock { state in
-                state.digest.update(bytes)
-                let room = Self.headBytes - state.head.count
-                if isPicture, room > 0 { state.head += bytes.prefix(room) }
-            }
-            answer(.success(()))
-        }
-    }
-
-    func finish(answer: @escaping Answer<BlobView>) {
-        onLane(answer) { [self] in
-            let ended = state.withLock { state -> (digest: [UInt8], head: [UInt8])? in
-                if state.isOver { return nil }
-                state.isOver = true
-                return (state.digest.finish(), state.head)
-            }
-            guard let ended else { throw ServiceError(.conflict, "the upload is over") }
-            defer { node.quotas.uploads.giveBack(by: identity.user) }
-            if let claimed = request.contentHash, claimed != ended.digest {
-                writer.abandon()
-                throw ServiceError(
-                    .invalidArgument, "X-Content-SHA256: the content has another hash")
-            }
-            if let size = request.size, size != writer.length {
-                writer.abandon()
-                throw ServiceError(.invalidArgument, "Content-Length: the content has another size")
-            }
-            var record = BlobRecord(
-                blob: BlobID(hash: node.seams.random.bytes(16)), contentHash: ended.digest,
-                uploader: identity.user, type: request.type, size: writer.length)
-            if isPicture {
-                // Of one whose size nobody can read, it is known that it is not known.
-                let size = PictureSize(of: ended.head)
-                (record.width, record.height) = (size?.width ?? 0, size?.height ?? 0)
-            }
-            guard let place = record.places.first else {
-                throw ServiceError(.internal, "a hash has 32 bytes")
-            }
-            _ = try writer.finish(as: place)
-            node.propose(.registerBlob(record), orRefuse: answer) { [node, record] _ in
-                answer(.success(node.view(of: record)))
-            }
-        }
-    }
-
-    private var isPicture: Bool { request.type.lowercased().hasPrefix("image/") }
-
-    func abandon() {
-        let wasUnderWay = state.withLock { state in
-            defer { state.isOver = true }
-            return !state.isOver
-        }
-        guard wasUnderWay else { return }
-        node.quotas.uploads.giveBack(by: identity.user)
-        // Giving up removes a file; when the lanes are full, the writer's own end does it.
-        _ = node.blobLanes.run { [writer] in writer.abandon() }
-    }
-
-    private func onLane<Value>(
-        _ answer: @escaping Answer<Value>, _ body: @escaping @Sendable () throws -> Void
-    ) {
-        let isQueued = node.blobLanes.run { [node] in
-            do {
-                try body()
-            } catch let error as ServiceError {
-                answer(.failure(error))
-            } catch {
-                answer(.failure(node.blobFailure(error)))
-            }
-        }
-        if !isQueued { node.refuse(answer, .overloaded) }
-    }
-}
-
 /// A blob that may be read: each piece is checked before it is shown.
 private final class OpenBlob: BlobPort {
     /// Bytes of one answer at most.
@@ -247,7 +137,7 @@ private final class OpenBlob: BlobPort {
 extension BlobRecord {
     /// Under which hashes its bytes may stand in the store. Uploads share none, or one could find
     /// out by the time an upload takes what others have sent; those of the first releases do.
-    fileprivate var places: [BlobHash] {
+    var places: [BlobHash] {
         [SHA256.hash(contentHash + blob.bytes), contentHash].compactMap { BlobHash($0) }
     }
 }
