@@ -356,6 +356,8 @@ package final class ChatNode: NodePort {
         readers.stop()
         searchers.stop()
         blobLanes.stop()
+        // As in ``markBlobs()``. If it fails, the next start checks the last blobs page by page.
+        try? blobs.mark()
         store.stop()
         lanes.answers.stop()
         // Before the tree's last cut: the next start finds an index that lacks nothing.

@@ -27,6 +27,21 @@ import Testing
         world.stop()
     }
 
+    @Test("After a graceful stop, corruption in the last upload is not taken for a torn write")
+    func lastUpload() throws {
+        let world = try SimulatedNode.started(seed: 73)
+        let ann = try #require(world.register("ann"))
+        _ = try world.upload([UInt8](repeating: 7, count: 5_000), type: "text/plain", by: ann)
+        world.stop()
+        let path = "/" + (try #require(world.files.paths.first { $0.hasSuffix(".volume") }))
+        var bytes = try #require(world.files.contents(path))
+        bytes[1_000] ^= 1
+        world.files.setContents(path, bytes)
+        #expect(world.boot())
+        #expect(world.files.contents(path) == bytes, "the start cuts nothing off")
+        world.stop()
+    }
+
     @Test("A picture's size is known to those who are shown it; one without a size has none")
     func pictures() throws {
         let world = try SimulatedNode.started(seed: 72)

@@ -16,7 +16,10 @@ struct BlobCommands: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Reads every blob and verifies its checksums.",
             discussion: Manual.page(
-                "A torn end is an upload that a crash interrupted. It is no damage.",
+                """
+                A torn end is usually an upload that a crash interrupted, and does not count as \
+                damage. Damage to uploads of the last seconds before a crash looks the same.
+                """,
                 examples: "blob check ./data", "blob check 0000000000000001.volume --json"))
         @Argument(help: "Volumes or directories.") var paths: [String]
         @OptionGroup var common: CommonOptions
