@@ -56,6 +56,25 @@ import Testing
         }
     }
 
+    @Test("What was dated ahead does not return to the future when its fall is forgotten")
+    func forgottenFall() throws {
+        var world = World()
+        world.nowMs = 1_790_000_000_000 + Self.hour
+        let group = try world.group(users)
+        _ = try world.send("an hour ahead", by: users[0], to: group)
+        world.nowMs -= Self.hour
+        _ = try world.run([])
+        // The leadership goes back and forth between a right clock and one that is behind.
+        for _ in 0..<10 {
+            world.nowMs -= Self.hour
+            _ = try world.run([])
+            world.nowMs += Self.hour + 1_000
+            _ = try world.run([])
+            let page = try #require(try world.ask.page(of: group, asker: users[1]))
+            #expect(page.entries.allSatisfy { $0.atMs <= world.nowMs })
+        }
+    }
+
     @Test(
         "A server that was off until after a wrong date does not believe it",
         arguments: [3, 10, 24 * 365] as [Milliseconds])

@@ -55,8 +55,12 @@ struct ClockFalls: Equatable {
     /// The latest time at which something can have been written that is from before all falls but
     /// the first `known`; nil: there is no such limit.
     func limit(since known: UInt64) -> Milliseconds? {
-        let newer = min(count - min(known, count), UInt64(last.count))
-        return last.suffix(Int(newer)).map(\.toMs).filter { $0 > 0 }.min()
+        let newer = count - min(known, count)
+        let limit = last.suffix(Int(clamping: newer)).map(\.toMs).filter { $0 > 0 }.min()
+        guard limit == nil, newer > last.count else { return limit }
+        // A forgotten fall may have been the one that put the clock right. All that are kept were
+        // taken back, so the clock was right when they began.
+        return last.map(\.fromMs).max()
     }
 
     // MARK: In rows
