@@ -88,7 +88,8 @@ class Node:
             log.write(f"--- start {self.starts} at {time.strftime('%H:%M:%S')}\n".encode())
             log.flush()
             self.process = subprocess.Popen(
-                [*self.network.inside(self.number), str(self.binary), "serve", "--config", str(self.config), "--log-level", "info"],
+                # Without env before it, faketime would hide a Swift program's arguments from it.
+                [*self.network.inside(self.number), "env", str(self.binary), "serve", "--config", str(self.config), "--log-level", "info"],
                 stdout=log, stderr=log, stdin=subprocess.DEVNULL, env=environment, start_new_session=True)
         self.starts += 1
         self.wanted = True
