@@ -1,6 +1,6 @@
 import Bytes
 
-/// The name of a blob: the SHA-256 of its bytes, which the owner computes and vouches for.
+/// The name of a blob: 32 bytes that the owner chooses, and that always stand for the same content.
 package struct BlobHash: Hashable, Comparable, Sendable, CustomStringConvertible {
     private let words: (UInt64, UInt64, UInt64, UInt64)
 
@@ -18,7 +18,8 @@ package struct BlobHash: Hashable, Comparable, Sendable, CustomStringConvertible
     /// The hash that is all zeros: of no blob.
     static let none = BlobHash(words: (0, 0, 0, 0))
 
-    private init(words: (UInt64, UInt64, UInt64, UInt64)) {
+    /// The hash of four words, big endian.
+    package init(words: (UInt64, UInt64, UInt64, UInt64)) {
         self.words = words
     }
 

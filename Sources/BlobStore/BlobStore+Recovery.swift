@@ -45,20 +45,21 @@ extension BlobStore {
     ) throws(DiskError) -> [BlobCorruption] {
         let file = try files.file(id)
         let scan = try VolumeScanner.scan(file, id: id)
-        guard let header = scan.header else {
-            if scan.isStillborn { try files.remove(id) }
-            return scan.corruption
+        if scan.isStillborn {
+            try files.remove(id)
+            return []
         }
-        // Later copies win: they were written because an earlier one was corrupt.
-        for blob in scan.blobs { state.note(blob.location, of: blob.hash) }
-        state.salts[id] = header.salt
-        if header.kind == .shared {
+        let isDamaged = !scan.corruption.isEmpty
+        state.index.add(volume: id, salt: scan.header?.salt ?? 0, isDamaged: isDamaged)
+        // Later copies win: they were written to move an earlier one, or because it was corrupt.
+        for blob in scan.blobs { state.index.note(blob.location, of: blob.hash) }
+        if let header = scan.header, header.kind == .shared {
             try settle(file, scan)
-            if scan.corruption.isEmpty, scan.end < options.volumeBytes {
-                state.shared = Volume(
-                    id: id, salt: header.salt, file: file, end: scan.end, durableEnd: scan.end,
-                    blobEnd: scan.end, markedEnd: scan.mark)
-            }
+            // Only the last one takes more, or a later copy could stand before an earlier one.
+            let volume = Volume(
+                id: id, salt: header.salt, file: file, end: scan.end, durableEnd: scan.end,
+                blobEnd: scan.end, markedEnd: scan.mark)
+            state.shared = isDamaged ? nil : volume
         }
         return scan.corruption
     }

@@ -3,7 +3,8 @@ import Synchronization
 
 /// Sizes of a blob store.
 package struct BlobStoreOptions: Sendable {
-    /// A volume that has reached this size takes no more blobs.
+    /// A volume that has reached this size takes no more blobs. So much is written again to get
+    /// rid of one of them.
     package var volumeBytes: UInt64
     /// Blobs longer than this are streamed to a volume of their own; shorter ones wait in memory
     /// until they are finished and share volumes. So it bounds the memory of an upload.
@@ -14,7 +15,7 @@ package struct BlobStoreOptions: Sendable {
     package var openFilesMax: Int
 
     package init(
-        volumeBytes: UInt64 = 256 << 20, sharedBytesMax: Int = 1 << 20,
+        volumeBytes: UInt64 = 64 << 20, sharedBytesMax: Int = 1 << 20,
         blobBytesMax: UInt64 = 4 << 30, openFilesMax: Int = 64
     ) {
         precondition(volumeBytes >= 4096 && sharedBytesMax > 0, "sizes of a blob store")
@@ -27,10 +28,10 @@ package struct BlobStoreOptions: Sendable {
     }
 }
 
-/// Blobs by the hash of their bytes, in append-only volumes.
+/// Blobs under names of 32 bytes, in append-only volumes.
 ///
 /// An upload is begun, fed and finished: ``begin()``, ``BlobWriter``. What was finished is durable.
-/// The same bytes are kept once. A read gives exactly the bytes that were written, or an error.
+/// A name is kept once. A read gives exactly the bytes that were written, or an error.
 /// All methods may be called from any thread that may block on the disk.
 ///
 /// Threads that finish short blobs at the same time share a sync: each writes its record under the
@@ -45,26 +46,30 @@ package final class BlobStore: Sendable {
         /// Where the last record that is not a mark ends.
         var blobEnd: UInt64
         var markedEnd: UInt64
+        /// It takes no more blobs.
+        var isSealed = false
+    }
+
+    /// A record that is written and not synced.
+    struct Unsynced {
+        let hash: BlobHash
+        let location: BlobLocation
+        /// Where the blob stands that compaction moves here.
+        let replaced: BlobLocation?
     }
 
     struct State {
-        /// Where readable blobs stand, with the salt of the volume.
-        private(set) var index: [BlobHash: BlobLocation] = [:]
-        /// Their bytes.
-        private(set) var indexedBytes: UInt64 = 0
-        var salts: [UInt64: UInt64] = [:]
-        /// Written, not synced, in the order of their offsets.
-        var unsynced: [(hash: BlobHash, location: BlobLocation)] = []
-        var corrupt: Set<BlobHash> = []
+        var index = BlobIndex()
+        /// In the order of their offsets.
+        var unsynced: [Unsynced] = []
         /// The volume that takes short blobs.
         var shared: Volume?
+        /// The volume that is being compacted, and how many of its blobs are dealt with.
+        var compacted: (volume: UInt64, passed: Int) = (0, 0)
+        /// Bytes in the files of unfinished uploads.
+        var uploadBytes: UInt64 = 0
         var nextID: UInt64 = 1
         var isDead = false
-
-        mutating func note(_ location: BlobLocation, of hash: BlobHash) {
-            if let old = index.updateValue(location, forKey: hash) { indexedBytes -= old.length }
-            indexedBytes += location.length
-        }
     }
 
     let fileSystem: any FileSystem
@@ -100,19 +105,31 @@ package final class BlobStore: Sendable {
     /// Bytes of the blob; nil when it is not here.
     package func size(_ hash: BlobHash) -> UInt64? { location(hash)?.length }
 
-    /// Bytes of all blobs that are here, which is nearly what the volumes take on the disk.
-    package var bytes: UInt64 { state.withLock { $0.indexedBytes } }
+    /// How many blobs are here, corrupt ones included.
+    package var count: Int { state.withLock { $0.index.locations.count } }
+
+    /// Their bytes.
+    package var bytes: UInt64 { state.withLock { $0.index.bytes } }
+
+    /// Bytes of removed blobs that compaction has not freed yet.
+    package var garbageBytes: UInt64 { state.withLock { $0.index.garbageBytes } }
+
+    /// Nearly what the store takes on the disk.
+    package var diskBytes: UInt64 {
+        state.withLock { $0.index.bytes + $0.index.garbageBytes + $0.uploadBytes }
+    }
 
     /// Where the blob stands; nil when it is not here.
     package func location(_ hash: BlobHash) -> BlobLocation? {
-        state.withLock { $0.corrupt.contains(hash) ? nil : $0.index[hash] }
+        state.withLock { $0.index.sound(hash) }
     }
 
-    /// All blobs that are here, sorted by hash.
-    package var hashes: [BlobHash] {
-        state.withLock { state in
-            state.index.keys.filter { !state.corrupt.contains($0) }.sorted()
-        }
+    /// All blobs that are here, corrupt ones included, sorted by hash.
+    package var hashes: [BlobHash] { hashes { _ in true } }
+
+    /// Some of them.
+    package func hashes(where isWanted: (BlobHash) -> Bool) -> [BlobHash] {
+        state.withLock { Array($0.index.locations.keys) }.filter(isWanted).sorted()
     }
 
     // MARK: Writing
@@ -126,41 +143,49 @@ package final class BlobStore: Sendable {
     /// Writes down how far the shared volume is durable, unless that is on record: corruption is
     /// then told from a torn tail. For the owner to call when uploads pause.
     package func mark() throws(BlobError) {
-        try inSync { () throws(BlobError) in
-            try syncShared()
-            try writeMark()
-            try syncShared()
-        }
+        try inSync { () throws(BlobError) in try syncAndMark() }
     }
 
     /// Keeps a short blob, durably; where it stands.
     func keep(_ bytes: [UInt8], as hash: BlobHash) throws(BlobError) -> BlobLocation {
-        try makeRoom()
-        let written = try state.withLock { (state) throws(BlobError) in
-            try self.write(bytes, hash, &state)
+        let location = try write(bytes, as: hash, replacing: nil)
+        // Whoever comes first syncs for all.
+        try inSync { () throws(BlobError) in
+            if self.location(hash) != location { try syncShared() }
         }
-        switch written {
-        case .durable(let location): return location
-        case .unsynced(let location): return try waitDurable(location, hash)
-        case .noRoom: return try keep(bytes, as: hash)
+        return location
+    }
+
+    /// Appends a short blob to the shared volume, unless it is here already and is not to be moved.
+    func write(
+        _ bytes: [UInt8], as hash: BlobHash, replacing replaced: BlobLocation?
+    ) throws(BlobError) -> BlobLocation {
+        while true {
+            let location = try state.withLock { (state) throws(BlobError) -> BlobLocation? in
+                if state.isDead { throw .dead }
+                if replaced == nil {
+                    let pending = state.unsynced.first { $0.hash == hash && $0.replaced == nil }
+                    if let known = state.index.sound(hash) ?? pending?.location { return known }
+                }
+                guard let location = try append(bytes, hash, &state) else { return nil }
+                state.unsynced.append(Unsynced(hash: hash, location: location, replaced: replaced))
+                return location
+            }
+            if let location { return location }
+            try seal { !hasRoom($0) }
+            try makeSharedVolume()
         }
     }
 
-    private enum Written {
-        case durable(BlobLocation)
-        case unsynced(BlobLocation)
-        case noRoom
+    private func hasRoom(_ volume: Volume) -> Bool {
+        !volume.isSealed && volume.end < options.volumeBytes
     }
 
-    private func write(
+    /// Nil when there is no shared volume with room.
+    private func append(
         _ bytes: [UInt8], _ hash: BlobHash, _ state: inout State
-    ) throws(BlobError) -> Written {
-        if state.isDead { throw .dead }
-        if let known = state.index[hash], !state.corrupt.contains(hash) { return .durable(known) }
-        if let pending = state.unsynced.first(where: { $0.hash == hash }) {
-            return .unsynced(pending.location)
-        }
-        guard var volume = state.shared, volume.end < options.volumeBytes else { return .noRoom }
+    ) throws(BlobError) -> BlobLocation? {
+        guard var volume = state.shared, hasRoom(volume) else { return nil }
         let length = UInt64(bytes.count)
         let header = BlobRecordHeader(
             kind: .blob, length: length, mark: volume.durableEnd, hash: hash)
@@ -182,36 +207,29 @@ package final class BlobStore: Sendable {
         volume.blobEnd = volume.end
         volume.markedEnd = volume.durableEnd
         state.shared = volume
-        state.unsynced.append((hash, location))
-        return .unsynced(location)
-    }
-
-    /// Returns when the record at `location` is durable; syncs for all when nobody has.
-    private func waitDurable(
-        _ location: BlobLocation, _ hash: BlobHash
-    ) throws(BlobError) -> BlobLocation {
-        try inSync { () throws(BlobError) in
-            let known = state.withLock { $0.index[hash] }
-            if let known, known == location { return }
-            try syncShared()
-        }
         return location
     }
 
-    /// Makes a shared volume when there is none with room.
-    private func makeRoom() throws(BlobError) {
-        let hasRoom = state.withLock { state in
-            state.shared.map { $0.end < options.volumeBytes } ?? false
-        }
-        if hasRoom { return }
+    /// Makes the shared volume durable and stops writing to it, if it `isDone`.
+    func seal(if isDone: (Volume) -> Bool) throws(BlobError) {
         try inSync { () throws(BlobError) in
-            let full = state.withLock { $0.shared }
-            if let full, full.end < options.volumeBytes { return }
-            if full != nil {
-                try syncShared()
-                try writeMark()
-                try syncShared()
+            let isSealed = state.withLock { state in
+                if let volume = state.shared, isDone(volume) { state.shared?.isSealed = true }
+                return state.shared?.isSealed == true
             }
+            guard isSealed else { return }
+            do throws(BlobError) {
+                try syncAndMark()
+            } catch .disk(let error) where error.isWaitedOut {
+                // It is durable without its mark, and a full disk must not keep it from going.
+            }
+            state.withLock { $0.shared = nil }
+        }
+    }
+
+    private func makeSharedVolume() throws(BlobError) {
+        try inSync { () throws(BlobError) in
+            if state.withLock({ $0.shared != nil }) { return }
             let id = takeID()
             let (file, salt) = try makeVolume(id, .shared, at: files.path(id))
             do throws(DiskError) {
@@ -228,12 +246,18 @@ package final class BlobStore: Sendable {
             }
             let start = BlobFormat.firstRecord
             state.withLock { state in
-                state.salts[id] = salt
+                state.index.add(volume: id, salt: salt)
                 state.shared = Volume(
                     id: id, salt: salt, file: file, end: start, durableEnd: start, blobEnd: start,
                     markedEnd: start)
             }
         }
+    }
+
+    private func syncAndMark() throws(BlobError) {
+        try syncShared()
+        try writeMark()
+        try syncShared()
     }
 
     private func writeMark() throws(BlobError) {
@@ -252,7 +276,7 @@ package final class BlobStore: Sendable {
     }
 
     /// Syncs the shared volume and shows what became durable. `syncing` is held.
-    private func syncShared() throws(BlobError) {
+    func syncShared() throws(BlobError) {
         guard let volume = state.withLock({ $0.shared }),
             volume.durableEnd < volume.end
         else { return }
@@ -264,11 +288,16 @@ package final class BlobStore: Sendable {
         }
         state.withLock { state in
             state.shared?.durableEnd = volume.end
-            while let first = state.unsynced.first, first.location.offset < volume.end {
-                state.note(first.location, of: first.hash)
-                state.corrupt.remove(first.hash)
-                state.unsynced.removeFirst()
+            let synced = state.unsynced.prefix { $0.location.offset < volume.end }
+            for record in synced {
+                // A blob that was removed while it moved stays removed.
+                if record.replaced == nil || record.replaced == state.index.locations[record.hash] {
+                    state.index.note(record.location, of: record.hash)
+                } else {
+                    state.index.note(garbage: record.location)
+                }
             }
+            state.unsynced.removeFirst(synced.count)
         }
     }
 
@@ -317,16 +346,15 @@ package final class BlobStore: Sendable {
                 throw .disk(error)
             }
             state.withLock { state in
-                state.note(location, of: hash)
-                state.salts[location.volume] = salt
-                state.corrupt.remove(hash)
+                state.index.add(volume: location.volume, salt: salt)
+                state.index.note(location, of: hash)
             }
         }
         return result
     }
 
     /// Runs `body` while nothing else is synced, unless a sync has failed.
-    private func inSync(_ body: () throws(BlobError) -> Void) throws(BlobError) {
+    func inSync(_ body: () throws(BlobError) -> Void) throws(BlobError) {
         try syncing.withLock { (_) throws(BlobError) in
             if state.withLock({ $0.isDead }) { throw .dead }
             try body()

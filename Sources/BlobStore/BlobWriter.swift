@@ -27,8 +27,13 @@ package final class BlobWriter: Sendable {
         /// Bytes not yet written.
         var buffer: [UInt8] = []
         var length: UInt64 = 0
+        /// Bytes in the file, and how many of them are synced.
+        var writtenBytes: UInt64 = 0
+        var syncedBytes: UInt64 = 0
     }
 
+    /// So much may wait for a sync. Gigabytes at once would hold up the log's syncs for seconds.
+    private static let unsyncedBytesMax: UInt64 = 8 << 20
     /// Pages written at once.
     private static let flushPages = 4
 
@@ -141,6 +146,11 @@ package final class BlobWriter: Sendable {
         streamed.end += UInt64(pages.count)
         state.buffer.removeFirst(whole)
         state.target = .file(streamed)
+        state.writtenBytes += UInt64(whole)
+        store.state.withLock { $0.uploadBytes += UInt64(whole) }
+        guard state.writtenBytes - state.syncedBytes >= Self.unsyncedBytesMax else { return }
+        try onDisk { () throws(DiskError) in try streamed.file.sync() }
+        state.syncedBytes = state.writtenBytes
     }
 
     private func end(_ state: inout State) {
@@ -148,6 +158,8 @@ package final class BlobWriter: Sendable {
             streamed.file.close()
             try? store.fileSystem.unlink(store.files.uploadPath(streamed.id))
         }
+        let written = exchange(&state.writtenBytes, with: 0)
+        store.state.withLock { $0.uploadBytes -= written }
         state.target = .ended
         state.buffer = []
     }

@@ -10,6 +10,8 @@ final class VolumeFiles: Sendable {
         var handles: [UInt64: any File] = [:]
         /// Oldest use first.
         var order: [UInt64] = []
+        /// Counts removals: a handle that was opened during one may keep that file's space.
+        var removals = 0
     }
 
     private let state = Mutex(State())
@@ -25,9 +27,11 @@ final class VolumeFiles: Sendable {
 
     /// The volume's file.
     func file(_ id: UInt64) throws(DiskError) -> any File {
-        if let file = state.withLock({ $0.use(id) }) { return file }
+        let (known, removals) = state.withLock { ($0.use(id), $0.removals) }
+        if let known { return known }
         let file = try fileSystem.open(path(id), .readWrite)
         state.withLock { state in
+            guard state.removals == removals else { return }
             state.handles[id] = file
             state.order.removeAll { $0 == id }
             state.order.append(id)
@@ -36,13 +40,16 @@ final class VolumeFiles: Sendable {
         return file
     }
 
-    /// Closes the volume's file and removes it.
+    /// Removes the volume's file and lets its handle go.
     func remove(_ id: UInt64) throws(DiskError) {
-        state.withLock { state in
-            state.handles[id] = nil
+        if try fileSystem.exists(path(id)) { try fileSystem.unlink(path(id)) }
+        // Closing a large file takes time, so not under the lock.
+        let handle = state.withLock { state in
+            state.removals += 1
             state.order.removeAll { $0 == id }
+            return state.handles.removeValue(forKey: id)
         }
-        try fileSystem.unlink(path(id))
+        withExtendedLifetime(handle) {}
     }
 
     func path(_ id: UInt64) -> String { "\(directory)/\(VolumeName.name(id, isUpload: false))" }

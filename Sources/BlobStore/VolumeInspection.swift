@@ -33,8 +33,9 @@ package struct VolumeInspection {
 
     /// Calls `visit` with each page of a blob, after checking it.
     package func read(_ location: BlobLocation, visit: ([UInt8]) throws -> Void) throws {
+        let salt = scan.header?.salt ?? 0
         for index in 0..<BlobFormat.pages(location.length) {
-            try visit(VolumePage.read(index, of: location, salt: scan.header?.salt ?? 0, in: file))
+            try visit(VolumePage.read(index..<index + 1, of: location, salt: salt, in: file))
         }
     }
 }

@@ -135,7 +135,7 @@ struct VolumeScanner {
     private func isWhole(_ location: BlobLocation, _ salt: UInt64) throws(DiskError) -> Bool {
         for page in 0..<BlobFormat.pages(location.length) {
             do throws(BlobError) {
-                _ = try VolumePage.read(page, of: location, salt: salt, in: file)
+                _ = try VolumePage.read(page..<page + 1, of: location, salt: salt, in: file)
             } catch {
                 if let error = error.diskError { throw error }
                 return false
@@ -152,52 +152,5 @@ struct VolumeScanner {
     private mutating func addCorruption(_ offset: UInt64, _ expected: String, _ found: String) {
         scan.corruption.append(
             BlobCorruption(file: file.path, offset: offset, expected: expected, found: found))
-    }
-}
-
-/// Pages with their checksums.
-enum VolumePage {
-    /// The bytes of one page of a blob, checked.
-    static func read(
-        _ index: UInt64, of location: BlobLocation, salt: UInt64, in file: any File
-    ) throws(BlobError) -> [UInt8] {
-        let offset = BlobFormat.pageOffset(record: location.offset, index: index)
-        let start = index * UInt64(BlobFormat.pageBytes)
-        let count = Int(min(UInt64(BlobFormat.pageBytes), location.length - start))
-        let size = count + BlobFormat.checksumBytes
-        var bytes = try onDisk { () throws(DiskError) in try file.read(size, at: offset) }
-        func corrupt(_ expected: String, _ found: String) -> BlobError {
-            .corrupt(
-                BlobCorruption(file: file.path, offset: offset, expected: expected, found: found))
-        }
-        guard bytes.count == size else { throw corrupt("\(size) bytes", "\(bytes.count)") }
-        let stored = bytes.withUnsafeBytes {
-            UInt64(littleEndian: $0.loadUnaligned(fromByteOffset: count, as: UInt64.self))
-        }
-        bytes.removeLast(BlobFormat.checksumBytes)
-        let computed = bytes.withUnsafeBytes {
-            BlobFormat.pageChecksum($0, salt: salt, offset: offset)
-        }
-        guard stored == computed else {
-            throw corrupt("checksum \(String(stored, radix: 16))", String(computed, radix: 16))
-        }
-        return bytes
-    }
-
-    /// Appends the pages of `bytes`, the first at `offset`, with their checksums.
-    static func append(_ bytes: [UInt8], salt: UInt64, offset: UInt64, to target: inout [UInt8]) {
-        bytes.withUnsafeBytes { raw in
-            var start = 0
-            var place = offset
-            while start < raw.count {
-                let end = min(start + BlobFormat.pageBytes, raw.count)
-                let page = UnsafeRawBufferPointer(rebasing: raw[start..<end])
-                target.append(contentsOf: page)
-                let checksum = BlobFormat.pageChecksum(page, salt: salt, offset: place)
-                withUnsafeBytes(of: checksum.littleEndian) { target.append(contentsOf: $0) }
-                place += UInt64(page.count + BlobFormat.checksumBytes)
-                start = end
-            }
-        }
     }
 }

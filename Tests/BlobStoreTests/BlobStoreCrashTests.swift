@@ -127,7 +127,7 @@ import Testing
             let copy = disk.copy()
             copy.setContents(path, Array(bytes[..<length]))
             let torn = try BlobWorld.open(copy, options: Self.options)
-            for hash in torn.hashes { try torn.verify(hash) }
+            for hash in torn.hashes { _ = try torn.bytes(hash) }
             let number: UInt64 = 7
             try BlobWorld.put(torn, number, count: 100)
             #expect(try torn.bytes(BlobWorld.hash(number)) == BlobWorld.bytes(number, 100))
@@ -171,7 +171,7 @@ import Testing
             disk.powerCycle(seed: seed)
             let third = try BlobWorld.open(disk, options: Self.options)
             #expect(third.hashes == shown && third.corruption.isEmpty, "seed \(seed)")
-            for hash in shown { try third.verify(hash) }
+            for hash in shown { _ = try third.bytes(hash) }
         }
     }
 }

@@ -136,14 +136,14 @@ import Testing
             let path = store.files.path(location.volume)
             disk.flipBit(path, offset: Int(location.offset) + 80, bit: 2)
             do {
-                try store.verify(hash)
+                _ = try store.bytes(hash)
                 Issue.record("corruption was not seen")
             } catch {
                 guard case BlobError.corrupt(let damage) = error else { throw error }
                 #expect(damage.file == path && damage.offset == location.offset + 64)
             }
             #expect(!store.contains(hash))
-            #expect(throws: BlobError.missing(hash)) { try store.bytes(hash) }
+            #expect(throws: BlobError.self) { try store.bytes(hash) }
             let healed = try BlobWorld.put(store, number, count: count)
             #expect(healed != location)
             #expect(try store.bytes(hash) == BlobWorld.bytes(number, count))

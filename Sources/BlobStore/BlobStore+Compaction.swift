@@ -1,0 +1,75 @@
+import Platform
+import Synchronization
+
+/// Giving space back. A removed blob is garbage in its volume; compaction moves the other blobs out
+/// and removes the file. Nothing is ever overwritten.
+extension BlobStore {
+    /// Which volumes are worth compacting.
+    package enum Effort: Sendable {
+        /// Those of which a quarter is garbage.
+        case cheap
+        /// All with garbage.
+        case thorough
+        /// Also those that could not be read in full. The owner knows that it lacks no blob.
+        case withDamaged
+    }
+
+    /// Forgets a blob. Until its volume is compacted, a start finds the blob again, and the owner
+    /// has to remove it again.
+    package func remove(_ hash: BlobHash) { state.withLock { $0.index.remove(hash) } }
+
+    /// Volumes to compact, those with the least to move first. A volume with a corrupt blob is left
+    /// alone until that is replaced or removed: its other pages may be the last ones.
+    package func volumes(worth effort: Effort) -> [UInt64] {
+        state.withLock { state in
+            let spared = Set(state.index.corrupt.compactMap { state.index.locations[$0]?.volume })
+            return state.index.volumes
+                .filter { id, volume in
+                    if spared.contains(id) { return false }
+                    if volume.isDamaged { return effort == .withDamaged }
+                    return volume.garbageBytes > (effort == .cheap ? volume.liveBytes / 3 : 0)
+                }
+                .map { ($0.value.liveBytes, $0.key) }.sorted(by: <).map(\.1)
+        }
+    }
+
+    /// Moves blobs of about `bytesMax` bytes out of a volume, and removes it when none is left.
+    /// One thread at a time compacts.
+    ///
+    /// - Returns: the bytes that were moved, and whether the volume is gone.
+    package func compact(
+        _ id: UInt64, bytesMax: UInt64
+    ) throws(BlobError) -> (movedBytes: UInt64, isGone: Bool) {
+        try seal { $0.id == id }
+        var moved: UInt64 = 0
+        while moved < bytesMax, let (hash, location) = nextBlob(of: id) {
+            let content = try bytes(hash, at: location, 0..<location.length)
+            _ = try write(content, as: hash, replacing: location)
+            moved += BlobFormat.recordBytes(location.length)
+            state.withLock { $0.compacted.passed += 1 }
+        }
+        // The copies are durable before the originals go.
+        try inSync { () throws(BlobError) in try syncShared() }
+        let isEmpty = state.withLock { $0.index.volumes[id]?.liveBytes ?? 0 == 0 }
+        if isEmpty {
+            try onDisk { () throws(DiskError) in try files.remove(id) }
+            state.withLock { $0.index.remove(volume: id) }
+            try onDisk { () throws(DiskError) in try fileSystem.syncDirectory(directory) }
+        }
+        return (moved, isEmpty)
+    }
+
+    /// The next blob that still stands in a volume.
+    private func nextBlob(of id: UInt64) -> (BlobHash, BlobLocation)? {
+        state.withLock { state in
+            if state.compacted.volume != id { state.compacted = (id, 0) }
+            for hash in state.index.volumes[id]?.hashes.dropFirst(state.compacted.passed) ?? [] {
+                if let location = state.index.locations[hash], location.volume == id {
+                    return (hash, location)
+                }
+                state.compacted.passed += 1
+            }
+            return nil
+        }
+    }
+}
