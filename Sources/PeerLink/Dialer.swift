@@ -8,7 +8,8 @@ import Replication
 /// Keeps a channel to one peer: dials, waits a little longer after each failure, dials again.
 /// It lives on the event loop.
 final class Dialer {
-    let node: NodeNumber
+    private let node: NodeNumber
+    private let kind: ChannelKind
     let address: String
     private let loop: PeerLoop
     private var backoff: Backoff
@@ -17,8 +18,8 @@ final class Dialer {
     private var isConnecting = false
     private var isStopped = false
 
-    init(node: NodeNumber, address: String, loop: PeerLoop) {
-        self.node = node
+    init(_ route: PeerLoop.Route, address: String, loop: PeerLoop) {
+        (node, kind) = (route.node, route.kind)
         self.address = address
         self.loop = loop
         backoff = Backoff(
@@ -51,7 +52,7 @@ final class Dialer {
         isConnecting = false
         switch result {
         case .success(let channel):
-            guard !isStopped, let made = loop.makeConnection(.dialed(node, address: address))
+            guard !isStopped, let made = loop.makeConnection(.dialed(node, address: address), kind)
             else {
                 channel.close(promise: nil)
                 return

@@ -26,6 +26,8 @@ final class PeerConnection: ChannelInboundHandler {
     private static let keptBatchBytesMax = 1 << 20
 
     let role: Role
+    /// The side that dialed says which.
+    private(set) var kind: ChannelKind
     /// Who the peer is, once it is welcome.
     private(set) var peer: PeerHello?
     private let loop: PeerLoop
@@ -44,8 +46,9 @@ final class PeerConnection: ChannelInboundHandler {
     private var next = 0
     private var batch = ByteBuffer()
 
-    init(role: Role, own: PeerHello, loop: PeerLoop) {
+    init(role: Role, kind: ChannelKind, own: PeerHello, loop: PeerLoop) {
         self.role = role
+        self.kind = kind
         self.own = own
         self.loop = loop
     }
@@ -73,7 +76,7 @@ final class PeerConnection: ChannelInboundHandler {
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
         loop.add(self)
-        if case .dialed = role { say(.hello(own)) }
+        if case .dialed = role { say(.hello(own, on: kind)) }
     }
 
     func handlerRemoved(context: ChannelHandlerContext) {
@@ -126,7 +129,9 @@ final class PeerConnection: ChannelInboundHandler {
             close()
         case .open:
             if now - heardAt >= loop.configuration.silenceMax {
-                loop.logger.info("peer is silent", metadata: ["peer": "\(place)"])
+                if kind == .main {
+                    loop.logger.info("peer is silent", metadata: ["peer": "\(place)"])
+                }
                 close()
             } else if let context, context.channel.isWritable {
                 // Otherwise bytes are on their way that say as much.
@@ -162,8 +167,10 @@ final class PeerConnection: ChannelInboundHandler {
             guard let decoded else { return }
             pending.moveReaderIndex(forwardBy: decoded.byteCount)
             switch (decoded.greeting, role) {
-            case (.hello(let hello), .accepted): welcome(hello)
-            case (.hello(let hello), .dialed(let node, _)): understand(hello, from: node)
+            case (.hello(let hello, let kind), .accepted):
+                self.kind = kind
+                welcome(hello)
+            case (.hello(let hello, _), .dialed(let node, _)): understand(hello, from: node)
             case (.refusal(let refusal), _):
                 let isOfOther = refusal.code == .version
                 let text = isOfOther ? PeerRules.versionRefusal.text : refusal.text
@@ -195,7 +202,7 @@ final class PeerConnection: ChannelInboundHandler {
         peer = hello
         phase = .open
         loop.welcomed(self, hello)
-        say(.hello(own))
+        say(.hello(own, on: kind))
     }
 
     /// The node that was dialed has answered.
@@ -289,7 +296,7 @@ final class PeerConnection: ChannelInboundHandler {
         guard phase == .open, case .dialed(let node, _) = role, let context else { return }
         while phase == .open, context.channel.isWritable {
             if next == backlog.count {
-                backlog = loop.outbox.take(node)
+                backlog = loop.outbox(kind).take(node)
                 next = 0
                 if backlog.isEmpty { return }
             }
@@ -302,7 +309,7 @@ final class PeerConnection: ChannelInboundHandler {
                 backlog[next] = []
                 next += 1
             }
-            loop.outbox.release(frames: next - first, bytes: bytes, of: node)
+            loop.outbox(kind).release(frames: next - first, bytes: bytes, of: node)
             context.writeAndFlush(wrapOutboundOut(batch), promise: nil)
         }
     }

@@ -14,7 +14,6 @@ import Synchronization
 /// docs/formats/peer-link.md describes what is on the wire.
 package final class PeerLink: PeerTransport {
     private let configuration: PeerLinkConfiguration
-    private let outbox: Outbox
     private let loop: PeerLoop
     private let port = Mutex<Int?>(nil)
 
@@ -25,9 +24,7 @@ package final class PeerLink: PeerTransport {
         precondition(
             configuration.frameBytesMax <= UInt32.max, "a frame's length is a 32-bit number")
         self.configuration = configuration
-        outbox = Outbox(bytesMax: configuration.queueBytesMax)
-        loop = PeerLoop(
-            eventLoop: group.next(), configuration: configuration, outbox: outbox, logger: logger)
+        loop = PeerLoop(eventLoop: group.next(), configuration: configuration, logger: logger)
     }
 
     /// The port that is listened on; nil before the start.
@@ -35,6 +32,15 @@ package final class PeerLink: PeerTransport {
 
     /// Queues a frame; see ``PeerTransport``.
     package func send(_ frame: [UInt8], to node: NodeNumber) -> Bool {
+        send(frame, to: node, on: .main)
+    }
+
+    /// Queues a frame for the second channel; see ``PeerTransport``.
+    package func sendBulk(_ frame: [UInt8], to node: NodeNumber) -> Bool {
+        send(frame, to: node, on: .bulk)
+    }
+
+    private func send(_ frame: [UInt8], to node: NodeNumber, on kind: ChannelKind) -> Bool {
         precondition(!frame.isEmpty, "an empty frame is a ping, the transport's own")
         guard frame.count <= configuration.frameBytesMax else {
             loop.logger.error(
@@ -42,12 +48,12 @@ package final class PeerLink: PeerTransport {
                 metadata: ["node": "\(node)", "bytes": "\(frame.count)"])
             return false
         }
-        switch outbox.push(frame, to: node) {
+        switch loop.outbox(kind).push(frame, to: node) {
         case .refused: return false
         case .queued: return true
         case .queuedFirst:
             let loop = loop
-            loop.eventLoop.execute { loop.drain() }
+            loop.eventLoop.execute { loop.drain(kind) }
             return true
         }
     }

@@ -19,9 +19,17 @@ struct PeerRefusal: Equatable, Sendable {
     var text: String
 }
 
+/// Each node opens one channel of each kind to each other node. The numbers are the kinds of their
+/// greetings.
+enum ChannelKind: UInt8, CaseIterable, Sendable {
+    case main = 1
+    /// For the bytes of files.
+    case bulk = 3
+}
+
 /// The first thing that each side says.
 enum Greeting: Equatable, Sendable {
-    case hello(PeerHello)
+    case hello(PeerHello, on: ChannelKind = .main)
     case refusal(PeerRefusal)
 }
 
@@ -54,7 +62,6 @@ enum PeerLinkFormat {
     /// Length and checksum.
     static let frameHeadBytes = 8
     private static let checksumBytes = 4
-    private static let helloKind: UInt8 = 1
     private static let refusalKind: UInt8 = 2
 
     // MARK: Greetings
@@ -64,8 +71,8 @@ enum PeerLinkFormat {
         var body = ByteWriter()
         let kind: UInt8
         switch greeting {
-        case .hello(let hello):
-            kind = helloKind
+        case .hello(let hello, let channel):
+            kind = channel.rawValue
             body.write(fixed: hello.node)
             body.write(fixed: hello.incarnation)
             body.write(prefixed: hello.cluster)
@@ -138,8 +145,8 @@ enum PeerLinkFormat {
     private static func decodeBody(
         _ kind: UInt8, _ body: inout ByteReader
     ) throws(DecodeError) -> Greeting {
-        switch kind {
-        case helloKind:
+        switch (kind, ChannelKind(rawValue: kind)) {
+        case (_, let channel?):
             let node = try body.readFixed(NodeNumber.self)
             guard node != 0 else { throw .invalid(offset: 0, what: "node 0") }
             let incarnation = try body.readFixed(UInt64.self)
@@ -156,8 +163,8 @@ enum PeerLinkFormat {
             return .hello(
                 PeerHello(
                     node: node, incarnation: incarnation, cluster: cluster, clusterName: name,
-                    level: level))
-        case refusalKind:
+                    level: level), on: channel)
+        case (refusalKind, _):
             guard let code = RefusalCode(rawValue: try body.readByte()) else {
                 throw .invalid(offset: 0, what: "refusal code")
             }

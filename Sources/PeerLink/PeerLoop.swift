@@ -5,15 +5,21 @@ import Replication
 
 /// Everything of the transport that lives on its event loop: the port, the connections, the clock.
 // Touched on `eventLoop` only, which every entry point asserts or reaches by `execute`/`submit`;
-// what other threads use (`eventLoop`, `outbox`, `configuration`, `logger`) is immutable.
+// what other threads use (`eventLoop`, `outboxes`, `configuration`, `logger`) is immutable.
 final class PeerLoop: @unchecked Sendable {
     /// Beyond this the socket takes no more frames; they wait in the outbox.
     static let waterMark = ChannelOptions.Types.WriteBufferWaterMark(
         low: 256 << 10, high: 1 << 20)
 
+    /// A channel to or from a peer.
+    struct Route: Hashable {
+        let node: NodeNumber
+        let kind: ChannelKind
+    }
+
     let eventLoop: any EventLoop
     let configuration: PeerLinkConfiguration
-    let outbox: Outbox
+    private let outboxes: (main: Outbox, bulk: Outbox)
     let logger: Logger
     /// Jitter between attempts.
     var generator: SplitMix64
@@ -23,31 +29,31 @@ final class PeerLoop: @unchecked Sendable {
     private var take: (@Sendable (PeerEvent) -> Void)?
     private var listener: (any Channel)?
     private var ticker: RepeatedTask?
-    /// The configured peers, by number.
-    private var dialers: [NodeNumber: Dialer] = [:]
+    /// Two for each configured peer.
+    private var dialers: [Route: Dialer] = [:]
     /// The list while there is no start yet.
     private var wanted: [(node: NodeNumber, address: String)] = []
     private var connections: [ObjectIdentifier: PeerConnection] = [:]
-    /// Open channels that peers dialed, by the peer's number.
-    private var accepted: [NodeNumber: PeerConnection] = [:]
+    /// Open channels that peers dialed.
+    private var accepted: [Route: PeerConnection] = [:]
     /// When a refusal was told last, so that an attempt a second is not a line a second.
     private var told: [String: NIODeadline] = [:]
     private var isStopped = false
 
     private static let toldMax = 256
 
-    init(
-        eventLoop: any EventLoop, configuration: PeerLinkConfiguration, outbox: Outbox,
-        logger: Logger
-    ) {
+    init(eventLoop: any EventLoop, configuration: PeerLinkConfiguration, logger: Logger) {
         self.eventLoop = eventLoop
         self.configuration = configuration
-        self.outbox = outbox
+        let bytesMax = configuration.queueBytesMax
+        outboxes = (Outbox(bytesMax: bytesMax), Outbox(bytesMax: bytesMax))
         self.logger = logger
         generator = SplitMix64(seed: configuration.seed)
     }
 
     var usesTLS: Bool { tls != nil }
+
+    func outbox(_ kind: ChannelKind) -> Outbox { kind == .main ? outboxes.main : outboxes.bulk }
 
     // MARK: Start and stop
 
@@ -76,7 +82,7 @@ final class PeerLoop: @unchecked Sendable {
         ticker = eventLoop.scheduleRepeatedTask(initialDelay: interval, delay: interval) { _ in
             self.tick()
         }
-        for dialer in dialers.values { dialer.dial() }
+        for (route, dialer) in dialers where route.kind == .main { dialer.dial() }
     }
 
     /// Closes everything; completes when all sockets are closed.
@@ -111,23 +117,25 @@ final class PeerLoop: @unchecked Sendable {
         for peer in peers where peer.node != own && peer.node != 0 {
             addresses[peer.node] = peer.address
         }
-        for (node, dialer) in dialers where addresses[node] != dialer.address {
-            dialers[node] = nil
+        for (route, dialer) in dialers where addresses[route.node] != dialer.address {
+            dialers[route] = nil
             dialer.stop()
-            if addresses[node] == nil { accepted[node]?.close() }
+            if addresses[route.node] == nil { accepted[route]?.close() }
         }
-        for (node, address) in addresses where dialers[node] == nil {
-            let dialer = Dialer(node: node, address: address, loop: self)
-            dialers[node] = dialer
-            if listener != nil { dialer.dial() }
+        for (node, address) in addresses {
+            for route in ChannelKind.allCases.map({ Route(node: node, kind: $0) })
+            where dialers[route] == nil {
+                dialers[route] = Dialer(route, address: address, loop: self)
+            }
+            if listener != nil { dialers[Route(node: node, kind: .main)]?.dial() }
         }
     }
 
-    /// Frames wait in the outbox.
-    func drain() {
+    /// Frames wait in an outbox.
+    func drain(_ kind: ChannelKind) {
         eventLoop.assertInEventLoop()
-        outbox.beginDrain()
-        for dialer in dialers.values { dialer.drain() }
+        outbox(kind).beginDrain()
+        for (route, dialer) in dialers where route.kind == kind { dialer.drain() }
     }
 
     private func tick() {
@@ -152,7 +160,7 @@ final class PeerLoop: @unchecked Sendable {
             let crowd = strangers.filter { counts[$0.place] == most }
             crowd.min { $0.startedAt < $1.startedAt }?.close()
         }
-        guard let connection = makeConnection(.accepted) else {
+        guard let connection = makeConnection(.accepted, .main) else {
             channel.close(promise: nil)
             return
         }
@@ -160,8 +168,8 @@ final class PeerLoop: @unchecked Sendable {
     }
 
     /// A connection that will say who this node is now; nil when the transport has stopped.
-    func makeConnection(_ role: PeerConnection.Role) -> PeerConnection? {
-        hello.map { PeerConnection(role: role, own: $0(), loop: self) }
+    func makeConnection(_ role: PeerConnection.Role, _ kind: ChannelKind) -> PeerConnection? {
+        hello.map { PeerConnection(role: role, kind: kind, own: $0(), loop: self) }
     }
 
     /// Puts a connection, under TLS when it is configured, on its channel.
@@ -185,37 +193,42 @@ final class PeerLoop: @unchecked Sendable {
 
     /// Why a node that dialed is not welcome; nil when it is.
     func refusal(of hello: PeerHello, own: PeerHello) -> PeerRefusal? {
-        PeerRules.refusal(
-            of: hello, own: own, isListed: dialers[hello.node] != nil,
-            live: accepted[hello.node]?.peer?.incarnation)
+        let route = Route(node: hello.node, kind: .main)
+        return PeerRules.refusal(
+            of: hello, own: own, isListed: dialers[route] != nil,
+            live: accepted[route]?.peer?.incarnation)
     }
 
     /// A node that dialed is welcome. The same process may come again before its former channel
     /// is known to be dead: the new one counts.
     func welcomed(_ connection: PeerConnection, _ hello: PeerHello) {
-        accepted.updateValue(connection, forKey: hello.node)?.close()
+        let route = Route(node: hello.node, kind: connection.kind)
+        accepted.updateValue(connection, forKey: route)?.close()
     }
 
-    /// The channel to a node is open.
+    /// A channel to a node is open. The bulk channel is dialed once the node has welcomed this one.
     func opened(_ connection: PeerConnection, _ node: NodeNumber, _ hello: PeerHello) {
-        dialers[node]?.opened()
+        dialers[Route(node: node, kind: connection.kind)]?.opened()
+        outbox(connection.kind).open(node)
+        guard connection.kind == .main else { return }
         told = [:]
-        outbox.open(node)
+        dialers[Route(node: node, kind: .bulk)]?.dial()
         take?(.connected(hello))
     }
 
     func ended(_ connection: PeerConnection, wasOpen: Bool) {
+        let kind = connection.kind
         switch connection.role {
         case .accepted:
-            if let node = connection.peer?.node, accepted[node] === connection {
-                accepted[node] = nil
-            }
+            guard let node = connection.peer?.node else { return }
+            let route = Route(node: node, kind: kind)
+            if accepted[route] === connection { accepted[route] = nil }
         case .dialed(let node, _):
             if wasOpen, let peer = connection.peer {
-                outbox.close(node)
-                take?(.disconnected(node, incarnation: peer.incarnation))
+                outbox(kind).close(node)
+                if kind == .main { take?(.disconnected(node, incarnation: peer.incarnation)) }
             }
-            dialers[node]?.ended(connection)
+            dialers[Route(node: node, kind: kind)]?.ended(connection)
         }
     }
 

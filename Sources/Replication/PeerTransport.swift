@@ -49,6 +49,10 @@ package protocol PeerTransport: Sendable {
     /// lost at any time. Never blocks; any thread.
     func send(_ frame: [UInt8], to node: NodeNumber) -> Bool
 
+    /// As ``send(_:to:)``, on a second channel, so that the bytes of files delay no other frame.
+    /// Its frames arrive as any others, and no event tells whether it is open.
+    func sendBulk(_ frame: [UInt8], to node: NodeNumber) -> Bool
+
     /// Begins, once: `hello` is asked at each handshake; `take` gets what comes. Both are called on
     /// the transport's threads. Throws when the transport can't listen or can't read its keys.
     func start(
@@ -62,4 +66,9 @@ package protocol PeerTransport: Sendable {
     /// Ends: closes every channel and the port. When it returns, no event comes any more. It waits,
     /// so it must not be called from `hello` or `take`.
     func stop()
+}
+
+extension PeerTransport {
+    /// A transport in memory needs no second channel.
+    package func sendBulk(_ frame: [UInt8], to node: NodeNumber) -> Bool { send(frame, to: node) }
 }

@@ -36,6 +36,20 @@ import Testing
         }
     }
 
+    @Test("A frame does not wait behind bulk frames")
+    func bulk() async throws {
+        let (a, b) = (try TestNode(1), try TestNode(2))
+        try await connect([a, b])
+        let piece = [UInt8](repeating: 33, count: 1 << 20)
+        while !a.link.sendBulk([32], to: 2) { await Task.yield() }
+        #expect(try await b.frame().1 == [32])
+        for _ in 0..<24 { #expect(a.link.sendBulk(piece, to: 2)) }
+        #expect(a.link.send([1], to: 2))
+        var sizes: [Int] = []
+        for _ in 0..<25 { sizes.append(try await b.frame().1.count) }
+        #expect(sizes.last == piece.count && sizes.count { $0 == 1 } == 1)
+    }
+
     @Test("Three nodes are all connected, and a frame reaches only whom it was sent to")
     func three() async throws {
         let nodes = try (1...3).map { try TestNode($0) }

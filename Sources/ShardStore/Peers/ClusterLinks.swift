@@ -225,5 +225,10 @@ package final class ClusterLinks: Sendable {
         try port?.attach(PeerPort.Consumer(hello: own, take: take), peers: map.nodes)
     }
 
+    /// From now on `take` gets the bulk frames of other nodes; it must return at once.
+    package func attachBulk(_ take: @escaping @Sendable ([UInt8], _ from: NodeNumber) -> Void) {
+        port?.attachBulk(take)
+    }
+
     func detach() { port?.detach() }
 }

@@ -18,11 +18,15 @@ package final class PeerPort: Sendable {
 
     private struct State {
         var consumer: Consumer?
+        var takeBulk: (@Sendable ([UInt8], _ from: NodeNumber) -> Void)?
         /// Who this node last said it is.
         var hello: PeerHello?
         var connected: [PeerHello] = []
         var isStarted = false
     }
+
+    /// Frames whose first byte is this or more are bulk frames.
+    private static let firstBulkKind: UInt8 = 32
 
     private let transport: any PeerTransport
     private let state = Mutex(State())
@@ -50,9 +54,14 @@ package final class PeerPort: Sendable {
         for hello in connected { consumer.take(.connected(hello)) }
     }
 
-    /// Nobody gets anything until the next ``attach(_:peers:)``.
+    /// From now on `take` gets the bulk frames, on the transport's threads.
+    func attachBulk(_ take: @escaping @Sendable ([UInt8], _ from: NodeNumber) -> Void) {
+        state.withLock { $0.takeBulk = take }
+    }
+
+    /// Nobody gets anything until they attach again.
     package func detach() {
-        state.withLock { $0.consumer = nil }
+        state.withLock { ($0.consumer, $0.takeBulk) = (nil, nil) }
     }
 
     /// The nodes to keep channels to.
@@ -60,10 +69,12 @@ package final class PeerPort: Sendable {
         transport.setPeers(peers.map { ($0.number, $0.peerAddress) })
     }
 
-    /// Queues a frame; false when it is lost for certain.
+    /// Queues a frame on the channel for its kind; false when it is lost for certain.
     package func send(_ frame: [UInt8], to node: NodeNumber) -> Bool {
-        transport.send(frame, to: node)
+        Self.isBulk(frame) ? transport.sendBulk(frame, to: node) : transport.send(frame, to: node)
     }
+
+    private static func isBulk(_ frame: [UInt8]) -> Bool { frame.first ?? 0 >= firstBulkKind }
 
     /// Closes all channels.
     package func stop() {
@@ -72,6 +83,10 @@ package final class PeerPort: Sendable {
     }
 
     private func take(_ event: PeerEvent) {
+        if case .frame(let peer, let frame) = event, Self.isBulk(frame) {
+            state.withLock { $0.takeBulk }?(frame, peer.node)
+            return
+        }
         let consumer = state.withLock { state -> Consumer? in
             switch event {
             case .connected(let hello):
