@@ -66,7 +66,8 @@ let webClient = [
     "app.js", "icon.svg", "index.html", "style.css", "chat/begin.js", "chat/composer.js",
     "chat/details.js", "chat/group.js", "chat/list.js", "chat/message.js", "chat/mine.js",
     "chat/pane.js", "chat/search.js", "chat/summary.js", "data/api.js", "data/conversation.js",
-    "data/draft.js", "data/relations.js", "data/session.js", "data/socket.js", "data/store.js",
+    "data/draft.js", "data/relations.js", "data/session.js", "data/socket.js",
+    "data/store.js",
     "parts/controls.js", "parts/dialog.js", "parts/dom.js", "parts/listing.js", "parts/menu.js",
     "parts/pages.js", "parts/times.js", "people/finder.js", "people/friends.js", "people/groups.js",
     "people/invitations.js", "people/invited.js", "people/person.js", "people/provider.js",
@@ -153,6 +154,12 @@ let package = Package(
                 "SearchIndex", "ShardStore", "ChatEngine",
             ]),
         library(
+            "ChatMedia",
+            [
+                "Bytes", "Platform", "ChatModel", "Secrets", "BlobStore", "LSMTree", "Replication",
+                "ShardStore", "ChatEngine",
+            ]),
+        library(
             "Gateway",
             [
                 "Bytes", "Platform", "ChatModel", "WireProtocol", "WebSocketCodec", "Session",
@@ -174,6 +181,7 @@ let package = Package(
                 "Bytes", "Platform", "RaftCore", "ChatModel", "Secrets", "RecordLog",
                 "SortedTable", "BlobStore", "LSMTree", "Replication", "SearchIndex", "Presence",
                 "FanOut", "ShardStore", "ChatEngine", "ChatSearch", "Session", "MediaPrivacy",
+                "ChatMedia",
             ]),
         library(
             "MagpieClient",
@@ -186,7 +194,8 @@ let package = Package(
             "MagpieServer",
             [
                 "Bytes", "Platform", "ChatModel", "RecordLog", "LSMTree", "Replication",
-                "ShardStore", "ChatSearch", "ChatNode", "Session", "Secrets", "Gateway",
+                "ShardStore", "ChatSearch", "ChatMedia", "ChatNode", "Session", "Secrets",
+                "Gateway",
                 "PeerLink", "ACME", "Outbound", "CZlib", asyncHTTPClient, configuration, yams,
                 logging, lifecycle, nioCore, nioHTTP1, nioPosix, nioSSL, signals,
             ],
@@ -233,12 +242,14 @@ let package = Package(
             [
                 "Bytes", "Platform", "RaftCore", "ChatModel", "Secrets", "FanOut", "LSMTree",
                 "Replication", "ShardStore", "ChatEngine", "ChatSearch", "Session", "ChatNode",
+                "BlobStore", "ChatMedia",
             ], path: "Tests/Simulation"),
         library(
             "Fuzz",
             [
                 "Bytes", "Platform", "RaftCore", "ChatModel", "RecordLog", "SortedTable",
-                "LSMTree", "Replication", "SearchIndex", "ShardStore", "MediaPrivacy",
+                "LSMTree", "Replication", "SearchIndex", "ShardStore", "MediaPrivacy", "BlobStore",
+                "ChatMedia",
             ], path: "Tests/Fuzz"),
         library("TestSupport", ["Bytes", "LSMTree", "Simulation"], path: "Tests/TestSupport"),
         tests(
@@ -298,7 +309,7 @@ let package = Package(
             [
                 "Bytes", "Platform", "RaftCore", "ChatModel", "ChatEngine", "Secrets", "FanOut",
                 "ChatSearch", "LSMTree", "Replication", "SearchIndex", "Session", "ShardStore",
-                "Simulation", "TestSupport",
+                "BlobStore", "ChatMedia", "Fuzz", "Simulation", "TestSupport",
             ], copies: ["Golden"]),
         tests(
             "Gateway",

@@ -10,6 +10,7 @@
         case forgetReleasedVote, acceptOldEpoch
         case findErased, forgetEdit, searchAfterLeaving, trustOldIndex
         case skipLeaseWait, ignoreBlock
+        case lateSend, shareBytes, skipStocktaking, dropCondemned, earlyUploadAnswer
 
         private static let active = Atomic<UInt8>(0)
 

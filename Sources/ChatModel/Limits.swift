@@ -3,7 +3,7 @@ package struct Limits: Equatable, Sendable {
     /// Most bytes of a message's text.
     package var textBytes = 16_384
     /// Most bytes of one upload.
-    package var mediaBytes: UInt64 = 100 << 20
+    package var mediaBytes: UInt64 = 2 << 30
     /// Most members of a group.
     package var members = 100_000
     /// Most blobs in one message.

@@ -1,5 +1,6 @@
-import BlobStore
+package import BlobStore
 import ChatEngine
+package import ChatMedia
 package import ChatModel
 import ChatSearch
 import FanOut
@@ -38,7 +39,11 @@ package final class ChatNode: NodePort {
     /// Rows and log.
     package let store: ShardStore
     let machine: ChatMachine
-    let blobs: BlobStore
+    /// The bytes of files.
+    package let blobs: BlobStore
+    /// Copies them between nodes, and gives their space back.
+    package let media: MediaKeeper
+    let resumables: ResumableUploads
     let formation: Formation
     let signingKey: SigningKey
     let signer: SignedLinks
@@ -166,6 +171,14 @@ package final class ChatNode: NodePort {
         searchers = FairLanes(
             name: "search-read", count: configuration.readLanes, limit: SearchLimits.searchesMax,
             isSerial: configuration.limits.isRateLimited, scheduler: seams.scheduler)
+        media = MediaKeeper(
+            store: store, blobs: blobs, shards: shards, options: configuration.media,
+            clock: seams.clock, scheduler: seams.scheduler, random: seams.random,
+            hooks: .init(
+                hasRoom: disk.hasRoom,
+                propose: { [machine] in machine.node?.propose($0, answer: $1) },
+                notice: hooks.incident, failed: { fail(.blobs($0)) }))
+        resumables = ResumableUploads(blobs, quota: quotas.media)
         facts = NodeFacts(
             id: UserID(bytes: directory.superblock.node)?.description ?? "",
             epoch: formation.epoch, limits: configuration.limits,
@@ -186,6 +199,7 @@ package final class ChatNode: NodePort {
         readMap()
         try store.start(machine, firstExport: seams.random.word() >> 8, events: events(worker))
         readKey()
+        media.start(scrubBytesPerSecond: UInt64(configuration.scrubBytesPerSecond))
         startTimers()
         awaitReadiness(worker)
     }
@@ -249,9 +263,9 @@ package final class ChatNode: NodePort {
         repeatedly(every: .seconds(1)) { [store, machine] in
             store.runCompletion { machine.tick() }
         }
-        repeatedly(every: .seconds(600)) { [weak self] in self?.moveStampsOn() }
         repeatedly(every: .seconds(5)) { [weak self] in self?.followClock() }
         repeatedly(every: .seconds(5)) { [weak self] in self?.markBlobs() }
+        repeatedly(every: .seconds(10)) { [weak self] in self?.tidyUploads() }
         lookAfterDisk()
         for shard in shards.all where shard != ShardMap.meta { lookAfterAccounts(of: shard) }
         if !cluster.isAlone {
@@ -290,24 +304,18 @@ package final class ChatNode: NodePort {
         return nowMs % NodeLimits.dayMs / part == UInt64((place + 1) % members.count)
     }
 
-    /// An empty batch to every data shard that is led here: an idle shard's time moves on too, so
-    /// that what expires can leave the disk.
-    private func moveStampsOn() {
-        for shard in shards.all where shard != ShardMap.meta {
-            store.beat(shard)
-        }
-    }
-
-    /// Tells shards that are ahead of the clock of it: nobody is to see wrong times any longer.
+    /// Gives an empty batch to data shards that are led here and whose time is not the clock's. So
+    /// an idle shard's time moves on, and what expires can leave the disk; and one that is ahead of
+    /// the clock shows wrong times no longer.
     private func followClock() {
-        guard cluster.level >= .discreet else { return }
         let nowMs = seams.clock.wallMilliseconds()
         let queries = ChatQueries(store.tree.snapshot())
-        for shard in shards.all where shard != ShardMap.meta {
+        for shard in shards.all where shard != ShardMap.meta && store.leadership.leads(shard) {
             // What cannot be read is told by those who need it.
-            if (try? queries.isAhead(UInt16(shard), of: nowMs)) == true {
-                store.beat(shard)
-            }
+            guard let stampMs = try? queries.stampMs(of: UInt16(shard)) else { continue }
+            let isIdle = stampMs + configuration.media.graceMs / 2 <= nowMs
+            let isAhead = (try? queries.isAhead(UInt16(shard), of: nowMs)) == true
+            if isIdle || isAhead && cluster.level >= .discreet { store.beat(shard) }
         }
     }
 
@@ -356,6 +364,7 @@ package final class ChatNode: NodePort {
         readers.stop()
         searchers.stop()
         blobLanes.stop()
+        media.stop()
         // As in ``markBlobs()``. If it fails, the next start checks the last blobs page by page.
         try? blobs.mark()
         store.stop()

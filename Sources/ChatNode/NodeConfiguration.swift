@@ -1,3 +1,5 @@
+package import BlobStore
+package import ChatMedia
 package import ChatModel
 package import Platform
 import Replication
@@ -10,6 +12,10 @@ package struct NodeConfiguration: Sendable {
     package var directory: String
     /// What it takes from clients.
     package var limits = Limits()
+    /// Rates, quota and times of files.
+    package var media = MediaOptions()
+    /// Sizes of their volumes.
+    package var volumes = BlobStoreOptions()
     /// Public URL, or nil to follow the request's Host.
     package var publicURL: String?
     /// Bytes for memtables and caches together.
@@ -18,7 +24,8 @@ package struct NodeConfiguration: Sendable {
     package var diskBudget: UInt64?
     /// Files that it may hold open for storage; see ``openFiles(ofAllowed:)``.
     package var openFilesMax = OpenFileShares.most
-    /// Bytes per second at which tables are read again to find corruption; 0: they are not.
+    /// Bytes per second at which tables and files are read again to find corruption; 0: they are
+    /// not.
     package var scrubBytesPerSecond = 4 << 20
     /// Cost of one password hash.
     package var passwordCost = PasswordHash.Cost.standard
@@ -98,7 +105,7 @@ enum NodeLimits {
     static let questionsMax = 16_384
     /// Sign-ins and registrations that wait for a hash lane.
     static let hashesMax = 4_096
-    /// Pieces of blobs that wait to be written or read.
+    /// Pieces of blobs that wait to be written.
     static let blobJobsMax = 2_048
     /// Tickets that are out.
     static let ticketsMax = 65_536

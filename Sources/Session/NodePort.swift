@@ -123,6 +123,11 @@ package protocol NodePort: Sendable {
     // Media
     func beginUpload(
         _ request: UploadRequest, by identity: Identity, answer: @escaping Answer<any UploadPort>)
+    func createUpload(
+        _ request: UploadRequest, by identity: Identity, answer: @escaping Answer<UploadState>)
+    func resumeUpload(
+        _ blob: BlobID, by identity: Identity, answer: @escaping Answer<any ResumePort>)
+    func cancelUpload(_ blob: BlobID, by identity: Identity, answer: @escaping Answer<Void>)
     func openBlob(_ access: BlobAccess, answer: @escaping Answer<any BlobPort>)
     /// Signs media URLs.
     var links: any MediaLinks { get }
@@ -158,64 +163,4 @@ package struct Ticket: Equatable, Sendable {
         self.ticket = ticket
         self.expiresAtMs = expiresAtMs
     }
-}
-
-/// An upload to be.
-package struct UploadRequest: Sendable {
-    /// The media type, e.g. `image/png`.
-    package var type: String
-    /// Announced bytes, when known.
-    package var size: UInt64?
-    /// `X-Content-SHA256`, when given: 32 bytes.
-    package var contentHash: [UInt8]?
-
-    package init(type: String, size: UInt64?, contentHash: [UInt8]?) {
-        self.type = type
-        self.size = size
-        self.contentHash = contentHash
-    }
-}
-
-/// An upload under way. Calls come one at a time: the next after the last one's answer.
-package protocol UploadPort: AnyObject, Sendable {
-    /// Adds bytes; the answer is the back pressure.
-    func append(_ bytes: [UInt8], answer: @escaping Answer<Void>)
-    /// Makes the upload durable and registers it.
-    func finish(answer: @escaping Answer<BlobView>)
-    /// Forgets it.
-    func abandon()
-}
-
-/// By what right a blob is read.
-package enum BlobAccess: Sendable {
-    /// By a signed URL.
-    case signed(MediaLink, signature: String)
-    /// By its uploader.
-    case user(BlobID, Identity)
-}
-
-/// What a signed URL says.
-package struct MediaLink: Equatable, Sendable {
-    /// The file.
-    package var blob: BlobID
-    /// What shows it; nil: the link is its uploader's.
-    package var place: MediaPlace?
-    /// Its end, in milliseconds since 1970.
-    package var expiresAtMs: Milliseconds
-
-    package init(blob: BlobID, place: MediaPlace?, expiresAtMs: Milliseconds) {
-        self.blob = blob
-        self.place = place
-        self.expiresAtMs = expiresAtMs
-    }
-}
-
-/// A blob that may be read.
-package protocol BlobPort: AnyObject, Sendable {
-    /// What it is.
-    var view: BlobView { get }
-    /// Until when the URL that opened it is good; nil when it was opened by its uploader.
-    var expiresAtMs: Milliseconds? { get }
-    /// Reads at most 256 KiB of the range, checksums verified.
-    func read(_ range: Range<UInt64>, answer: @escaping Answer<[UInt8]>)
 }

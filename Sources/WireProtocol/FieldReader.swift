@@ -1,4 +1,5 @@
 internal import ChatModel
+internal import FoundationEssentials
 internal import SwiftProtobuf
 
 /// Checks of single fields. Every refusal is `invalid_argument` and names the field.
@@ -62,13 +63,25 @@ enum FieldReader {
             references.append(
                 MediaReference(
                     blob: try identifier(item.blob, "\(path).blob"),
-                    name: try self.text(item.name, "\(path).name", max: limits.nameBytes)))
+                    name: try self.text(item.name, "\(path).name", max: limits.nameBytes),
+                    look: try look(item, path)))
         }
         return MessageContent(
             text: text, replyTo: replyTo,
             mentions: try identifiers(
                 mentions, "\(field)mentions", max: limits.mentionsPerMessage),
             media: references)
+    }
+
+    static func look(_ wire: WireMedia, _ path: String) throws(ServiceError) -> Look {
+        guard [0, Look.previewBytes].contains(wire.preview.count) else {
+            throw refusal("\(path).preview", "is not \(Look.previewBytes) bytes")
+        }
+        return Look(
+            width: wire.hasWidth ? wire.width : nil, height: wire.hasHeight ? wire.height : nil,
+            thumbnail: wire.thumbnail.isEmpty
+                ? nil : try identifier(wire.thumbnail, "\(path).thumbnail"),
+            preview: wire.preview.isEmpty ? nil : [UInt8](wire.preview))
     }
 
     /// Parses a whole body; a refusal names the field at fault where JSON shows it.

@@ -1,4 +1,5 @@
 internal import ChatModel
+internal import FoundationEssentials
 
 /// The messages of the schema that carry what somebody writes.
 protocol WireContent {
@@ -26,6 +27,10 @@ extension WireContent {
             var wire = WireMedia()
             wire.blob = item.blob.description
             wire.name = item.name
+            if let width = item.look.width { wire.width = width }
+            if let height = item.look.height { wire.height = height }
+            wire.thumbnail = item.look.thumbnail?.description ?? ""
+            wire.preview = Data(item.look.preview ?? [])
             describe(item, &wire)
             return wire
         }

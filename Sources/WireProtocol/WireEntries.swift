@@ -66,8 +66,9 @@ extension WireWriter {
         wire.url = links.url(for: media.blob, in: place)
         wire.type = media.type
         wire.size = media.size
-        if let width = media.width { wire.width = width }
-        if let height = media.height { wire.height = height }
+        if let thumbnail = media.look.thumbnail {
+            wire.thumbnailURL = links.url(for: thumbnail, in: place)
+        }
     }
 }
 
@@ -126,8 +127,7 @@ extension WireViews {
         let references = try wire.media.map { item throws(ServiceError) in
             MediaReference(
                 blob: try FieldReader.identifier(item.blob, "media.blob"), name: item.name,
-                type: item.type, size: item.size, width: item.hasWidth ? item.width : nil,
-                height: item.hasHeight ? item.height : nil)
+                type: item.type, size: item.size, look: try FieldReader.look(item, "media"))
         }
         return MessageContent(
             text: wire.text, replyTo: wire.hasReplyTo ? wire.replyTo : nil,

@@ -21,6 +21,11 @@
 ///
 /// After a change: Tools/generate-protobuf, then the golden lines of Tests/WireProtocolTests.
 
+#if canImport(FoundationEssentials)
+internal import FoundationEssentials
+#else
+internal import Foundation
+#endif
 internal import SwiftProtobuf
 
 // If the compiler emits an error on this type, it is because this file
@@ -758,6 +763,14 @@ nonisolated struct WireMedia: Sendable {
   var hasHeight: Bool {self._height != nil}
   /// Clears the value of `height`. Subsequent reads from it will return its default value.
   mutating func clearHeight() {self._height = nil}
+
+  /// A blob id: a small picture of the file, which its sender made.
+  var thumbnail: String = String()
+
+  var thumbnailURL: String = String()
+
+  /// 48 bytes: four rows of four colours, each red, green and blue.
+  var preview: Data = Data()
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -4343,7 +4356,7 @@ nonisolated extension WireSettingsEntry: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension WireMedia: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Media"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}blob\0\u{1}name\0\u{1}url\0\u{1}type\0\u{1}size\0\u{1}width\0\u{1}height\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}blob\0\u{1}name\0\u{1}url\0\u{1}type\0\u{1}size\0\u{1}width\0\u{1}height\0\u{1}thumbnail\0\u{3}thumbnail_url\0\u{1}preview\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4358,6 +4371,9 @@ nonisolated extension WireMedia: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       case 5: try { try decoder.decodeSingularUInt64Field(value: &self.size) }()
       case 6: try { try decoder.decodeSingularUInt32Field(value: &self._width) }()
       case 7: try { try decoder.decodeSingularUInt32Field(value: &self._height) }()
+      case 8: try { try decoder.decodeSingularStringField(value: &self.thumbnail) }()
+      case 9: try { try decoder.decodeSingularStringField(value: &self.thumbnailURL) }()
+      case 10: try { try decoder.decodeSingularBytesField(value: &self.preview) }()
       default: break
       }
     }
@@ -4389,6 +4405,15 @@ nonisolated extension WireMedia: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     try { if let v = self._height {
       try visitor.visitSingularUInt32Field(value: v, fieldNumber: 7)
     } }()
+    if !self.thumbnail.isEmpty {
+      try visitor.visitSingularStringField(value: self.thumbnail, fieldNumber: 8)
+    }
+    if !self.thumbnailURL.isEmpty {
+      try visitor.visitSingularStringField(value: self.thumbnailURL, fieldNumber: 9)
+    }
+    if !self.preview.isEmpty {
+      try visitor.visitSingularBytesField(value: self.preview, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4400,6 +4425,9 @@ nonisolated extension WireMedia: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     if lhs.size != rhs.size {return false}
     if lhs._width != rhs._width {return false}
     if lhs._height != rhs._height {return false}
+    if lhs.thumbnail != rhs.thumbnail {return false}
+    if lhs.thumbnailURL != rhs.thumbnailURL {return false}
+    if lhs.preview != rhs.preview {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -1,13 +1,24 @@
 import Bytes
+import ChatMedia
 import ChatModel
 
-/// What the chat stores: commands in the log, and entries in rows.
+/// What the chat stores: commands in the log, and entries in rows; and what nodes say about files.
 enum FuzzChat {
     static let commandSeeds =
         Samples.commands.map { CommandBatch(stampMs: 1, [$0]).encoded() }
         + [CommandBatch(stampMs: 1, level: .newest, Samples.commands).encoded()]
 
     static let entrySeeds = Samples.entries.map(encode)
+
+    static let mediaFrameSeeds = Samples.mediaFrames.map { $0.encoded() }
+
+    static func mediaFrame(_ input: [UInt8]) -> FuzzTarget.Outcome {
+        FuzzFormats.outcome {
+            let frame = try MediaFrame.decode(input)
+            let again = try? MediaFrame.decode(frame.encoded())
+            precondition(again == frame, "a frame is what it is written as")
+        }
+    }
 
     static func commands(_ input: [UInt8]) -> FuzzTarget.Outcome {
         FuzzFormats.outcome {

@@ -56,6 +56,8 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
     case entry
     /// A photo or video, whose location is removed.
     case location
+    /// What another node says about files.
+    case mediaFrame
 
     /// What became of an input.
     package enum Outcome: Sendable {
@@ -92,6 +94,7 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .commands: FuzzChat.commands(input)
         case .entry: FuzzChat.entry(input)
         case .location: FuzzFormats.location(input)
+        case .mediaFrame: FuzzChat.mediaFrame(input)
         }
     }
 
@@ -120,6 +123,7 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .picture: PictureSamples.all.map(\.bytes)
         case .commands: FuzzChat.commandSeeds
         case .entry: FuzzChat.entrySeeds
+        case .mediaFrame: FuzzChat.mediaFrameSeeds
         case .location: LocatedSamples.all()
         }
     }

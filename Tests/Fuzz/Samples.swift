@@ -11,13 +11,14 @@ package enum Samples {
         text: "Grüße 你好 🐦", replyTo: 7, mentions: [id(1), id(2)],
         media: [
             MediaReference(
-                blob: id(3), name: "a.png", type: "image/png", size: 70, width: 1, height: 2),
+                blob: id(3), name: "a.png", type: "image/png", size: 70,
+                look: Look(width: 1, height: 2)),
             MediaReference(blob: id(4), name: "b"),
         ])
 
     /// Not stored: enums keep their case in spare bits of pointers, so the leak sanitizer would
     /// take what they point to for lost.
-    package static var commands: [Command] { chatCommands + peopleCommands }
+    package static var commands: [Command] { chatCommands + peopleCommands + mediaCommands }
 
     private static let chatCommands: [Command] = [
         .createAccount(

@@ -358,6 +358,19 @@ final class FakeNode: NodePort {
         reply(answer, .success(FakeUpload(self, type: request.type)))
     }
 
+    // Tests/Outside/test_resumable.py tries these with a real node.
+    func createUpload(_: UploadRequest, by _: Identity, answer: @escaping Answer<UploadState>) {
+        reply(answer, .failure(.diskIsFull))
+    }
+
+    func resumeUpload(_: BlobID, by _: Identity, answer: @escaping Answer<any ResumePort>) {
+        reply(answer, .failure(.diskIsFull))
+    }
+
+    func cancelUpload(_: BlobID, by _: Identity, answer: @escaping Answer<Void>) {
+        reply(answer, .failure(.diskIsFull))
+    }
+
     func openBlob(_ access: BlobAccess, answer: @escaping Answer<any BlobPort>) {
         let id: BlobID
         var expiry: Milliseconds?

@@ -114,7 +114,7 @@ struct GoldenLineTests {
         [
             #"""
             {"hello":{"protocol":1,"node":"n1","serverTimeMs":"1700000000000",\#
-            "heartbeatSeconds":45,"limits":{"textBytes":16384,"mediaBytes":"104857600",\#
+            "heartbeatSeconds":45,"limits":{"textBytes":16384,"mediaBytes":"2147483648",\#
             "members":100000,"mediaPerMessage":20,"frameBytes":65536}}}
             """#,
             #"""

@@ -79,7 +79,7 @@ enum WireSamples {
     }
 
     static let media = MediaReference(
-        blob: blob, name: "bird.png", type: "image/png", size: 1 << 33, width: 4, height: nil)
+        blob: blob, name: "bird.png", type: "image/png", size: 1 << 33, look: Look(width: 4))
 
     static let entries: [Entry] = [
         entry(

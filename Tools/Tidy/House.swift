@@ -35,7 +35,7 @@ enum House {
         "Replication": room(2, ["Platform", "RaftCore", "RecordLog"]),
         "SearchIndex": room(2, ["Platform"]),
         "WebSocketCodec": room(2, [], ["NIOCore"]),
-        "WireProtocol": room(2, ["ChatModel"], ["SwiftProtobuf"]),
+        "WireProtocol": room(2, ["ChatModel"], ["FoundationEssentials", "SwiftProtobuf"]),
         "ChatEngine": room(3, ["ChatModel", "Secrets", "LSMTree"]),
         "Session": room(3, ["ChatModel", "FanOut"]),
         "ShardStore": room(
@@ -43,6 +43,12 @@ enum House {
         "ACME": room(
             4, ["Platform", "Secrets", "Outbound"],
             ["AsyncHTTPClient", "Foundation", "Logging", "NIOCore", "NIOHTTP1"]),
+        "ChatMedia": room(
+            4,
+            [
+                "Platform", "BlobStore", "ChatModel", "Secrets", "LSMTree", "Replication",
+                "ChatEngine", "ShardStore",
+            ]),
         "ChatSearch": room(
             4,
             [
@@ -52,7 +58,8 @@ enum House {
         "Gateway": room(
             4, ["Platform", "ChatModel", "FanOut", "WebSocketCodec", "WireProtocol", "Session"],
             [
-                "HTTPTypes", "Hummingbird", "HummingbirdCore", "Logging", "NIOCore", "NIOHTTP1",
+                "FoundationEssentials", "HTTPTypes", "Hummingbird", "HummingbirdCore", "Logging",
+                "NIOCore", "NIOHTTP1",
                 "NIOHTTPTypes", "NIOHTTPTypesHTTP1", "NIOPosix", "NIOSSL", "ServiceLifecycle",
             ]),
         "PeerLink": room(
@@ -62,7 +69,7 @@ enum House {
             [
                 "Platform", "RaftCore", "BlobStore", "ChatModel", "RecordLog", "Secrets", "FanOut",
                 "LSMTree", "Presence", "Replication", "SearchIndex", "ChatEngine", "Session",
-                "ShardStore", "ChatSearch", "MediaPrivacy",
+                "ShardStore", "ChatSearch", "ChatMedia", "MediaPrivacy",
             ]),
         "MagpieClient": room(
             5, ["Platform", "ChatModel", "WebSocketCodec", "WireProtocol"],
@@ -71,7 +78,7 @@ enum House {
             6,
             [
                 "Platform", "ChatModel", "RecordLog", "Secrets", "LSMTree", "Session", "ShardStore",
-                "Outbound", "ACME", "ChatSearch", "Gateway", "PeerLink", "ChatNode",
+                "Outbound", "ACME", "ChatSearch", "ChatMedia", "Gateway", "PeerLink", "ChatNode",
             ],
             [
                 "AsyncHTTPClient", "CZlib", "Configuration", "Foundation", "Logging", "NIOCore",

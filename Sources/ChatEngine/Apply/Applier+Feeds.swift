@@ -2,7 +2,7 @@ import Bytes
 import ChatModel
 import LSMTree
 
-/// Feeds, the work that fills them, and blobs.
+/// Feeds, and the work that fills them.
 extension Applier {
     /// Moves a conversation to the end of a user's feed, unless the feed has heard of the change.
     /// A large conversation that the user belongs to stands in the index of such as well.
@@ -45,23 +45,6 @@ extension Applier {
             if value <= change { done.append(key) }
         }
         for key in done { rows.delete(.work, key) }
-        return .done
-    }
-
-    mutating func registerBlob(_ record: BlobRecord) throws -> CommandResult {
-        let key = KeySchema.blob(record.blob)
-        if let existing: BlobRecord = try rows.row(.media, key) {
-            guard existing == record else {
-                throw ServiceError(.conflict, "blob: the id is taken")
-            }
-            return .done
-        }
-        rows.put(.media, key, record)
-        return .done
-    }
-
-    mutating func retireBlob(_ blob: BlobID) -> CommandResult {
-        if level >= .discreet { rows.put(.media, KeySchema.retired(blob), []) }
         return .done
     }
 }

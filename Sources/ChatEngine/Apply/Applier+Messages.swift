@@ -61,8 +61,8 @@ extension Applier {
             own.own += 1
             rows.put(.conversations, KeySchema.marks(conversation, author.user), own)
         }
-        for item in content.media {
-            rows.put(.media, KeySchema.shown(conversation, item.blob, at: entry.seq), [])
+        for blob in content.blobs {
+            rows.put(.media, KeySchema.shown(conversation, blob, at: entry.seq), [])
         }
         noteChange(conversation, &head)
         return entry
@@ -145,8 +145,8 @@ extension Applier {
         var (stored, message) = (stored, message)
         let (conversation, target) = (stored.entry.conversation, stored.entry.seq)
         try forget(stored.entry, newest: message.revision, isErased: true)
-        for item in message.content.media {
-            rows.delete(.media, KeySchema.shown(conversation, item.blob, at: target))
+        for blob in message.content.blobs {
+            rows.delete(.media, KeySchema.shown(conversation, blob, at: target))
         }
         if level >= .discreet {
             // Nobody has it to read any more.

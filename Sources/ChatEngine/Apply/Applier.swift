@@ -1,3 +1,4 @@
+import Bytes
 import ChatModel
 import LSMTree
 
@@ -68,12 +69,24 @@ struct Applier {
         case .clearWork(let conversation, let work, let change):
             try clearWork(conversation, work, change: change)
         case .registerBlob(let blob): try registerBlob(blob)
-        case .retireBlob(let blob): retireBlob(blob)
+        case .retireBlob(let blob): try retireBlob(blob)
+        case .setFate(let blob, let fate): try setFate(blob, fate)
+        case .held(let untilMs, let command): try perform(command, untilMs: untilMs)
         case .setLastSeen(let user, let atMs): try setLastSeen(user, atMs: atMs)
         case .setMap(let map): try setMap(map)
         case .setKey(let key): try setKey(key)
         case .people(let command): try perform(command)
         }
+    }
+
+    private mutating func perform(
+        _ command: Command, untilMs: Milliseconds
+    ) throws -> CommandResult {
+        #if PlantedBugs
+            if PlantedBug.lateSend.isOn { return try perform(command) }
+        #endif
+        guard innerMs <= untilMs else { throw ServiceError.lookUpExpired }
+        return try perform(command)
     }
 
     /// The conversation and the asker's place in it; strangers learn nothing.

@@ -9,15 +9,16 @@ extension ChatQueries {
         try view.row(.media, KeySchema.blob(blob), BlobRecord.self)
     }
 
-    /// The name of a file as it is shown at a place now, empty for a picture of somebody; nil when
-    /// it is not shown there, or not any more.
+    /// The name of a file as it is shown at a place now, empty for a thumbnail and for a picture
+    /// of somebody; nil when it is not shown there, or not any more.
     package func name(of record: BlobRecord, at place: MediaPlace) throws -> String? {
         switch place {
         case .message(let conversation, let seq):
             guard case .message(let message)? = try view.entry(conversation, seq)?.entry.body else {
                 return nil
             }
-            return message.content.media.first { $0.blob == record.blob }?.name
+            guard message.content.blobs.contains(record.blob) else { return nil }
+            return message.content.media.first { $0.blob == record.blob }?.name ?? ""
         case .profile(let user):
             let picture = try self.user(user).flatMap { BlobID($0.avatar) }
             return picture == record.blob && record.uploader == user ? "" : nil
@@ -42,16 +43,20 @@ extension ChatQueries {
         else { throw ServiceError(.notFound, "no such message") }
         guard entry.from == user || member.role >= .admin, case .message(let message) = entry.body
         else { return [] }
-        return try message.content.media.map(\.blob).filter {
+        return try message.content.blobs.filter {
             // The row of an upload may not have arrived here yet.
             try blob($0).map { $0.uploader == entry.from } ?? true
         }
     }
 
     /// Whether a user may put a blob into a message: they uploaded it, or an entry they may read
-    /// shows it.
+    /// shows it. Throws while one that they are shown waits for its pardon.
     package func mayAttach(_ user: UserID, _ blob: BlobID) throws -> Bool {
         guard let record = try self.blob(blob) else { return false }
+        if try view.fate(blob)?.isKept == false {
+            if try isShown(blob, to: user) { throw ServiceError.lookUpExpired }
+            return false
+        }
         return try record.uploader == user || isShown(blob, to: user)
     }
 

@@ -35,6 +35,11 @@ extension ChatQueries {
         return stamp?.isAhead(of: nowMs) ?? false
     }
 
+    /// The time of a shard's last batch; 0 before the first.
+    package func stampMs(of shard: UInt16) throws -> Milliseconds {
+        try view.row(.meta, KeySchema.stamp(shard: shard), StampRow.self)?.ms ?? 0
+    }
+
     /// Nil while the shard's clock never fell: times are as they were written.
     func times(of conversation: ConversationID) throws -> ShownTimes? {
         let key = KeySchema.stamp(shard: shard(conversation.slot))

@@ -64,6 +64,7 @@ package enum KeySchema {
             0: ("blob", []),
             1: ("shown", [.id("blob"), .number("seq")]),
             2: ("retired blob", []),
+            3: ("fate of blob", []),
         ],
         .presence: [0: ("last seen", [])],
     ]
@@ -195,6 +196,7 @@ package enum KeySchema {
 
     static func blob(_ blob: BlobID) -> [UInt8] { key(blob, 0) }
     static func retired(_ blob: BlobID) -> [UInt8] { key(blob, 2) }
+    static func fate(_ blob: BlobID) -> [UInt8] { key(blob, 3) }
     static func shown(_ conversation: ConversationID, _ blob: BlobID) -> [UInt8] {
         key(conversation, 1, blob)
     }

@@ -102,6 +102,7 @@ extension ModelRow {
 }
 
 extension Account: ModelRow {}
+extension BlobFate: ModelRow {}
 extension ClusterKey: ModelRow {}
 extension ClusterMap: ModelRow {}
 extension Grant: ModelRow {}

@@ -27,6 +27,8 @@ enum ShardTable: UInt8 {
     case grants = 12
     /// Time of their end, user.
     case guests = 21
+    /// User → bytes of their blobs in this shard.
+    case usage = 22
 
     // Only in the meta shard:
 

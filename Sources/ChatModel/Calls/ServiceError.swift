@@ -58,6 +58,13 @@ package struct ServiceError: Error, Equatable, Sendable {
     /// For what needs a higher ``ShardLevel`` than the cluster has reached.
     package static let olderNodes = ServiceError(
         .unavailable, "not every node runs this release yet: start or upgrade the others first")
+    /// For a command that came too late for its blobs; the node looks them up again.
+    package static let lookUpExpired = ServiceError(
+        .unavailable, "the files had to be looked up again: repeat the request", retryAfterMs: 1_000
+    )
+    /// For what users add while the disk has no room for it.
+    package static let diskIsFull = ServiceError(
+        .readOnly, "the server's disk is full; try again later", retryAfterMs: 60_000)
     /// For a block and for a setting alike.
     package static let unwelcome = ServiceError(
         .permissionDenied, "this person does not accept messages or requests from you")

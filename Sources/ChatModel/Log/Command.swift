@@ -36,6 +36,11 @@ package enum Command: Equatable, Sendable {
     /// Ends the link that the uploader was given, since a message that showed the upload is erased.
     /// Partition: the blob.
     case retireBlob(BlobID)
+    /// Takes a blob one step on its way to deletion, or back. Partition: the blob.
+    case setFate(BlobID, BlobFate)
+    /// A command that shows blobs. It is refused once its shard's inner time is above `untilMs`:
+    /// the look-up that found them holds no longer.
+    indirect case held(untilMs: Milliseconds, Command)
     /// Last seen times of users that went offline. Partition: the user.
     case setLastSeen(user: UserID, atMs: Milliseconds)
     /// Replaces the cluster's map by the one with the next epoch. The meta shard's.
@@ -67,7 +72,8 @@ package enum Command: Equatable, Sendable {
             .clearWork(let conversation, _, _):
             conversation.slot
         case .registerBlob(let blob): blob.blob.slot
-        case .retireBlob(let blob): blob.slot
+        case .retireBlob(let blob), .setFate(let blob, _): blob.slot
+        case .held(_, let command): command.slot
         case .people(let command): command.slot
         // It goes to the meta shard, which owns no slots.
         case .setMap, .setKey: Slot(rawValue: 0)

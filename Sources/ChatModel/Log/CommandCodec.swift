@@ -37,6 +37,12 @@ package enum CommandCodec {
             writer.write(text: group.title)
         case .registerBlob(let blob): write(blob, to: &writer)
         case .retireBlob(let blob): writer.write(id: blob)
+        case .setFate(let blob, let fate):
+            writer.write(id: blob)
+            fate.write(to: &writer)
+        case .held(let untilMs, let command):
+            writer.write(varint: untilMs)
+            writer.write(raw: encode(command))
         case .setMap(let map): map.write(to: &writer)
         case .people(let command): command.write(to: &writer)
         case .setKey(let key): key.write(to: &writer)
@@ -92,6 +98,8 @@ package enum CommandCodec {
         case .setRule: 20
         case .retireBlob: 21
         case .people: 23
+        case .setFate: 24
+        case .held: 25
         }
     }
 
@@ -132,7 +140,9 @@ package enum CommandCodec {
         }
     }
 
-    private static func read(_ reader: inout ByteReader) throws(DecodeError) -> Command {
+    private static func read(
+        _ reader: inout ByteReader, isHeld: Bool = false
+    ) throws(DecodeError) -> Command {
         let kind = try reader.readByte()
         guard try reader.readByte() == version else {
             throw .invalid(offset: 1, what: "command version")
@@ -164,6 +174,10 @@ package enum CommandCodec {
         case 19: return .useDevice(user: try reader.readID(), device: try reader.readID())
         case 21: return .retireBlob(try reader.readID())
         case 23: return .people(try PeopleCommand(from: &reader))
+        case 24: return .setFate(try reader.readID(), try BlobFate(from: &reader))
+        case 25:
+            guard !isHeld else { throw .invalid(offset: reader.offset - 2, what: "command kind") }
+            return .held(untilMs: try reader.readVarint(), try read(&reader, isHeld: true))
         default: return try readInConversation(kind, &reader)
         }
     }
@@ -268,7 +282,7 @@ extension CommandCodec {
         writer.write(id: blob.uploader)
         writer.write(text: blob.type)
         writer.write(varint: blob.size)
-        writer.write(pixels: blob.width, blob.height)
+        Look(width: blob.width, height: blob.height).write(to: &writer)
     }
 
     /// Takes what ``write(_:to:)`` appended for a blob.
@@ -277,7 +291,8 @@ extension CommandCodec {
             blob: try reader.readID(), contentHash: try reader.readPrefixedBytes(),
             uploader: try reader.readID(), type: try reader.readText(),
             size: try reader.readVarint())
-        (record.width, record.height) = try reader.readPixels()
+        let look = try Look(from: &reader, isOfRecord: true)
+        (record.width, record.height) = (look.width, look.height)
         return record
     }
 }

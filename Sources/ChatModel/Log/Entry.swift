@@ -93,6 +93,8 @@ package struct MessageContent: Equatable, Sendable {
     package var mentions: [UserID]
     /// Attached blobs.
     package var media: [MediaReference]
+    /// Their ids and those of their thumbnails.
+    package var blobs: [BlobID] { media.flatMap(\.blobs) }
 
     /// Content with all its parts.
     package init(
@@ -158,36 +160,6 @@ package struct Reaction: Equatable, Sendable {
 
     /// Most bytes of an emoji: families of four with skin tones have 41.
     package static let bytesMax = 64
-}
-
-/// A blob in a message. In a send only `blob` and `name` count; the rest is filled in from the
-/// blob's own row when the command is made.
-package struct MediaReference: Equatable, Sendable {
-    /// Which upload.
-    package var blob: BlobID
-    /// File name for people.
-    package var name: String
-    /// MIME type.
-    package var type: String
-    /// Bytes.
-    package var size: UInt64
-    /// Pixels, when known.
-    package var width: UInt32?
-    /// Pixels, when known.
-    package var height: UInt32?
-
-    /// A reference with all its parts.
-    package init(
-        blob: BlobID, name: String, type: String = "", size: UInt64 = 0, width: UInt32? = nil,
-        height: UInt32? = nil
-    ) {
-        self.blob = blob
-        self.name = name
-        self.type = type
-        self.size = size
-        self.width = width
-        self.height = height
-    }
 }
 
 /// How a membership changed.

@@ -174,7 +174,7 @@ package enum EntryCodec {
             writer.write(text: item.name)
             writer.write(text: item.type)
             writer.write(varint: item.size)
-            writer.write(pixels: item.width, item.height)
+            item.look.write(to: &writer)
         }
     }
 
@@ -197,10 +197,9 @@ package enum EntryCodec {
             let name = try reader.readText()
             let type = try reader.readText()
             let size = try reader.readVarint()
-            let (width, height) = try reader.readPixels()
             content.media.append(
                 MediaReference(
-                    blob: blob, name: name, type: type, size: size, width: width, height: height))
+                    blob: blob, name: name, type: type, size: size, look: try Look(from: &reader)))
         }
         return content
     }
@@ -224,34 +223,7 @@ package struct StoredEntry: Equatable, Sendable {
     }
 }
 
-extension ByteWriter {
-    /// Appends bits (1 width, 2 height), then the known ones as varints.
-    mutating func write(pixels width: UInt32?, _ height: UInt32?) {
-        write(UInt8((width == nil ? 0 : 1) | (height == nil ? 0 : 2)))
-        if let width { write(varint: UInt64(width)) }
-        if let height { write(varint: UInt64(height)) }
-    }
-}
-
 extension ByteReader {
-    /// Takes what `write(pixels:_:)` appended.
-    mutating func readPixels() throws(DecodeError) -> (UInt32?, UInt32?) {
-        let start = offset
-        let bits = try readByte()
-        guard bits < 4 else { throw .invalid(offset: start, what: "pixel bits") }
-        let width = bits & 1 == 0 ? nil : try readPixelCount()
-        let height = bits & 2 == 0 ? nil : try readPixelCount()
-        return (width, height)
-    }
-
-    private mutating func readPixelCount() throws(DecodeError) -> UInt32 {
-        let start = offset
-        guard let count = UInt32(exactly: try readVarint()) else {
-            throw .invalid(offset: start, what: "pixels")
-        }
-        return count
-    }
-
     /// Takes a role byte.
     package mutating func readRole() throws(DecodeError) -> Role {
         let start = offset

@@ -21,6 +21,8 @@ package enum Event: Sendable {
     case hidden(user: UserID)
     /// A user has another name or picture.
     case profile(user: UserID)
+    /// A blob is registered, and every node is to have its bytes; or it is deleted.
+    case blob(BlobRecord, isDeleted: Bool)
     /// The cluster has another map.
     case map(ClusterMap)
     /// The cluster signs with another key.

@@ -10,7 +10,7 @@ import Synchronization
 extension ChatNode {
     /// What was looked up for a change.
     private struct Found: Sendable {
-        var media: [BlobID: BlobRecord] = [:]
+        var media: [MediaReference] = []
         /// The direct conversation with the user to whom the change goes.
         var pair: ConversationID?
         /// Files of a message that is to be erased.
@@ -38,33 +38,49 @@ extension ChatNode {
             return propose(command(request, user, Found()), answer: answer)
         }
         let isQueued = userQueues.run(user) { [self] done in
-            let isKnownOpen = isKnownOpen(identity)
-            if !needsLookUp, isKnownOpen {
+            guard needsLookUp || !isKnownOpen(identity) else {
                 propose(command(request, user, Found()), answer: answer)
                 return done()
             }
-            let freshness = freshness(for: request, identity, isKnownOpen: isKnownOpen)
-            lookUp(request, user, freshness) { [self] looked in
-                switch looked {
-                case .success(let found):
-                    retire(found.erased[...]) { [self] refusal in
-                        if let refusal {
-                            refuse(answer, refusal)
-                        } else {
-                            propose(command(request, user, found), answer: answer)
-                        }
-                        done()
-                    }
-                case .failure(.accountClosed):
-                    refuse(answer, .accountClosed)
-                    done()
-                case .failure(let error):
-                    recall(request, user, orRefuse: error, answer)
-                    done()
-                }
-            }
+            lookUpAndPropose(request, by: identity, tries: Self.holdTries, answer, done: done)
         }
         if !isQueued { refuse(answer, .overloaded) }
+    }
+
+    /// `done` is called when the user's next change may go.
+    private func lookUpAndPropose(
+        _ request: ChangeRequest, by identity: Identity, tries: Int,
+        _ answer: @escaping Answer<CommandResult>, done: @escaping @Sendable () -> Void
+    ) {
+        let (user, times) = (identity.user, machine.innerTimes)
+        lookUp(request, user, freshness(for: request, identity)) { [self] looked in
+            switch looked {
+            case .success(let found) where !found.media.isEmpty:
+                propose(held(command(request, user, found), since: times)) { [self] result in
+                    if result == .success(.refused(.lookUpExpired)), tries > 1 {
+                        return lookUpAndPropose(
+                            request, by: identity, tries: tries - 1, answer, done: done)
+                    }
+                    answer(result)
+                    done()
+                }
+            case .success(let found):
+                retire(found.erased[...]) { [self] refusal in
+                    if let refusal {
+                        refuse(answer, refusal)
+                    } else {
+                        propose(command(request, user, found), answer: answer)
+                    }
+                    done()
+                }
+            case .failure(.accountClosed):
+                refuse(answer, .accountClosed)
+                done()
+            case .failure(let error):
+                recall(request, user, orRefuse: error, answer)
+                done()
+            }
+        }
     }
 
     /// Whether the asker's account is open, as far as that is known without the rows.
@@ -82,12 +98,10 @@ extension ChatNode {
     }
 
     /// How new the rows must be for the first look-up.
-    private func freshness(
-        for request: ChangeRequest, _ identity: Identity, isKnownOpen: Bool
-    ) -> Freshness {
+    private func freshness(for request: ChangeRequest, _ identity: Identity) -> Freshness {
         // Rows that are still being fetched lack more than what is new.
         guard meters.isCaughtUp.load(ordering: .acquiring) else { return .all }
-        var slots = isKnownOpen ? [] : [identity.user.slot]
+        var slots = isKnownOpen(identity) ? [] : [identity.user.slot]
         switch request {
         // Others' blocks and settings decide.
         case .createDirect, .createGroup, .changeMember(_, _, .some):
@@ -97,6 +111,8 @@ extension ChatNode {
             if case .erase = message.change, let conversation = message.conversation {
                 slots.append(conversation.slot)
             }
+            // Outdated rows would show a file that is condemned.
+            slots += message.change.content?.blobs.map(\.slot) ?? []
         case .mark, .setTitle, .setRule, .changeMember: break
         }
         return fresh(.slots(slots))
@@ -268,7 +284,7 @@ extension ChatNode {
             }
         }
         if let content = message.change.content {
-            found.media = try records(content, user, queries)
+            found.media = try lookUp(content.media, for: user, queries)
         }
         return found
     }
@@ -293,23 +309,6 @@ extension ChatNode {
             let name = try queries.user(member)?.username ?? "\(member)"
             throw ServiceError(error.code, "\(name) does not let you add them to groups")
         }
-    }
-
-    private func records(
-        _ content: MessageContent, _ user: UserID, _ queries: Queries
-    ) throws -> [BlobID: BlobRecord] {
-        guard content.media.count <= configuration.limits.mediaPerMessage else {
-            throw ServiceError(
-                .invalidArgument, "media: at most \(configuration.limits.mediaPerMessage)")
-        }
-        var records: [BlobID: BlobRecord] = [:]
-        for reference in content.media {
-            guard let record = try queries.blob(reference.blob),
-                try queries.mayAttach(user, reference.blob)
-            else { throw ServiceError(.notFound, "no blob \(reference.blob)") }
-            records[reference.blob] = record
-        }
-        return records
     }
 
     private func command(
@@ -350,14 +349,9 @@ extension ChatNode {
     }
 
     /// The change with what is known of its files.
-    private func fill(_ change: MessageChange, _ records: [BlobID: BlobRecord]) -> MessageChange {
+    private func fill(_ change: MessageChange, _ media: [MediaReference]) -> MessageChange {
         guard var content = change.content else { return change }
-        content.media = content.media.map { reference in
-            guard let record = records[reference.blob] else { return reference }
-            return MediaReference(
-                blob: reference.blob, name: reference.name, type: record.type, size: record.size,
-                width: record.width, height: record.height)
-        }
+        content.media = media
         return change.with(content)
     }
 }

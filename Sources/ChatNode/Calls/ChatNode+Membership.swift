@@ -1,3 +1,4 @@
+import ChatMedia
 package import ChatModel
 package import Replication
 import Session
@@ -65,6 +66,15 @@ extension ChatNode {
                     .conflict,
                     "without node \(number) only \(alive.count) of \(left.count) nodes are there, "
                         + "no majority: bring the others back first")
+            }
+            // It may have the only copy of a file.
+            let isThere = number == cluster.node || cluster.isConnected(number)
+            guard !isThere || alive.contains(where: { media.report(of: $0)?.isFilled == true })
+            else {
+                throw ServiceError(
+                    .conflict,
+                    "the other nodes still fetch files: wait until 'magpie admin media status' "
+                        + "shows one that has every file")
             }
             map.nodes[place].isLeaving = true
         }

@@ -1,4 +1,5 @@
 import ChatEngine
+package import ChatMedia
 package import ChatModel
 package import LSMTree
 import RaftCore
@@ -75,6 +76,8 @@ package struct NodeReport: Equatable, Sendable {
     package var groupsLed: Int
     /// Why its channel was refused, if it was.
     package var refusal: String?
+    /// How its files stand; nil while it is away.
+    package var media: MediaReport?
 }
 
 extension ChatNode {
@@ -91,7 +94,7 @@ extension ChatNode {
                     number: cluster.node, url: configuration.publicURL ?? "", peerAddress: "",
                     isSelf: true, isConnected: true,
                     isReady: meters.isReady, load: load,
-                    groupsLed: store.leadership.count)
+                    groupsLed: store.leadership.count, media: media.report)
             ]
         }
         let refusals = cluster.refusals
@@ -106,7 +109,7 @@ extension ChatNode {
                     ? meters.isReady : gossip?.isReady ?? false,
                 isLeaving: node.isLeaving, load: isSelf ? load : gossip?.load ?? 0,
                 groupsLed: isSelf ? store.leadership.count : gossip?.groupsLed ?? 0,
-                refusal: refusals[node.number])
+                refusal: refusals[node.number], media: media.report(of: node.number))
         }
     }
 

@@ -28,14 +28,14 @@ extension ChatNode {
         }
         if disk.takesAll { return nil }
         if command.isAddition { return additionRefusal }
-        return disk.room == .exhausted && command.needsRoom ? Self.diskIsFull : nil
+        return disk.room == .exhausted && command.needsRoom ? .diskIsFull : nil
     }
 
     /// Why users can't add anything now; nil when they can.
     var additionRefusal: ServiceError? {
         if disk.takesAll { return nil }
         let report = disk.report
-        if report.room != .ample { return Self.diskIsFull }
+        if report.room != .ample { return .diskIsFull }
         return report.isOutOfFiles ? Self.tooManyFiles : nil
     }
 
@@ -43,7 +43,7 @@ extension ChatNode {
     /// nil when something is broken.
     static func refusal(for error: DiskError) -> ServiceError? {
         switch error.reason {
-        case .noSpace: diskIsFull
+        case .noSpace: .diskIsFull
         case .tooManyFiles: tooManyFiles
         default: nil
         }
@@ -53,11 +53,6 @@ extension ChatNode {
         ServiceError(
             .unavailable, "the server has too many files open; try again later",
             retryAfterMs: filesRetryMs)
-    }
-
-    static var diskIsFull: ServiceError {
-        ServiceError(
-            .readOnly, "the server's disk is full; try again later", retryAfterMs: fullRetryMs)
     }
 
     private func isOverCorruption(_ command: Command) -> Bool {
@@ -78,9 +73,10 @@ extension Command {
         case .createAccount, .createGroup, .createDirect, .registerBlob: true
         case .people(let command): command.isAddition
         case .message(_, _, _, let change): change.isAddition
+        case .held(_, let command): command.isAddition
         case .openDevice, .useDevice, .revokeDevice, .updateProfile, .touchFeed, .setLastSeen,
             .retireBlob, .changeMembers, .setTitle, .setRule, .mark, .clearWork, .setMap,
-            .setKey:
+            .setKey, .setFate:
             false
         }
     }
@@ -88,7 +84,8 @@ extension Command {
     /// False when what it frees is more than what it takes.
     fileprivate var needsRoom: Bool {
         switch self {
-        case .message(_, _, _, .erase), .retireBlob, .revokeDevice, .clearWork, .setMap, .setKey:
+        case .message(_, _, _, .erase), .retireBlob, .revokeDevice, .clearWork, .setMap, .setKey,
+            .setFate:
             false
         case .people(let command): command.isAddition
         default: true

@@ -54,6 +54,13 @@ struct DiskPolicy: Equatable, Sendable {
     /// for what they need.
     var budgetMin: UInt64 { ballastBytes + 2 * softBytes }
 
+    /// Bytes that files may still take. They stop early, so that they never cost people their chat.
+    func roomForFiles(_ reading: Reading) -> UInt64 {
+        let kept =
+            ballastBytes - min(ballastBytes, reading.ballastBytes) + softBytes + softBytes / 2
+        return reading.freeBytes - min(reading.freeBytes, kept)
+    }
+
     /// Takes a reading; ``room`` is what follows from it.
     mutating func take(_ reading: Reading) -> BallastStep {
         let missing = ballastBytes - min(ballastBytes, reading.ballastBytes)

@@ -13,6 +13,8 @@ package struct DiskReport: Equatable, Sendable {
     package var room = DiskRoom.ample
     /// Bytes that the node may still take: of the volume, and of its budget.
     package var freeBytes: UInt64 = 0
+    /// Those of them that files may take.
+    package var fileRoomBytes = UInt64.max
     /// Bytes that the node has taken: tables, log, media, search index, ballast.
     package var usedBytes: UInt64 = 0
     /// Bytes of ballast that are written.
@@ -46,6 +48,8 @@ final class DiskWatch: @unchecked Sendable {
     private let ballast: Ballast
     private let latest = Mutex(DiskReport())
     private let isShort = Atomic<Bool>(false)
+    /// What the blob store may grow to, by the last reading.
+    private let blobBytesMax = Atomic<UInt64>(.max)
     /// Turns to wait after the ballast could not be written: what is free may not be to be had.
     private static let ballastPause = 60
     private var pausedTurns = 0
@@ -81,16 +85,18 @@ final class DiskWatch: @unchecked Sendable {
     /// True while nothing is refused because of the disk. Any thread; cheap.
     var takesAll: Bool { !isShort.load(ordering: .relaxed) }
 
+    /// Whether there is room for so many more bytes of files. Any thread.
+    @Sendable func hasRoom(forFile bytes: UInt64) -> Bool {
+        blobs.diskBytes + bytes < blobBytesMax.load(ordering: .relaxed)
+    }
+
     /// As it was a second ago at most. Any thread.
     var report: DiskReport { latest.withLock { $0 } }
 
     /// Takes a reading and does what follows. A disk that cannot be asked changes nothing.
     func tick() {
         guard var report = try? reading() else { return }
-        let step = policy.take(
-            .init(
-                freeBytes: report.freeBytes, ballastBytes: report.ballastBytes,
-                isWaiting: report.isWaiting))
+        let step = policy.take(DiskPolicy.Reading(report))
         report.room = policy.room
         do throws(DiskError) {
             switch step {
@@ -129,9 +135,10 @@ final class DiskWatch: @unchecked Sendable {
         let log = store.replicator.logSpace
         let statistics = store.tree.statistics
         report.ballastBytes = ballast.bytes
+        let blobBytes = blobs.diskBytes
         report.usedBytes =
             statistics.tableBytes + statistics.obsolete.bytes + log.space.bytes
-            + blobs.bytes + search.get().bytes + ballast.bytes
+            + blobBytes + search.get().bytes + ballast.bytes
         report.freeBytes = try files.freeBytes(directory)
         if let budget {
             let left = budget > report.usedBytes ? budget - report.usedBytes : 0
@@ -140,6 +147,9 @@ final class DiskWatch: @unchecked Sendable {
         let shortages = [statistics.shortage, log.shortage]
         report.isWaiting = shortages.contains(.room)
         report.isOutOfFiles = shortages.contains(.openFiles)
+        report.fileRoomBytes = policy.roomForFiles(DiskPolicy.Reading(report))
+        blobBytesMax.store(
+            blobBytes + min(report.fileRoomBytes, .max - blobBytes), ordering: .relaxed)
         return report
     }
 
@@ -152,5 +162,13 @@ final class DiskWatch: @unchecked Sendable {
                 + "\(policy.softBytes >> 20) MB beside the ballast"
         case .exhausted: return "the disk is full, erasures alone are taken: \(free)"
         }
+    }
+}
+
+extension DiskPolicy.Reading {
+    fileprivate init(_ report: DiskReport) {
+        self.init(
+            freeBytes: report.freeBytes, ballastBytes: report.ballastBytes,
+            isWaiting: report.isWaiting)
     }
 }

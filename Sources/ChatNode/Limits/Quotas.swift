@@ -1,3 +1,4 @@
+import ChatMedia
 import ChatModel
 import Platform
 import Session
@@ -11,6 +12,7 @@ struct Quotas: Sendable {
     let reports: RateLimiter<UserID>
     let work: WorkShares
     let uploads: UploadSeats
+    let media: MediaQuota
     let signIns: SignInLimits
 
     init(_ configuration: NodeConfiguration, clock: any Clock) {
@@ -26,6 +28,7 @@ struct Quotas: Sendable {
             burst: limits.reportsPerHour, windowMs: 3_600_000, keysMax: NodeLimits.senderBucketsMax)
         work = WorkShares(limits, clock: clock)
         uploads = UploadSeats(count: configuration.openFiles.uploads)
+        media = MediaQuota(limit: configuration.media.userQuota)
         signIns = SignInLimits(limits)
     }
 

@@ -5,6 +5,28 @@ import Synchronization
 /// Places for uploads under way, since each may hold a file open: so many in all, and an eighth of
 /// them for one user.
 final class UploadSeats: Sendable {
+    /// One place. It is given back at its end, if not before.
+    final class Seat: Sendable {
+        private let seats: UploadSeats
+        private let user: UserID
+        private let isTaken = Atomic(true)
+
+        fileprivate init(_ seats: UploadSeats, _ user: UserID) {
+            self.seats = seats
+            self.user = user
+        }
+
+        deinit { giveBack() }
+
+        func giveBack() {
+            guard isTaken.exchange(false, ordering: .relaxed) else { return }
+            seats.taken.withLock { taken in
+                let left = (taken[user] ?? 1) - 1
+                taken[user] = left == 0 ? nil : left
+            }
+        }
+    }
+
     private let taken = Mutex<[UserID: Int]>([:])
     private let refusalCount = Atomic<UInt64>(0)
     private let count: Int
@@ -18,8 +40,8 @@ final class UploadSeats: Sendable {
     /// How often there was none since the start.
     var refusals: UInt64 { refusalCount.load(ordering: .relaxed) }
 
-    /// Takes a place; otherwise says why there is none.
-    func take(by user: UserID) -> ServiceError? {
+    /// Takes a place, or throws why there is none.
+    func take(by user: UserID) throws(ServiceError) -> Seat {
         let refusal = taken.withLock { taken -> ServiceError? in
             let own = taken[user] ?? 0
             guard own < countOfUser else {
@@ -31,14 +53,8 @@ final class UploadSeats: Sendable {
             taken[user] = own + 1
             return nil
         }
-        if refusal != nil { refusalCount.add(1, ordering: .relaxed) }
-        return refusal
-    }
-
-    func giveBack(by user: UserID) {
-        taken.withLock { taken in
-            let left = (taken[user] ?? 1) - 1
-            taken[user] = left == 0 ? nil : left
-        }
+        guard let refusal else { return Seat(self, user) }
+        refusalCount.add(1, ordering: .relaxed)
+        throw refusal
     }
 }

@@ -1,3 +1,4 @@
+import ChatMedia
 import ChatModel
 import FanOut
 import Session
@@ -98,6 +99,7 @@ extension ChatMachine {
             tell(relation, to: user)
         case .own(let user, let conversation, let own):
             hub.publish(SharedEvent(.frame(.mine(conversation, own))), to: user)
+        case .blob(let record, let isDeleted): node?.media.note(record, isDeleted: isDeleted)
         case .map(let map): node?.take(map)
         case .key(let key): node?.take(key)
         case .profile(let user): node?.tellProfile(of: user, hub.onlineUsers())

@@ -1,4 +1,5 @@
 import ChatEngine
+import ChatMedia
 import ChatModel
 import ChatSearch
 import FanOut
@@ -39,6 +40,7 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
     let smallGroupMembers: Int
     private var engines: [ChatEngine]
     private var level = ShardLevel.first
+    private let knownTimes: Mutex<[Milliseconds]>
     let leases = AccountLeases()
     /// Counts them, for those who read relations on another lane.
     let relationChanges = Atomic<Int>(0)
@@ -67,12 +69,16 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
         leaseMs = limits.presenceMs
         smallGroupMembers = limits.smallGroupMembers
         nextLease = UInt64(store.cluster.node) << 48 + 1
+        knownTimes = Mutex(shards.all.map { _ in 0 })
         engines = shards.all.map {
             ChatEngine(shard: UInt16($0), limits: limits, newest: configuration.newestLevel)
         }
         presence = PresenceTable(
             limits: PresenceLimits(limits: limits), startingAt: Self.moment(clock).nowMs)
     }
+
+    /// The inner time of each shard at its last entry since the start, or 0. Any thread.
+    var innerTimes: [Milliseconds] { knownTimes.withLock { $0 } }
 
     // MARK: Commands
 
@@ -93,6 +99,7 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
         }
         entry.write(outcome.batch, timeMs: outcome.innerMs, isErasing: isErasing)
         note(outcome.level)
+        knownTimes.withLock { $0[Int(entry.shard)] = outcome.innerMs }
         try advanceTails(outcome.events, from: before)
         touches.note(entry.shard, upTo: entry.index, outcome.events)
         if outcome.hasOtherTimes { touches.noteOtherTimes(entry.shard, upTo: entry.index) }
@@ -108,6 +115,7 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
         if shard == ShardMap.meta { node?.readMeta() }
         if let level = try? ChatQueries(tree.snapshot()).level(of: UInt16(shard)) { note(level) }
         touches.noteInstalled(shard, upTo: index)
+        node?.media.compare()
         // So did sign-outs and blocks.
         let online = hub.onlineUsers()
         dismissSignedOut(online.filter { shards.shard(of: $0.slot) == shard })

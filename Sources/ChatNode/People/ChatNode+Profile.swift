@@ -51,20 +51,22 @@ extension ChatNode {
         let profile = ProfileChange(
             displayName: request.displayName, avatar: request.avatar,
             isLastSeenVisible: request.isLastSeenVisible)
-        var commands = changes.compactMap(\.self).map { Command.people(.account(user, $0)) }
-        commands.append(.updateProfile(user: user, change: profile))
+        let commands = changes.compactMap(\.self).map { Command.people(.account(user, $0)) }
         let show: Answer<Void> = unlessRefused(answer) { [self] in
             read(.any, for: .device(identity.device), answer) { queries in
                 guard let view = try queries.user(user) else { throw Self.noUser }
                 return view
             }
         }
-        propose(inTurn: commands, orRefuse: answer) { [self] in
+        let finish: Answer<Void> = unlessRefused(answer) { [self] in
             if request.writers == nil {
                 show(.success(()))
             } else {
                 doChores(of: user, answer: show)
             }
+        }
+        propose(inTurn: commands, orRefuse: answer) { [self] in
+            propose(profile, of: identity, answer: finish)
         }
     }
 

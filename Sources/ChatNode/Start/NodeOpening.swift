@@ -168,9 +168,10 @@ struct NodeOpening {
             opened = store
             try requireNobodyMissing(store, formation)
             try readLevels(store)
+            var volumes = configuration.volumes
+            volumes.openFilesMax = configuration.openFiles.volumes
             let blobs = try BlobStore.open(
-                fileSystem: seams.fileSystem, directory: directory.blobPath,
-                options: BlobStoreOptions(openFilesMax: configuration.openFiles.volumes),
+                fileSystem: seams.fileSystem, directory: directory.blobPath, options: volumes,
                 random: seams.random)
             for corruption in blobs.corruption { hooks.incident("\(corruption)") }
             return (store, blobs, formation)

@@ -16,8 +16,8 @@ extension Routes {
         ]
     }
 
-    /// Bytes handed to the node at a time.
-    private static let uploadPieceBytes = 256 << 10
+    /// Bytes handed to the node, or read from it, at a time.
+    private static let mediaPieceBytes = 256 << 10
 
     @Sendable private func upload(
         _ request: Request, _ context: GatewayContext
@@ -46,8 +46,8 @@ extension Routes {
         for try await buffer in request.body {
             total += UInt64(buffer.readableBytes)
             guard total <= limits.mediaBytes else { throw Self.tooLarge(limits) }
-            piece.append(contentsOf: buffer.readableBytesView)
-            guard piece.count >= Self.uploadPieceBytes else { continue }
+            buffer.withUnsafeReadableBytes { piece.append(contentsOf: $0) }
+            guard piece.count >= Self.mediaPieceBytes else { continue }
             let full = piece
             piece = []
             try await answer { port.append(full, answer: $0) }
@@ -61,7 +61,7 @@ extension Routes {
     }
 
     /// `X-Content-SHA256`: 64 hexadecimal digits.
-    private static func contentHash(_ request: Request) throws(ServiceError) -> [UInt8]? {
+    static func contentHash(_ request: Request) throws(ServiceError) -> [UInt8]? {
         guard let name = HTTPField.Name("X-Content-SHA256"), let text = request.headers[name]
         else { return nil }
         guard let hash = Hex.decode(text), hash.count == 32 else {
@@ -82,7 +82,7 @@ extension Routes {
             access = .user(id, try await identity(request, reading: .slots([id.slot])))
         }
         let port = try await answer { node.openBlob(access, answer: $0) }
-        return Self.deliver(request, port, nowMs: host.wallMilliseconds())
+        return try await Self.deliver(request, port, nowMs: host.wallMilliseconds())
     }
 
     /// What a signed URL names.
@@ -103,7 +103,7 @@ extension Routes {
     /// The response for an opened blob: 200, 206, 304 or 416.
     private static func deliver(
         _ request: Request, _ port: any BlobPort, nowMs: Milliseconds
-    ) -> Response {
+    ) async throws -> Response {
         let view = port.view
         let etag = "\"\(view.blob)\""
         var fields = mediaFields(view, etag)
@@ -129,10 +129,10 @@ extension Routes {
             response.headers[.contentRange] = "bytes */\(view.size)"
             return response
         case .whole:
-            return stream(port, 0..<view.size, .ok, fields)
+            return try await stream(port, 0..<view.size, .ok, fields)
         case .part(let part):
             fields[.contentRange] = "bytes \(part.lowerBound)-\(part.upperBound - 1)/\(view.size)"
-            return stream(port, part, .partialContent, fields)
+            return try await stream(port, part, .partialContent, fields)
         }
     }
 
@@ -149,24 +149,29 @@ extension Routes {
         return fields
     }
 
-    /// Reads 256 KiB at a time, as fast as the client takes it.
+    /// Reads a piece at a time, as fast as the client takes it. The first is read before the answer
+    /// begins, so that a file that can't be had gets an error instead of a broken connection.
     private static func stream(
         _ port: any BlobPort, _ range: Range<UInt64>, _ status: HTTPResponse.Status,
         _ fields: HTTPFields
-    ) -> Response {
+    ) async throws -> Response {
+        @Sendable func piece(at start: UInt64) async throws -> ByteBuffer {
+            let part = start..<min(start + UInt64(mediaPieceBytes), range.upperBound)
+            if part.isEmpty { return ByteBuffer() }
+            let bytes = try await answer { port.read(part, answer: $0) }
+            guard bytes.count == part.count else {
+                throw ServiceError(.internal, "the media ended early")
+            }
+            return ByteBuffer(bytes: bytes)
+        }
         var fields = fields
-        fields[.contentLength] = String(range.upperBound - range.lowerBound)
-        let length = Int(clamping: range.upperBound - range.lowerBound)
-        let body = ResponseBody(contentLength: length) { writer in
-            var start = range.lowerBound
-            while start < range.upperBound {
-                let part = start..<min(start + (256 << 10), range.upperBound)
-                let bytes = try await answer { port.read(part, answer: $0) }
-                guard bytes.count == part.count else {
-                    throw ServiceError(.internal, "the media ended early")
-                }
-                try await writer.write(ByteBuffer(bytes: bytes))
-                start = part.upperBound
+        fields[.contentLength] = String(range.count)
+        let first = try await piece(at: range.lowerBound)
+        let body = ResponseBody(contentLength: range.count) { writer in
+            try await writer.write(first)
+            let rest = range.dropFirst(first.readableBytes)
+            for start in stride(from: rest.lowerBound, to: rest.upperBound, by: mediaPieceBytes) {
+                try await writer.write(piece(at: start))
             }
             try await writer.finish(nil)
         }

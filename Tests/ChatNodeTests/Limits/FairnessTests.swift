@@ -90,12 +90,15 @@ import Testing
     func uploads() throws {
         let seats = UploadSeats(count: 32)
         let (ann, bob) = (UserID(high: 1, low: 1), UserID(high: 1, low: 2))
-        for _ in 0..<4 { #expect(seats.take(by: ann) == nil) }
-        #expect(seats.take(by: ann)?.code == .rateLimited)
-        #expect(seats.take(by: bob) == nil)
-        seats.giveBack(by: ann)
-        #expect(seats.take(by: ann) == nil)
-        #expect(seats.refusals == 1)
+        var taken = try (0..<4).map { _ in try seats.take(by: ann) }
+        #expect(
+            Result { () throws(ServiceError) in try seats.take(by: ann) }.error?.code
+                == .rateLimited)
+        taken.append(try seats.take(by: bob))
+        taken[0].giveBack()
+        taken[0] = try seats.take(by: ann)
+        #expect(throws: ServiceError.self) { try seats.take(by: ann) }
+        #expect(seats.refusals == 2)
     }
 
     @Test("Members are told twice a second at most that somebody types")

@@ -36,6 +36,7 @@ final class SimulatedCluster {
     private var lives: UInt64 = 0
     /// See ``ClusterConfiguration/isExposed``.
     var isExposed = false
+    var configure: (inout NodeConfiguration) -> Void = { _ in }
     /// Prepares the machine of a node that starts.
     var onMachine: (NodeNumber, SimulatedMachine) -> Void = { _, _ in }
 
@@ -65,6 +66,7 @@ final class SimulatedCluster {
             nodes: listed(by: number).map {
                 ClusterMap.Node(number: $0, peerAddress: "n\($0):1", url: "")
             }, isExposed: isExposed)
+        configure(&configuration)
         return configuration
     }
 

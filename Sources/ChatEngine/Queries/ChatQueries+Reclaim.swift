@@ -1,0 +1,84 @@
+import Bytes
+package import ChatModel
+import LSMTree
+
+/// Which blobs there are, and which of them nothing shows any more. Nothing is counted: one pass
+/// over the rows is exact.
+extension ChatQueries {
+    /// Nil for an unknown blob, and for one of level 1 that was not taken up yet.
+    package func fate(_ blob: BlobID) throws -> BlobFate? { try view.fate(blob) }
+
+    /// Bytes of a user's uploads that are not deleted.
+    package func usage(of user: UserID) throws -> UInt64 {
+        try dataShards.reduce(0) { sum, shard in
+            let key = ShardTable.usage.key(user.bytes, in: shard)
+            return sum &+ (try view.row(.meta, key, UInt64.self) ?? 0)
+        }
+    }
+
+    /// The inner time of each data shard, in their order.
+    package func innerTimes() throws -> [Milliseconds] {
+        try dataShards.map {
+            try view.row(.meta, KeySchema.stamp(shard: $0), StampRow.self)?.innerMs ?? 0
+        }
+    }
+
+    /// Visits the record of every blob.
+    package func visitBlobs(_ body: (BlobRecord) throws -> Void) throws {
+        try visit(.media, field: 0) { try body(view.row(.media, $0, value: $1)) }
+    }
+
+    /// The next step of every blob that has one to take. ``BlobFate/State/due(_:)`` comes without
+    /// times: those must be read behind a read barrier that begins after this call.
+    ///
+    /// - Parameter unsentMs: so long an upload waits for its first message.
+    package func verdicts(unsentMs: Milliseconds) throws -> [(blob: BlobID, fate: BlobFate)] {
+        let (shown, times) = (try shownBlobs(), try innerTimes())
+        var verdicts: [(blob: BlobID, fate: BlobFate)] = []
+        try visitBlobs { record in
+            let blob = record.blob
+            let nowMs = times[Int(shard(blob.slot) - shard(Slot(rawValue: 0)))]
+            let fate = try view.fate(blob)
+            let next: BlobFate.State? =
+                switch (fate?.state, shown.contains(blob)) {
+                case (nil, _), (.condemned, true), (.due, true): .kept(sinceMs: nowMs)
+                case (.kept(let sinceMs), false):
+                    try nowMs >= sinceMs &+ unsentMs || !mayLoad(nil, blob) ? .condemned : nil
+                case (.condemned, false): .due([])
+                case (.due(let dueMs), false): zip(times, dueMs).allSatisfy(>=) ? .deleted : nil
+                case (.kept, true), (.deleted, _): nil
+                }
+            if let next { verdicts.append((blob, BlobFate(step: (fate?.step ?? 0) + 1, next))) }
+        }
+        return verdicts
+    }
+
+    /// All that a message or a profile shows.
+    package func shownBlobs() throws -> Set<BlobID> {
+        var shown = Set<BlobID>()
+        try visit(.media, field: 1) { key, _ in
+            let id = key.dropFirst(KeySchema.partitionBytes + 1).prefix(16)
+            if let blob = BlobID(bytes: id) { shown.insert(blob) }
+        }
+        try visit(.accounts, field: 0) { key, value in
+            let profile: ProfileRow = try view.row(.accounts, key, value: value)
+            guard let picture = BlobID(profile.avatar),
+                try blob(picture)?.uploader == UserID(bytes: key.dropFirst(2).prefix(16))
+            else { return }
+            shown.insert(picture)
+        }
+        return shown
+    }
+
+    /// Visits the rows of one field in all partitions.
+    private func visit(
+        _ keyspace: Keyspace, field: UInt8,
+        _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws -> Void
+    ) throws {
+        let (lower, upper) = KeySchema.bounds(slots: Slot(rawValue: 0)...Slot(rawValue: .max))
+        try view.scan(keyspace, from: lower, to: upper, isReversed: false) { key, value in
+            if key.dropFirst(KeySchema.partitionBytes).first == field { try body(key, value) }
+            return true
+        }
+    }
+}

@@ -1,0 +1,59 @@
+import BlobStore
+import ChatModel
+import Platform
+import Synchronization
+
+/// Frees the space of removed files at the set rate: soon where that is cheap, and everywhere at
+/// the start and each ``MediaOptions/purgeMs``, so that erased bytes leave the disk.
+// Confined to the upkeep lane.
+final class Compactor: @unchecked Sendable {
+    private static let pause = Duration.seconds(2)
+    private static let pauseAfterError = Duration.seconds(10)
+    private static let stepBytes: UInt64 = 4 << 20
+
+    private let site: MediaSite
+    /// Called when a volume has turned out to be corrupt.
+    private let foundCorruption: @Sendable () -> Void
+    private var pace: Pace
+    private var volumes: ArraySlice<UInt64> = []
+    private var purgeAtMs: Milliseconds = 0
+
+    init(_ site: MediaSite, foundCorruption: @escaping @Sendable () -> Void) {
+        self.site = site
+        self.foundCorruption = foundCorruption
+        pace = Pace(bytesPerSecond: site.options.bytesPerSecond)
+    }
+
+    /// Takes one step, and the next when it is time.
+    func run() {
+        if volumes.isEmpty, let effort { volumes = site.blobs.volumes(worth: effort)[...] }
+        let wait = volumes.first.map(compact) ?? Self.pause
+        site.upkeep.submit(after: wait) { [weak self] in self?.run() }
+    }
+
+    /// Nil when there is nothing to look for.
+    private var effort: BlobStore.Effort? {
+        let report = site.report.withLock { $0 }
+        // Before the comparison, files that were deleted earlier still count as alive.
+        if report.isCompared, site.nowMs >= purgeAtMs {
+            purgeAtMs = site.nowMs + site.options.purgeMs
+            return report.missingFiles == 0 ? .withDamaged : .thorough
+        }
+        if site.blobs.garbageBytes == 0 { return nil }
+        return site.hooks.hasRoom(0) ? .cheap : .thorough
+    }
+
+    private func compact(_ volume: UInt64) -> Duration {
+        do {
+            let step = try site.blobs.compact(volume, bytesMax: Self.stepBytes)
+            if step.isGone || step.movedBytes == 0 { volumes.removeFirst() }
+            let wait = pace.wait(for: step.movedBytes, nowNs: site.nowNs)
+            return volumes.isEmpty ? max(wait, Self.pause) : wait
+        } catch {
+            volumes.removeFirst()
+            if case .corrupt = error { foundCorruption() }
+            site.note(error, in: "compacting files")
+            return Self.pauseAfterError
+        }
+    }
+}

@@ -1,0 +1,117 @@
+import BlobStore
+import ChatModel
+import Platform
+import Replication
+import Secrets
+
+/// One file on its way from other nodes into the store. The next piece is fetched while the last is
+/// written, so two are in memory at most.
+// Confined to the media lane; `writer` and `digest` to one job of the writers at a time.
+final class Copy: @unchecked Sendable {
+    enum Outcome {
+        /// The file is durable here.
+        case held
+        case absent
+        case unreachable
+        case noRoom
+        case failed
+    }
+
+    private let site: MediaSite
+    private let reader: PeerReader
+    private let record: BlobRecord
+    /// How long to wait before so many bytes are fetched.
+    private let delay: (UInt64) -> Duration
+    private let done: (Outcome) -> Void
+    private var source: NodeNumber?
+    private var writer: BlobWriter?
+    private var digest = SHA256Stream()
+    private var fetchedBytes: UInt64 = 0
+    /// Fetched, and not yet given to the writers.
+    private var piece: [UInt8]?
+    private var isFetching = false
+    private var isWriting = false
+    private var outcome: Outcome?
+
+    init(
+        _ record: BlobRecord, from source: NodeNumber?, _ site: MediaSite, _ reader: PeerReader,
+        delay: @escaping (UInt64) -> Duration, done: @escaping (Outcome) -> Void
+    ) {
+        self.record = record
+        self.source = source
+        self.site = site
+        self.reader = reader
+        self.delay = delay
+        self.done = done
+        if record.size == 0 { piece = [] }
+    }
+
+    /// Starts what can be started.
+    func advance() {
+        if let outcome {
+            if !isFetching, !isWriting { end(outcome) }
+            return
+        }
+        if !isWriting, let bytes = piece.take() {
+            write(bytes, isLast: fetchedBytes == record.size)
+        }
+        guard !isFetching, piece == nil, fetchedBytes < record.size else { return }
+        isFetching = true
+        let range = fetchedBytes..<min(record.size, fetchedBytes + site.options.pieceBytes)
+        site.lane.submit(after: delay(UInt64(range.count))) { [self] in fetch(range) }
+    }
+
+    private func fetch(_ range: Range<UInt64>) {
+        reader.read(record, range, preferring: source) { [self] found in
+            switch found {
+            case .piece(let bytes, let node):
+                (piece, source, fetchedBytes) = (bytes, node, range.upperBound)
+            case .absent: outcome = outcome ?? .absent
+            case .unreachable: outcome = outcome ?? .unreachable
+            }
+            isFetching = false
+            advance()
+        }
+    }
+
+    private func write(_ bytes: [UInt8], isLast: Bool) {
+        isWriting = true
+        let isQueued = site.writers.run { [self] in wrote(store(bytes, isLast: isLast)) }
+        if !isQueued { wrote(.failed) }
+    }
+
+    private func wrote(_ ending: Outcome?) {
+        site.lane.submit { [self] in
+            outcome = outcome ?? ending
+            isWriting = false
+            advance()
+        }
+    }
+
+    /// Nil while the copy goes on.
+    private func store(_ bytes: [UInt8], isLast: Bool) -> Outcome? {
+        guard site.hooks.hasRoom(record.size - (writer?.length ?? 0)) else { return .noRoom }
+        do throws(BlobError) {
+            if writer == nil { writer = try site.blobs.begin() }
+            try writer?.append(bytes)
+            digest.update(bytes)
+            guard isLast else { return nil }
+            guard digest.finish() == record.contentHash else {
+                site.hooks.notice("file \(record.blob) came from another node with other bytes")
+                return .failed
+            }
+            _ = try writer?.finish(as: record.name)
+            return .held
+        } catch {
+            if error.diskError?.shortage == .room { return .noRoom }
+            site.note(error, in: "copying file \(record.blob)")
+            return .failed
+        }
+    }
+
+    private func end(_ outcome: Outcome) {
+        // Giving up removes a file; when the lanes are full, the writer's own end does it.
+        if outcome != .held, let writer { _ = site.writers.run { writer.abandon() } }
+        done(outcome)
+    }
+}

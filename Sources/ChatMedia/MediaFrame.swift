@@ -1,0 +1,92 @@
+package import BlobStore
+import Bytes
+package import ChatModel
+
+/// What nodes say to each other about files, on their bulk channels. Any frame may be lost or come
+/// twice.
+///
+/// Layout: docs/formats/peer-frames.md.
+package enum MediaFrame: Equatable, Sendable {
+    /// Asks for bytes of the blob under one of these names.
+    case ask(number: UInt64, names: [BlobHash], range: Range<UInt64>)
+    /// The answer; nil when the node can't read them.
+    case piece(number: UInt64, [UInt8]?)
+    /// The sender has this upload, and waits for a copy to be made.
+    case offer(BlobRecord)
+    case reply(BlobID, Reply)
+    case report(MediaReport)
+    /// An operator wants every file read.
+    case verify
+
+    /// What a node says to an offer.
+    package enum Reply: UInt8, Sendable {
+        /// Its copy is durable.
+        case held = 1
+        case copying = 2
+        case noRoom = 3
+        case failed = 4
+    }
+
+    /// The most bytes that one frame asks for.
+    static let pieceBytes: UInt64 = 1 << 20
+    private static let namesMax = 3
+
+    /// Its bytes.
+    package func encoded() -> [UInt8] {
+        var writer = ByteWriter(capacity: 128)
+        switch self {
+        case .ask(let number, let names, let range):
+            writer.write(UInt8(32))
+            writer.write(fixed: number)
+            writer.write(varint: range.lowerBound)
+            writer.write(varint: range.upperBound - range.lowerBound)
+            writer.write(varint: UInt64(names.count))
+            for name in names { writer.write(raw: name.bytes) }
+        case .piece(let number, let bytes):
+            writer.write(UInt8(33))
+            writer.write(fixed: number)
+            writer.write(flag: bytes != nil)
+            bytes?.withUnsafeBytes { writer.write(raw: $0) }
+        case .offer(let record):
+            writer.write(UInt8(34))
+            CommandCodec.write(record, to: &writer)
+        case .reply(let blob, let reply):
+            writer.write(UInt8(35))
+            writer.write(id: blob)
+            writer.write(reply.rawValue)
+        case .report(let report):
+            writer.write(UInt8(36))
+            report.write(to: &writer)
+        case .verify: writer.write(UInt8(37))
+        }
+        return writer.bytes
+    }
+
+    /// The frame of bytes from another node; throws ``DecodeError``.
+    package static func decode(_ bytes: [UInt8]) throws -> MediaFrame {
+        try ByteReader.readAll(bytes) { reader in
+            switch try reader.readByte() {
+            case 32: try readAsk(&reader)
+            case 33:
+                .piece(
+                    number: try reader.readFixed(),
+                    try reader.readFlag() ? [UInt8](try reader.readRaw(reader.remaining)) : nil)
+            case 34: .offer(try CommandCodec.readBlob(&reader))
+            case 35: .reply(try reader.readID(), try reader.readCase())
+            case 36: .report(try MediaReport(from: &reader))
+            case 37: .verify
+            default: throw DecodeError.invalid(offset: 0, what: "kind of a frame about files")
+            }
+        }
+    }
+
+    private static func readAsk(_ reader: inout ByteReader) throws -> MediaFrame {
+        let number = try reader.readFixed(UInt64.self)
+        let offset = try reader.readCounter()
+        let count = UInt64(try reader.readCount(max: Int(pieceBytes)))
+        let names = try (0..<reader.readCount(max: namesMax)).compactMap { _ in
+            BlobHash([UInt8](try reader.readRaw(32)))
+        }
+        return .ask(number: number, names: names, range: offset..<(offset + count))
+    }
+}

@@ -1,0 +1,253 @@
+package import BlobStore
+import Bytes
+package import ChatEngine
+package import ChatModel
+package import Platform
+package import Replication
+package import ShardStore
+import Synchronization
+
+/// Keeps a node's files in step with its rows and with the other nodes.
+///
+///     upload ──▶ Offers ── offer ──▶ another node's Copier ── ask ──▶ this node's readers
+///     rows ──▶ Stocktaking ── lacks ──▶ Copier ──▶ PeerReader ◀── a read of what is not here
+///          │               └─ deleted ──▶ the store's garbage ──▶ Compactor
+///          └─▶ Reclaimer ── condemns, pardons, deletes ──▶ the log
+///
+/// Every node holds every file, as it holds every shard. All methods are for any thread.
+package final class MediaKeeper: Sendable {
+    /// What the keeper needs from its node.
+    package struct Hooks: Sendable {
+        /// Whether the disk takes so many more bytes of files.
+        let hasRoom: @Sendable (UInt64) -> Bool
+        let propose: @Sendable (Command, @escaping Answer<CommandResult>) -> Void
+        /// What an operator should know.
+        let notice: @Sendable (String) -> Void
+        /// The node must stop.
+        let failed: @Sendable (BlobError) -> Void
+
+        package init(
+            hasRoom: @escaping @Sendable (UInt64) -> Bool,
+            propose: @escaping @Sendable (Command, @escaping Answer<CommandResult>) -> Void,
+            notice: @escaping @Sendable (String) -> Void,
+            failed: @escaping @Sendable (BlobError) -> Void
+        ) {
+            self.hasRoom = hasRoom
+            self.propose = propose
+            self.notice = notice
+            self.failed = failed
+        }
+    }
+
+    /// For a file that no node can read.
+    package static let damaged = ServiceError(
+        .internal, "the blob's bytes are damaged; restore its volume")
+    private static let unreachable = ServiceError(
+        .unavailable, "no node that has this file can be reached; try again later",
+        retryAfterMs: 2_000)
+    private static let framesMax = 8_192
+
+    private let site: MediaSite
+    private let reader: PeerReader
+    private let copier: Copier
+    private let offers: Offers
+    private let stock: Stocktaking
+    private let compactor: Compactor
+    private let verifier: Verifier
+    private let reclaimer: Reclaimer
+    private let peerReports = Mutex<[NodeNumber: MediaReport]>([:])
+
+    /// Nothing runs before ``start(scrubBytesPerSecond:)``.
+    package init(
+        store: ShardStore, blobs: BlobStore, shards: ShardMap, options: MediaOptions,
+        clock: any Clock, scheduler: any Scheduler, random: any RandomSource, hooks: Hooks
+    ) {
+        site = MediaSite(
+            store: store, blobs: blobs, shards: shards, options: options, clock: clock,
+            scheduler: scheduler, hooks: hooks)
+        reader = PeerReader(site, firstNumber: random.word())
+        offers = Offers(site)
+        let stock = Stocktaking(site)
+        self.stock = stock
+        copier = Copier(site, reader) { [site] record in
+            site.upkeep.submit { stock.check(copy: record) }
+        }
+        stock.copier = copier
+        compactor = Compactor(site, foundCorruption: { stock.compare() })
+        verifier = Verifier(site, foundCorruption: { stock.compare() })
+        reclaimer = Reclaimer(site)
+    }
+
+    /// Begins to answer other nodes, and to look after the files.
+    ///
+    /// - Parameter scrubBytesPerSecond: of the weekly verification; 0: there is none.
+    package func start(scrubBytesPerSecond: UInt64) {
+        let frames = Mailbox<([UInt8], NodeNumber)>(limit: Self.framesMax, lane: site.lane) {
+            [weak self] frames in
+            for (frame, node) in frames { self?.take(frame, from: node) }
+        }
+        site.cluster.attachBulk { frames.put(($0, $1)) }
+        if !site.cluster.isAlone { tellPeers(last: nil, quietTurns: 0) }
+        site.upkeep.submit { [self] in
+            stock.start()
+            compactor.run()
+            reclaimer.rest()
+            if scrubBytesPerSecond > 0 { verifier.schedule(bytesPerSecond: scrubBytesPerSecond) }
+        }
+    }
+
+    /// Ends the lanes. Copies under way are given up.
+    package func stop() {
+        site.lane.stop()
+        site.upkeep.stop()
+        site.readers.stop()
+        site.writers.stop()
+    }
+
+    // MARK: Uploads and reads
+
+    /// Why no upload could get its copies now; nil when enough nodes are connected.
+    package var refusal: ServiceError? {
+        let peers = site.peers
+        return peers.count(where: site.cluster.isConnected) < (peers.count + 1) / 2
+            ? .tooFewCopies : nil
+    }
+
+    /// Answers once a majority of the nodes has synced a file that is durable here.
+    package func spread(_ record: BlobRecord, answer: @escaping Answer<Void>) {
+        guard stock.claim(record.name) else { return answer(.failure(Self.damaged)) }
+        site.lane.submit { [offers] in offers.offer(record, answer: answer) }
+    }
+
+    /// False when there is no use in reading a file.
+    package func mayHave(_ record: BlobRecord) -> Bool {
+        !site.cluster.isAlone || site.blobs.name(of: record) != nil
+    }
+
+    /// Reads up to 1 MiB of a file. What this node can't read it gets from another.
+    package func read(
+        _ record: BlobRecord, _ range: Range<UInt64>, answer: @escaping Answer<[UInt8]>
+    ) {
+        precondition(range.count <= MediaFrame.pieceBytes, "a file is read in pieces")
+        let isQueued = site.readers.run { [self] in
+            let name = site.blobs.name(of: record)
+            if let name, let bytes = read(name, range) { return answer(.success(bytes)) }
+            site.lane.submit { [self] in readFromPeers(record, range, answer) }
+        }
+        if !isQueued { site.lane.submit { answer(.failure(.overloaded)) } }
+    }
+
+    private func readFromPeers(
+        _ record: BlobRecord, _ range: Range<UInt64>, _ answer: @escaping Answer<[UInt8]>
+    ) {
+        reader.read(record, range) { [site] found in
+            switch found {
+            case .piece(let bytes, _): answer(.success(bytes))
+            case .unreachable: answer(.failure(Self.unreachable))
+            case .absent:
+                // Only a read that failed for the moment leaves the file in the store.
+                answer(.failure(site.blobs.name(of: record) == nil ? Self.damaged : .overloaded))
+            }
+        }
+    }
+
+    /// Nil when the store can't give the bytes.
+    private func read(_ name: BlobHash, _ range: Range<UInt64>) -> [UInt8]? {
+        let wasSound = site.blobs.contains(name)
+        do {
+            return try site.blobs.bytes(name, range)
+        } catch .missing, .range {
+            return nil
+        } catch {
+            guard wasSound else { return nil }
+            site.note(error, in: "reading a file")
+            if error.diskError?.isWaitedOut == true { return nil }
+            // Alone, the next try is the only hope.
+            if !site.peers.isEmpty { site.blobs.distrust(name) }
+            compare()
+            return nil
+        }
+    }
+
+    // MARK: What the rows say
+
+    /// A file's registration or deletion is applied.
+    package func note(_ record: BlobRecord, isDeleted: Bool) {
+        if isDeleted {
+            site.upkeep.submit { [stock] in stock.remove(record) }
+            site.lane.submit { [copier] in copier.forget(record.blob) }
+        } else if !site.blobs.contains(record.name) {
+            site.lane.submit { [site, copier] in
+                // The log of an earlier release may be replayed over its own files.
+                if site.blobs.name(of: record) == nil {
+                    copier.want(record.blob, size: record.size)
+                }
+            }
+        }
+    }
+
+    /// Compares volumes with rows: those came another way than through the log, or damage was met.
+    package func compare() { site.upkeep.submit { [stock] in stock.compare() } }
+
+    // MARK: For operators
+
+    /// How this node's files stand.
+    package var report: MediaReport {
+        var report = site.report.withLock { $0 }
+        (report.files, report.bytes) = (UInt64(site.blobs.count), site.blobs.bytes)
+        report.garbageBytes = site.blobs.garbageBytes
+        return report
+    }
+
+    /// How a node's files stand, as it said last; nil while it is away.
+    package func report(of node: NodeNumber) -> MediaReport? {
+        if node == site.cluster.node { return report }
+        return site.cluster.isConnected(node) ? peerReports.withLock { $0[node] } : nil
+    }
+
+    /// Has this node and those that are connected read all their files.
+    package func verifyEverywhere() {
+        for node in site.peers { site.send(.verify, to: node) }
+        verify()
+    }
+
+    private func verify() {
+        site.upkeep.submit { [site, verifier] in
+            verifier.begin(bytesPerSecond: site.options.bytesPerSecond)
+        }
+    }
+
+    // MARK: Other nodes
+
+    /// Each second when there is news, and every fifth otherwise.
+    private func tellPeers(last: MediaReport?, quietTurns: Int) {
+        let report = report
+        let isTold = report != last || quietTurns == 4
+        if isTold { site.cluster.tellAll(MediaFrame.report(report).encoded) }
+        peerReports.withLock { $0 = $0.filter { site.cluster.isConnected($0.key) } }
+        site.lane.submit(after: .seconds(1)) { [weak self] in
+            self?.tellPeers(last: report, quietTurns: isTold ? 0 : quietTurns + 1)
+        }
+    }
+
+    private func take(_ bytes: [UInt8], from node: NodeNumber) {
+        do {
+            switch try MediaFrame.decode(bytes) {
+            case .ask(let number, let names, let range):
+                _ = site.readers.run { [self] in
+                    let bytes = names.reduce(nil) { $0 ?? read($1, range) }
+                    site.send(.piece(number: number, bytes), to: node)
+                }
+            case .piece(let number, let bytes): reader.take(bytes, number: number, from: node)
+            case .offer(let record) where stock.claim(record.name):
+                site.send(.reply(record.blob, .held), to: node)
+            case .offer(let record): copier.take(offer: record, from: node)
+            case .reply(let blob, let reply): offers.take(reply, for: blob, from: node)
+            case .report(let report): peerReports.withLock { $0[node] = report }
+            case .verify: verify()
+            }
+        } catch {
+            site.hooks.notice("node \(node) sent a frame that cannot be read: \(error)")
+        }
+    }
+}

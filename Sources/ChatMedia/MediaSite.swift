@@ -1,0 +1,103 @@
+import BlobStore
+import ChatEngine
+import ChatModel
+import LSMTree
+import Platform
+import Replication
+import ShardStore
+import Synchronization
+
+/// What all who look after a node's files work with.
+final class MediaSite: Sendable {
+    /// So long after its start a node asks for no file under a former name. The check of released
+    /// data expects, right after an upgrade, the error that the first release gave for a file on
+    /// another node.
+    private static let formerNamesAfterMs: Milliseconds = 60_000
+
+    let store: ShardStore
+    let blobs: BlobStore
+    let shards: ShardMap
+    let options: MediaOptions
+    let hooks: MediaKeeper.Hooks
+    /// For all that waits on other nodes. It never waits for the disk.
+    let lane: any Lane
+    /// Reads for clients and for other nodes.
+    let readers: LanePool
+    /// Writes copies.
+    let writers: LanePool
+    /// Passes over rows and volumes.
+    let upkeep: any Lane
+    let report = Mutex(MediaReport())
+    private let clock: any Clock
+    private let startedMs: Milliseconds
+
+    init(
+        store: ShardStore, blobs: BlobStore, shards: ShardMap, options: MediaOptions,
+        clock: any Clock, scheduler: any Scheduler, hooks: MediaKeeper.Hooks
+    ) {
+        self.store = store
+        self.blobs = blobs
+        self.shards = shards
+        self.options = options
+        self.clock = clock
+        self.hooks = hooks
+        startedMs = clock.monotonicNanoseconds() / 1_000_000
+        lane = scheduler.lane("media")
+        readers = LanePool(name: "blob-read", count: 2, limit: 16_384, scheduler: scheduler)
+        writers = LanePool(name: "blob-copy", count: 2, limit: 256, scheduler: scheduler)
+        upkeep = scheduler.lane("blob-upkeep")
+    }
+
+    var cluster: ClusterLinks { store.cluster }
+
+    /// All other nodes of the cluster, connected or not.
+    var peers: [NodeNumber] { cluster.map.nodes.map(\.number).filter { $0 != cluster.node } }
+
+    var nowNs: UInt64 { clock.monotonicNanoseconds() }
+    var nowMs: Milliseconds { nowNs / 1_000_000 }
+
+    /// Over the rows as they are now.
+    var queries: ChatQueries<Snapshot> {
+        ChatQueries(store.tree.snapshot(), shard: { [shards] in UInt16(shards.shard(of: $0)) })
+    }
+
+    var asksForFormerNames: Bool { nowMs - startedMs >= Self.formerNamesAfterMs }
+
+    /// False when the frame is lost for certain.
+    @discardableResult
+    func send(_ frame: MediaFrame, to node: NodeNumber) -> Bool {
+        cluster.send(frame.encoded(), to: node)
+    }
+
+    /// Calls `next` on the upkeep lane; with true once the rows hold everything that was
+    /// acknowledged before.
+    func confirm(_ next: @escaping @Sendable (_ isFresh: Bool) -> Void) {
+        let isAsked = store.confirm(shards.all) { [upkeep] error in
+            upkeep.submit { next(error == nil) }
+        }
+        if !isAsked { upkeep.submit { next(false) } }
+    }
+
+    /// Tells the operator of an error in work that is tried again, and stops the node when its
+    /// store takes nothing any more.
+    func note(_ error: any Error, in work: String) {
+        if let error = error as? BlobError, error == .dead { return hooks.failed(error) }
+        hooks.notice("\(work): \(error)")
+    }
+}
+
+/// Spreads work over time.
+struct Pace {
+    let bytesPerSecond: UInt64
+    private var freeAtNs: UInt64 = 0
+
+    init(bytesPerSecond: UInt64) { self.bytesPerSecond = max(1, bytesPerSecond) }
+
+    /// Books bytes; how long it is until they are paid for.
+    mutating func wait(for bytes: UInt64, nowNs: UInt64) -> Duration {
+        let cost = bytes * 1_000_000_000 / bytesPerSecond
+        // The time that the last bytes took to move counts, too.
+        freeAtNs = max(freeAtNs + cost, nowNs)
+        return .nanoseconds(freeAtNs - nowNs)
+    }
+}

@@ -1,0 +1,85 @@
+import ChatEngine
+import ChatModel
+import LSMTree
+import Platform
+import ShardStore
+
+/// Takes files that nothing shows through their ``BlobFate``. The leader of the meta shard does it,
+/// and keeps nothing but the rows: another node can go on at any step.
+// Confined to the upkeep lane.
+final class Reclaimer: @unchecked Sendable {
+    private typealias Verdict = (blob: BlobID, fate: BlobFate)
+
+    /// Commands that are proposed side by side.
+    private static let batchMax = 256
+    /// Passes take at most one part in so many of the time.
+    private static let pauseFactor: Milliseconds = 100
+    private static let pauseMsMax: Milliseconds = 600_000
+
+    private let site: MediaSite
+    /// How long the last pass over the rows took.
+    private var passMs: Milliseconds = 0
+
+    init(_ site: MediaSite) { self.site = site }
+
+    /// Makes a pass after a pause, and so on.
+    func rest() {
+        let pauseMs = max(site.options.reclaimPauseMs, passMs * Self.pauseFactor)
+        site.upkeep.submit(after: .milliseconds(min(pauseMs, Self.pauseMsMax))) { [weak self] in
+            self?.begin()
+        }
+    }
+
+    private func begin() {
+        guard site.store.leadership.leads(ShardMap.meta), site.cluster.level >= .discreet else {
+            return rest()
+        }
+        behindBarrier { [self] in
+            let startMs = site.nowMs
+            let verdicts = try site.queries.verdicts(unsentMs: site.options.unsentMs)
+            passMs = site.nowMs - startMs
+            guard verdicts.contains(where: { $0.fate.state == .due([]) }) else {
+                return propose(verdicts[...])
+            }
+            behindBarrier { [self] in try propose(dated(verdicts)[...]) }
+        }
+    }
+
+    /// A send whose look-up found a file was begun before the file was condemned, so its hold ends
+    /// before the times that are read now, plus the grace. Every shard must get there, since each
+    /// has an inner time of its own.
+    private func dated(_ verdicts: [Verdict]) throws -> [Verdict] {
+        let due = BlobFate.State.due(
+            try site.queries.innerTimes().map { $0 + site.options.graceMs })
+        return verdicts.map { blob, fate in
+            (blob, fate.state == .due([]) ? BlobFate(step: fate.step, due) : fate)
+        }
+    }
+
+    private func behindBarrier(_ job: @escaping @Sendable () throws -> Void) {
+        site.confirm { [self] isFresh in
+            guard isFresh else { return rest() }
+            do {
+                try job()
+            } catch {
+                site.note(error, in: "looking for files that nothing shows")
+                if site.store.tree.hasCorruption { passMs = Self.pauseMsMax }
+                rest()
+            }
+        }
+    }
+
+    /// What is refused or lost is found again by the next pass.
+    private func propose(_ verdicts: ArraySlice<Verdict>) {
+        let batch = verdicts.prefix(Self.batchMax)
+        if batch.isEmpty { return rest() }
+        let tally = Tally(batch.count) { [self] isAnswered in
+            site.upkeep.submit { [self] in
+                propose(isAnswered ? verdicts.dropFirst(batch.count) : [])
+            }
+        }
+        for (blob, fate) in batch {
+            site.hooks.propose(.setFate(blob, fate)) { tally.count(if: (try? $0.get()) != nil) }
+        }
+    }
+}

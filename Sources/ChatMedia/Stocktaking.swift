@@ -1,0 +1,140 @@
+import BlobStore
+import Bytes
+import ChatEngine
+import ChatModel
+import LSMTree
+import Platform
+import ShardStore
+import Synchronization
+
+/// Rows decide, bytes follow. This compares the two: a record without bytes is fetched, the bytes
+/// of a deleted file go at once, and bytes that no row knows go after a day.
+// Confined to the upkeep lane, but for `claim`.
+final class Stocktaking: @unchecked Sendable {
+    private static let interval = Duration.seconds(3_600)
+    private static let retryInterval = Duration.seconds(2)
+
+    private let site: MediaSite
+    /// Hears what the store lacks; set once, before anything runs.
+    weak var copier: Copier?
+    /// Since when bytes are known to have no record.
+    private let strays = Mutex<[BlobHash: Milliseconds]>([:])
+    /// Former names of deleted files. Another record may share one.
+    private var released: Set<BlobHash> = []
+    private var isRunning = false
+    private var isDue = false
+
+    init(_ site: MediaSite) { self.site = site }
+
+    /// Whether the store has a blob for which a record is about to come; if so it is kept for
+    /// another day. Any thread.
+    func claim(_ name: BlobHash) -> Bool {
+        strays.withLock { strays in
+            strays[name] = nil
+            return site.blobs.contains(name)
+        }
+    }
+
+    /// Compares now, and each hour.
+    func start() {
+        compare()
+        site.upkeep.submit(after: Self.interval) { [weak self] in self?.start() }
+    }
+
+    /// A file's deletion is applied.
+    func remove(_ record: BlobRecord) {
+        site.blobs.remove(record.name)
+        let former = record.formerNames.filter(site.blobs.contains)
+        if former.isEmpty { return }
+        released.formUnion(former)
+        compare()
+    }
+
+    /// A copy is complete. Its file may have been deleted while it was made.
+    func check(copy record: BlobRecord) {
+        do {
+            if try site.queries.fate(record.blob)?.state == .deleted { remove(record) }
+        } catch {
+            compare()
+        }
+    }
+
+    /// Compares everything, behind a read barrier that begins after this call.
+    func compare() {
+        isDue = true
+        site.report.withLock { $0.isCompared = false }
+        if isRunning { return }
+        (isRunning, isDue) = (true, false)
+        site.confirm { [self] isFresh in
+            let isDone = isFresh && compareOrTell()
+            site.upkeep.submit(after: Self.retryInterval) { [weak self] in
+                self?.isRunning = false
+                if !isDone || self?.isDue == true { self?.compare() }
+            }
+        }
+    }
+
+    private func compareOrTell() -> Bool {
+        do {
+            try compareRows()
+            return true
+        } catch {
+            site.note(error, in: "comparing files with their records")
+            // Damage in a table lasts until the next round at least.
+            return site.store.tree.hasCorruption
+        }
+    }
+
+    private func compareRows() throws {
+        let (blobs, queries) = (site.blobs, site.queries)
+        var missing: [(blob: BlobID, size: UInt64)] = []
+        var named = Set<BlobHash>()
+        try queries.visitBlobs { record in
+            if blobs.contains(record.name) { return }
+            named.formUnion(record.formerNames)
+            if blobs.name(of: record) == nil { missing.append((record.blob, record.size)) }
+        }
+        var unknown: [BlobHash] = []
+        for hash in blobs.hashes {
+            switch BlobName(hash) {
+            case .file(let blob):
+                if try queries.blob(blob) != nil { continue }
+                if try queries.fate(blob) == nil { unknown.append(hash) } else { drop(hash) }
+            case .part: continue
+            case nil:
+                if named.contains(hash) { continue }
+                let isDone = released.contains(hash) || !blobs.contains(hash)
+                if isDone { drop(hash) } else { unknown.append(hash) }
+            }
+        }
+        released = []
+        age(unknown)
+        site.lane.submit { [self, missing] in
+            for file in missing { copier?.want(file.blob, size: file.size) }
+            site.upkeep.submit { [self] in site.report.withLock { $0.isCompared = !isDue } }
+        }
+    }
+
+    private func drop(_ hash: BlobHash) {
+        #if PlantedBugs
+            if PlantedBug.skipStocktaking.isOn { return }
+        #endif
+        site.blobs.remove(hash)
+    }
+
+    /// Removes what has had no record for a day. Until then it may be an upload under way.
+    private func age(_ unknown: [BlobHash]) {
+        let nowMs = site.nowMs
+        strays.withLock { strays in
+            let known = exchange(&strays, with: [:])
+            for hash in unknown {
+                let sinceMs = known[hash] ?? nowMs
+                if nowMs - sinceMs < site.options.strayMs {
+                    strays[hash] = sinceMs
+                } else {
+                    site.blobs.remove(hash)
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,61 @@
+import ChatModel
+import Synchronization
+
+/// How many bytes of files a user may have. The rows count what is stored; this adds what uploads
+/// on this node have reserved.
+final class MediaQuota: Sendable {
+    /// Bytes that an upload under way may take.
+    final class Reservation: Sendable {
+        let user: UserID
+        private let quota: MediaQuota
+        /// What the user had stored when the upload began.
+        private let storedBytes: UInt64
+        /// Nil once it is released.
+        private let bytes = Mutex<UInt64?>(0)
+
+        /// One of no bytes yet.
+        init(_ quota: MediaQuota, for user: UserID, storedBytes: UInt64) {
+            self.quota = quota
+            self.user = user
+            self.storedBytes = storedBytes
+        }
+
+        deinit { release() }
+
+        /// Reserves up to `total` bytes in all, or throws.
+        func grow(to total: UInt64) throws(ServiceError) {
+            try bytes.withLock { (bytes) throws(ServiceError) in
+                guard let before = bytes, total > before else { return }
+                try quota.reserved.withLock { (reserved) throws(ServiceError) in
+                    let others = reserved[user, default: 0] - before
+                    try quota.check(total, beside: storedBytes + others)
+                    reserved[user] = others + total
+                }
+                bytes = total
+            }
+        }
+
+        func release() {
+            guard let count = bytes.withLock({ $0.take() }), count > 0 else { return }
+            quota.reserved.withLock { reserved in
+                let left = reserved[user, default: count] - count
+                reserved[user] = left == 0 ? nil : left
+            }
+        }
+    }
+
+    /// Nil: there is none.
+    let limit: UInt64?
+    private let reserved = Mutex<[UserID: UInt64]>([:])
+
+    init(limit: UInt64?) { self.limit = limit }
+
+    /// Throws unless a file fits beside what its user has.
+    func check(_ bytes: UInt64, beside taken: UInt64) throws(ServiceError) {
+        guard let limit, taken + bytes > limit else { return }
+        throw ServiceError(
+            .quotaExceeded,
+            "you may store \(limit >> 20) MB of files, and \((limit - min(limit, taken)) >> 20) MB "
+                + "are left. Erase messages with files: their space is back within half an hour")
+    }
+}

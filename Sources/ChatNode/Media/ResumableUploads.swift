@@ -1,0 +1,98 @@
+import BlobStore
+import ChatEngine
+import ChatMedia
+import ChatModel
+import Platform
+import ShardStore
+import Synchronization
+
+/// The resumable uploads of this node that are not finished.
+final class ResumableUploads: Sendable {
+    private static let countMax = 16_384
+    private static let countOfUserMax = 256
+
+    private struct State {
+        var uploads: [BlobID: ResumableUpload] = [:]
+        var counts: [UserID: Int] = [:]
+    }
+
+    private let state = Mutex(State())
+
+    /// Those whose parts are in the store. Parts behind a gap, or without terms, are removed.
+    init(_ blobs: BlobStore, quota: MediaQuota) {
+        let parts = blobs.hashes { if case .part? = BlobName($0) { true } else { false } }
+        var rest = parts[...]
+        while let first = rest.popFirst() {
+            guard case .part(let blob, 0)? = BlobName(first),
+                let terms = try? UploadTerms.decode(blobs.bytes(first))
+            else {
+                blobs.remove(first)
+                continue
+            }
+            var bounds: [UInt64] = [0]
+            while let end = bounds.last, let part = rest.first,
+                BlobName(part) == .part(blob, end + 1), let size = blobs.size(part)
+            {
+                bounds.append(end + size)
+                rest.removeFirst()
+            }
+            let reservation = MediaQuota.Reservation(quota, for: terms.user, storedBytes: 0)
+            // If the quota has shrunk, the check at the end of the upload says so.
+            try? reservation.grow(to: terms.size)
+            let upload = ResumableUpload(blob, terms, reservation, bounds: bounds)
+            state.withLock { Self.insert(upload, &$0) }
+        }
+    }
+
+    subscript(blob: BlobID) -> ResumableUpload? { state.withLock { $0.uploads[blob] } }
+
+    /// In the order of their ids.
+    var all: [ResumableUpload] {
+        state.withLock { Array($0.uploads.values) }.sorted { $0.blob < $1.blob }
+    }
+
+    func add(_ upload: ResumableUpload) throws(ServiceError) {
+        try state.withLock { (state) throws(ServiceError) in
+            guard state.counts[upload.terms.user] ?? 0 < Self.countOfUserMax else {
+                throw ServiceError(
+                    .rateLimited,
+                    "\(Self.countOfUserMax) uploads of yours are unfinished: finish or delete some",
+                    retryAfterMs: 60_000)
+            }
+            guard state.uploads.count < Self.countMax else { throw .overloaded }
+            Self.insert(upload, &state)
+        }
+    }
+
+    func remove(_ blob: BlobID) {
+        state.withLock { state in
+            guard let user = state.uploads.removeValue(forKey: blob)?.terms.user else { return }
+            let left = state.counts[user, default: 1] - 1
+            state.counts[user] = left == 0 ? nil : left
+        }
+    }
+
+    private static func insert(_ upload: ResumableUpload, _ state: inout State) {
+        state.uploads[upload.blob] = upload
+        state.counts[upload.terms.user, default: 0] += 1
+    }
+}
+
+extension ChatNode {
+    /// Drops the uploads that have expired, and those that a start found again though they were
+    /// finished.
+    func tidyUploads() {
+        let uploads = resumables.all
+        if uploads.isEmpty { return }
+        let (nowMs, lifeMs) = (seams.clock.wallMilliseconds(), configuration.media.strayMs)
+        read(.any, for: .node, orRefuse: { (_: Result<Void, _>) in }) { queries in
+            try uploads.filter { upload in
+                // An end too far ahead was set by a wrong clock.
+                try !(nowMs...nowMs + 2 * lifeMs).contains(upload.terms.expiresAtMs)
+                    || queries.blob(upload.blob) != nil || queries.fate(upload.blob) != nil
+            }
+        } then: { [self] over in
+            for upload in over { upload.cancel(on: self) { _ in } }
+        }
+    }
+}
