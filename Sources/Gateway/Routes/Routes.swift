@@ -26,7 +26,7 @@ struct Routes: Sendable {
         router.add(middleware: ProblemMiddleware())
         let table =
             accountCalls + userCalls + conversationCalls + searchCalls + mediaCalls
-            + peopleCalls + providerCalls + operatorCalls + operationCalls
+            + resumableCalls + peopleCalls + providerCalls + operatorCalls + operationCalls
         var methods: [(path: RouterPath, methods: [HTTPRequest.Method])] = []
         for call in table {
             router.on(call.path, method: call.method, use: call.handler)
@@ -50,10 +50,13 @@ struct Routes: Sendable {
         }
         for (path, known) in methods {
             // Every GET is a HEAD too, see FrontDesk.
-            let all = known + (known.contains(.get) ? [.head] : []) + [.options]
+            let all =
+                known.filter { $0 != .options } + (known.contains(.get) ? [.head] : []) + [.options]
             let allowed = all.map(\.rawValue).joined(separator: ", ")
-            router.on(path, method: .options) { _, _ in
-                Response(status: .noContent, headers: [.allow: allowed])
+            if !known.contains(.options) {
+                router.on(path, method: .options) { _, _ in
+                    Response(status: .noContent, headers: [.allow: allowed])
+                }
             }
             for method in Self.refusable where !known.contains(method) {
                 router.on(path, method: method, use: Self.refuse(allowed))

@@ -1,0 +1,71 @@
+import ChatModel
+import FoundationEssentials
+import HTTPTypes
+import Session
+
+/// The header fields of tus 1.0, https://tus.io/protocols/resumable-upload.
+enum Tus {
+    static let version = "1.0.0"
+    static let pieceType = "application/offset+octet-stream"
+
+    static let resumable = name("Tus-Resumable")
+    static let versions = name("Tus-Version")
+    static let extensions = name("Tus-Extension")
+    static let sizeMax = name("Tus-Max-Size")
+    static let length = name("Upload-Length")
+    static let offset = name("Upload-Offset")
+    static let metadata = name("Upload-Metadata")
+    private static let expires = name("Upload-Expires")
+
+    /// Under which keys clients name the media type.
+    private static let typeKeys: [Substring] = ["filetype", "type", "contentType"]
+
+    private static func name(_ text: String) -> HTTPField.Name {
+        guard let name = HTTPField.Name(text) else { preconditionFailure("\(text) is a token") }
+        return name
+    }
+
+    /// A field that must be there, and count.
+    static func number(_ name: HTTPField.Name, in fields: HTTPFields) throws(ServiceError) -> UInt64
+    {
+        guard let text = fields[name], text.utf8.allSatisfy({ (0x30...0x39).contains($0) }),
+            let number = UInt64(text)
+        else { throw ServiceError(.invalidArgument, "\(name): must be a whole number of bytes") }
+        return number
+    }
+
+    /// The media type in `Upload-Metadata`, which is pairs of a key and a value in Base64.
+    static func type(inMetadata text: String) throws(ServiceError) -> String? {
+        var values: [Substring: Data] = [:]
+        for pair in text.split(separator: ",") {
+            let words = pair.split(separator: " ")
+            guard let key = words.first, words.count <= 2,
+                key.utf8.allSatisfy({ (0x21..<0x7F).contains($0) }),
+                let value = Data(base64Encoded: String(words.dropFirst().first ?? ""))
+            else {
+                throw ServiceError(
+                    .invalidArgument, "\(metadata): must be pairs of a key and a value in Base64")
+            }
+            values[key] = value
+        }
+        return typeKeys.lazy.compactMap { values[$0] }.first.map {
+            String(decoding: $0, as: UTF8.self)
+        }
+    }
+
+    /// How far an upload is.
+    static func fields(_ state: UploadState) -> HTTPFields {
+        var fields: HTTPFields = [offset: "\(state.offset)", length: "\(state.size)"]
+        fields[expires] = state.expiresAtMs.map(date)
+        return fields
+    }
+
+    /// As `Sun, 06 Nov 1994 08:49:37 GMT`.
+    private static func date(_ ms: Milliseconds) -> String {
+        let parts = Date(timeIntervalSince1970: Double(ms / 1_000)).formatted(.iso8601)
+            .split(whereSeparator: "-TZ".contains)
+        let day = "Thu Fri Sat Sun Mon Tue Wed".split(separator: " ")[Int(ms / 86_400_000 % 7)]
+        let months = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split(separator: " ")
+        return "\(day), \(parts[2]) \(months[(Int(parts[1]) ?? 1) - 1]) \(parts[0]) \(parts[3]) GMT"
+    }
+}
