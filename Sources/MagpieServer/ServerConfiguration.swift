@@ -1,3 +1,4 @@
+import ChatMedia
 package import ChatModel
 import ChatNode
 import Configuration
@@ -50,8 +51,14 @@ package struct ServerConfiguration: Sendable, Equatable {
     package var memoryMegabytes: Int
     /// Megabytes of disk that the node may take; nil: as many as the volume has.
     package var diskBudgetMegabytes: Int?
-    /// Megabytes of tables that are read again per second to find corruption; 0: none.
+    /// Megabytes of tables and files that are read again per second to find corruption; 0: none.
     package var scrubMegabytes: Int
+    /// Megabytes of the largest upload.
+    package var fileLimitMegabytes: Int
+    /// Megabytes of uploads that each user may have; nil: any number.
+    package var userQuotaMegabytes: Int?
+    /// Megabytes a second for fetching missing files, compacting and verifying.
+    package var mediaRateMegabytes: Int
     /// From which level on the log has lines.
     package var logLevel: Logger.Level
     /// What lines of the log look like.
@@ -75,6 +82,9 @@ package struct ServerConfiguration: Sendable, Equatable {
         node.memoryBudget = memoryMegabytes << 20
         node.diskBudget = diskBudgetMegabytes.map { UInt64($0) << 20 }
         node.scrubBytesPerSecond = scrubMegabytes << 20
+        node.limits.mediaBytes = UInt64(fileLimitMegabytes) << 20
+        node.media.userQuota = userQuotaMegabytes.map { UInt64($0) << 20 }
+        node.media.bytesPerSecond = UInt64(mediaRateMegabytes) << 20
         node.limits.isRateLimited = isRateLimited
         node.limits.rateFactor = rateFactor
         node.limits.tokenMs = Milliseconds(deviceDays) * 86_400_000
@@ -112,6 +122,9 @@ extension ServerConfiguration {
         memoryMegabytes = try values.requiredInt(forKey: "memory")
         diskBudgetMegabytes = values.int(forKey: "diskBudget")
         scrubMegabytes = try values.requiredInt(forKey: "scrub")
+        fileLimitMegabytes = try values.requiredInt(forKey: "fileLimit")
+        userQuotaMegabytes = values.int(forKey: "userQuota")
+        mediaRateMegabytes = try values.requiredInt(forKey: "mediaRate")
         logLevel = try values.requiredString(forKey: "logLevel", as: Logger.Level.self)
         logFormat = try values.requiredString(forKey: "logFormat", as: LogFormat.self)
         cluster = values.string(forKey: "cluster").flatMap(ClusterSettings.init(json:))

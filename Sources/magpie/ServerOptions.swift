@@ -38,6 +38,9 @@ struct ServerOptions: ParsableArguments {
     @Option("memory") var memory: String?
     @Option("diskBudget") var diskBudget: String?
     @Option("scrub") var scrub: String?
+    @Option("fileLimit") var fileLimit: String?
+    @Option("userQuota") var userQuota: String?
+    @Option("mediaRate") var mediaRate: String?
     @Option("logLevel") var logLevel: String?
     @Option("logFormat") var logFormat: String?
 

@@ -5,7 +5,7 @@ import Logging
 extension Setting {
     /// All settings, in the order in which people see them.
     package static let all: [Setting] = [
-        clients, provider, certificates, resources, logs, [cluster],
+        clients, provider, certificates, resources, files, logs, [cluster],
     ].flatMap(\.self)
 
     private static let clients = [
@@ -121,7 +121,21 @@ extension Setting {
         Setting(
             "scrub", flag: "scrub", .number(0...1_024, of: "megabytes a second"),
             \.scrubMegabytes, default: 4,
-            "Megabytes of tables read again per second to find damage; 0 for none."),
+            "Megabytes of tables and files read again per second to find damage; 0 for none."),
+    ]
+
+    private static let files = [
+        Setting(
+            "fileLimit", flag: "file-limit", .number(1...4_096, of: "megabytes"),
+            \.fileLimitMegabytes, default: 2_048, "Megabytes of the largest file that is taken."),
+        Setting(
+            "userQuota", flag: "user-quota", .number(1...1_073_741_824, of: "megabytes"),
+            \.userQuotaMegabytes, sample: 10_000,
+            "Megabytes of files that each user may store; without it, any number."),
+        Setting(
+            "mediaRate", flag: "media-rate", .number(1...10_000, of: "megabytes a second"),
+            \.mediaRateMegabytes, default: 32,
+            "Megabytes a second at which missing files are fetched and space is freed."),
     ]
 
     private static let logs = [
