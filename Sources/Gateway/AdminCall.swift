@@ -8,6 +8,10 @@ package enum AdminCall: Equatable, Sendable {
     case nodes
     /// All shards as this node has them.
     case shards
+    /// How the files of all nodes stand.
+    case media
+    /// Have all nodes read their files; the answer is how they stood before.
+    case verifyMedia
     /// Hand a shard, led here, to a node.
     case transfer(shard: UInt32, node: UInt16)
     /// Add a node to the cluster.
@@ -25,15 +29,17 @@ package enum AdminCall: Equatable, Sendable {
     var isOpenToAccounts: Bool {
         switch self {
         case .server, .addUser: true
-        case .nodes, .shards, .transfer, .addNode, .replaceNode, .removeNode, .newKey: false
+        case .nodes, .shards, .transfer, .addNode, .replaceNode, .removeNode, .newKey, .media,
+            .verifyMedia:
+            false
         }
     }
 
     /// It only looks.
     var isQuestion: Bool {
         switch self {
-        case .server, .nodes, .shards: true
-        case .transfer, .addNode, .replaceNode, .removeNode, .addUser, .newKey: false
+        case .server, .nodes, .shards, .media: true
+        case .transfer, .addNode, .replaceNode, .removeNode, .addUser, .newKey, .verifyMedia: false
         }
     }
 }
@@ -46,6 +52,8 @@ extension AdminCall: CustomStringConvertible {
         case .server: "look at the server"
         case .nodes: "look at nodes"
         case .shards: "look at shards"
+        case .media: "look at files"
+        case .verifyMedia: "verify files"
         case .transfer(let shard, let node): "give shard \(shard) to node \(node)"
         case .addNode(let number, let peer, _): "add node \(number) at \(peer)"
         case .replaceNode(let number, let peer, _): "replace node \(number) by \(peer)"

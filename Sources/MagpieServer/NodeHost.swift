@@ -1,4 +1,5 @@
 import Bytes
+import ChatMedia
 import ChatModel
 import ChatNode
 import Gateway
@@ -90,6 +91,10 @@ final class NodeHost: GatewayHost {
         case .server(let registration): return await overview(registration).json
         case .nodes: return ClusterStatus.json(node.nodeReports())
         case .shards: return ClusterStatus.json(node.shardReports())
+        case .media: return MediaStatus.json(node.nodeReports())
+        case .verifyMedia:
+            defer { node.media.verifyEverywhere() }
+            return MediaStatus.json(node.nodeReports())
         case .transfer(let shard, let number):
             try await answer { node.transfer(shard: shard, to: number, answer: $0) }
         case .addNode(let number, let peer, let url):
@@ -168,6 +173,7 @@ final class NodeHost: GatewayHost {
             "memtableBytes":\(report.memtableBytes),"levels":[\(levels.joined(separator: ","))],\
             \(StorageStatus.json(report)),\
             "search":{\(SearchStatus.json(node.searchReport()))},\
+            "media":\(MediaStatus.json(node.media.report)),\
             "clusterNode":\(node.clusterNode),"groupsLed":\(node.groupsLed),\
             "nodes":\(ClusterStatus.list(node.nodeReports(), forOperator: forOperator)),\
             "shards":\(ClusterStatus.list(node.shardReports()))}
@@ -209,6 +215,7 @@ final class NodeHost: GatewayHost {
             report.levels.reduce(0) { $0 + $1.bytes })
         lines.text += StorageStatus.metrics(report)
         lines.text += SearchStatus.metrics(node.searchReport())
+        lines.text += MediaStatus.metrics(node.media.report)
         let figures = gateway.figures
         lines.count("frames_received_total", "WebSocket frames in.", figures.framesReceived)
         lines.count("frames_refused_total", "Those refused by a limit.", figures.framesRefused)

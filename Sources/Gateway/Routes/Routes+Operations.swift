@@ -19,6 +19,8 @@ extension Routes {
             },
             Call(.get, "/admin/nodes", { try await self.administer(.nodes, $0, $1) }),
             Call(.get, "/admin/shards", { try await self.administer(.shards, $0, $1) }),
+            Call(.get, "/admin/media", { try await self.administer(.media, $0, $1) }),
+            Call(.post, "/admin/media/verify", { try await self.administer(.verifyMedia, $0, $1) }),
             Call(.post, "/admin/transfer", transfer),
             Call(.post, "/admin/nodes", addNode),
             Call(.put, "/admin/nodes", replaceNode),

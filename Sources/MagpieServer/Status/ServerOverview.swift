@@ -1,4 +1,5 @@
 import Bytes
+import ChatMedia
 import ChatModel
 import ChatNode
 import Foundation
@@ -43,7 +44,7 @@ struct ServerOverview {
 
     /// Each says what is wrong and what to do; the most urgent come first.
     var warnings: [String] {
-        let urgent = [diskWarning, corruptionWarning] + nodes.map(Self.warning)
+        let urgent = [diskWarning, corruptionWarning, lostFilesWarning] + nodes.map(Self.warning)
         return (urgent + [certificateWarning, providerWarning, registrationWarning, backupWarning])
             .compactMap(\.self)
     }
@@ -53,6 +54,9 @@ struct ServerOverview {
         if disk.room != .ample {
             return "The disk is nearly full, so new messages are refused. \(remedy)"
         }
+        if disk.fileRoomBytes < 1 << 20 {
+            return "The disk has no room for more files; messages are still taken. \(remedy)"
+        }
         guard disk.freeBytes < disk.usedBytes / 9 else { return nil }
         return "The server has used more than 90% of its disk space. \(remedy)"
     }
@@ -61,6 +65,13 @@ struct ServerOverview {
         guard corruptTables > 0 else { return nil }
         return "Stored data is damaged, so some messages or accounts cannot be read. Restore the "
             + "files that the server's log names from a backup."
+    }
+
+    private var lostFilesWarning: String? {
+        guard let count = nodes.compactMap(\.media?.lostFiles).max(), count > 0 else { return nil }
+        return
+            "Uploaded files are damaged or missing, and no node has a good copy: \(count) in all. "
+            + "Restore the directory blobs from a backup, or erase the messages that show them."
     }
 
     private static func warning(about node: NodeReport) -> String? {

@@ -23,7 +23,7 @@ struct Admin: AsyncParsableCommand {
         subcommands: [
             Server.self, User.self, Invite.self, Report.self, Settings.self, Status.self,
             Nodes.self, Shards.self, Transfer.self, AddNode.self, RemoveNode.self, ReplaceNode.self,
-            NewKey.self,
+            NewKey.self, Media.self,
         ])
 
     struct NodeLine: Decodable {
@@ -55,6 +55,7 @@ struct Admin: AsyncParsableCommand {
         let ready: Bool?
         let clusterNode: Int?
         let sockets: Int?
+        let media: MediaStock?
         let nodes: [NodeLine]?
         let shards: [ShardLine]?
     }
@@ -84,6 +85,7 @@ struct Admin: AsyncParsableCommand {
             if isStarting { return }
             Nodes.show(nodes)
             Self.show(shards)
+            if let lack = status.media?.lack { print("this node \(lack)") }
         }
 
         private static func show(_ shards: [ShardLine]) {
@@ -226,7 +228,7 @@ extension Admin {
             discussion: """
                 Its replicas leave their groups; then it is no peer any more. If it lives, let it \
                 run until status does not show it, and stop it then. One node at a time; refused \
-                where the others would have no majority.
+                where the others would have no majority, or all still fetch files.
                 """)
         @OptionGroup var target: Target
         @Option(help: "The node's number.") var node: UInt16

@@ -26,8 +26,17 @@ struct ShownSize: Decodable, CustomStringConvertible {
     let description: String
 
     init(from decoder: any Decoder) throws {
-        description = "\(try UInt64(decimalIn: decoder) / 1_000_000) MB"
+        description = megabytes(try UInt64(decimalIn: decoder))
     }
+}
+
+func megabytes(_ bytes: UInt64) -> String { "\(bytes / 1_000_000) MB" }
+
+/// A number to reckon with.
+struct Count: Decodable {
+    let value: UInt64
+
+    init(from decoder: any Decoder) throws { value = try UInt64(decimalIn: decoder) }
 }
 
 extension UInt64 {

@@ -1,0 +1,152 @@
+import ArgumentParser
+import Foundation
+
+extension Admin {
+    /// `magpie admin media …`
+    struct Media: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Look at uploaded files, and verify them.",
+            discussion: """
+                Examples:
+                  magpie admin media status
+                  magpie admin media verify
+                """,
+            subcommands: [Status.self, Verify.self], defaultSubcommand: Status.self)
+
+        struct Status: AsyncParsableCommand {
+            static let configuration = CommandConfiguration(
+                abstract: "Show what each node stores, lacks and has yet to free.",
+                discussion: """
+                    Example:
+                      magpie admin media status --url http://127.0.0.1:8081
+                    """)
+            @OptionGroup var target: Target
+
+            func run() async throws { try await target.show(Stocks.self, "/admin/media") }
+        }
+
+        struct Verify: AsyncParsableCommand {
+            static let configuration = CommandConfiguration(
+                abstract: "Have every node read all its files, and mend damaged ones.",
+                discussion: """
+                    Nodes read at the rate of the setting mediaRate, and go on if you interrupt \
+                    this command. It ends with 0 when every node has every file intact, and with \
+                    1 otherwise.
+
+                    Example:
+                      magpie admin media verify
+                    """)
+            @OptionGroup var target: Target
+
+            /// Seconds without any progress after which the command gives up.
+            private static let patience = 45
+
+            func run() async throws {
+                let server = try await target.access.find()
+                var body = try await server.ask("/admin/media/verify", method: "POST")
+                let before = try Stocks(body)
+                var (now, stalled) = (before, 0)
+                while !now.isSettled(since: before), stalled < Self.patience {
+                    try await ContinuousClock().sleep(for: .seconds(1))
+                    body = try await server.ask("/admin/media")
+                    let next = try Stocks(body)
+                    stalled = next.work == now.work ? stalled + 1 : 0
+                    now = next
+                    Self.show(progress: now.work)
+                }
+                print(target.json ? String(decoding: body, as: UTF8.self) : now.verdict)
+                if !now.isSettled(since: before) || !now.isWhole { throw ExitCode.failure }
+            }
+
+            private static func show(progress work: [UInt64]) {
+                guard work.contains(where: { $0 > 0 }) else { return }
+                let line = "\(megabytes(work[0])) left to read, \(megabytes(work[1])) to mend\n"
+                FileHandle.standardError.write(Data(line.utf8))
+            }
+        }
+    }
+}
+
+/// How one node's files stand.
+struct MediaStock: Decodable {
+    let compared: Bool
+    let files: Count
+    let bytes: Count
+    let missingFiles: Count
+    let missingBytes: Count
+    let lostFiles: Count
+    let garbageBytes: Count
+    let verifications: Count
+    let unverifiedBytes: Count
+    let damagedFiles: Count
+
+    /// What is still to come; nil when the node has everything.
+    var lack: String? {
+        guard compared else { return "compares its files with its records" }
+        let (missing, lost) = (missingFiles.value, lostFiles.value)
+        if missing == 0 { return nil }
+        if missing == lost {
+            return "lacks \(lost) files that no node can read; its log names them"
+        }
+        let percent = bytes.value * 100 / max(1, bytes.value + missingBytes.value)
+        return "fetches \(missing) files, \(megabytes(missingBytes.value)); it has \(percent) %"
+    }
+}
+
+/// The answer of `/admin/media`.
+private struct Stocks: ShownAnswer {
+    struct Node: Decodable {
+        let node: Int
+        let media: MediaStock?
+    }
+
+    let nodes: [Node]
+
+    init(_ body: Data) throws { self = try JSONDecoder().decode(Self.self, from: body) }
+
+    var lines: [String] {
+        let rows = nodes.map { node -> [String] in
+            guard let stock = node.media else { return ["\(node.node)", "-", "-", "-", "away"] }
+            let left = stock.unverifiedBytes.value
+            let verifying = left > 0 ? "verifies, \(megabytes(left)) left" : nil
+            return [
+                "\(node.node)", "\(stock.files.value)", megabytes(stock.bytes.value),
+                megabytes(stock.garbageBytes.value), stock.lack ?? verifying ?? "has every file",
+            ]
+        }
+        return ([["node", "files", "stored", "to free", "state"]] + rows).map { cells in
+            zip(cells, [6, 10, 12, 12]).map(column).joined() + cells[4]
+        }
+    }
+
+    /// Bytes to read and bytes to fetch, on all nodes together.
+    var work: [UInt64] {
+        [\MediaStock.unverifiedBytes, \.missingBytes].map { count in
+            nodes.reduce(0) { $0 + ($1.media?[keyPath: count].value ?? 0) }
+        }
+    }
+
+    var isWhole: Bool { nodes.allSatisfy { $0.media.map { $0.lack == nil } ?? false } }
+
+    /// Whether every node that is there has ended a verification and mended what it can.
+    func isSettled(since before: Stocks) -> Bool {
+        nodes.allSatisfy { node in
+            guard let stock = node.media else { return true }
+            let earlier = before.nodes.first { $0.node == node.node }?.media
+            return stock.verifications.value > earlier?.verifications.value ?? 0 && stock.compared
+                && stock.missingFiles.value == stock.lostFiles.value
+        }
+    }
+
+    var verdict: String {
+        nodes.map { node in
+            guard let stock = node.media else { return "node \(node.node): away, not verified" }
+            let damaged = stock.damagedFiles.value
+            let found =
+                "\(stock.files.value) files, \(damaged == 0 ? "none" : "\(damaged)") damaged"
+            let unread = stock.unverifiedBytes.value > 0 ? "has not read them all yet" : nil
+            let rest = stock.lack ?? unread ?? (damaged > 0 ? "all mended" : nil)
+            return "node \(node.node): \(found)" + (rest.map { "; \($0)" } ?? "")
+        }.joined(separator: "\n")
+    }
+}
