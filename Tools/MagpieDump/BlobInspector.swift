@@ -1,5 +1,6 @@
 import BlobStore
 import Bytes
+import ChatModel
 import Platform
 
 /// Looks into the volumes of uploaded files.
@@ -43,7 +44,10 @@ struct BlobInspector {
     /// `blob show`: checks the blob whose hash starts with `prefix`, and says where it is. The file
     /// `out` gets its bytes, once all of them have proved intact.
     func show(_ path: String, prefix: String, out: String?) throws {
-        let prefix = prefix.lowercased()
+        // After a blob id the hash goes on with zeros; the parts of its upload have a 1.
+        let prefix =
+            BlobID(prefix).map { Hex.encode($0.bytes) + String(repeating: "0", count: 32) }
+            ?? prefix.lowercased().filter { $0 != "-" }
         var found: (hash: BlobHash, location: BlobLocation, file: String, volume: VolumeInspection)?
         try eachVolume(path) { file, volume in
             for (hash, location) in volume.blobs where "\(hash)".hasPrefix(prefix) {

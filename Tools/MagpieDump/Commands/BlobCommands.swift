@@ -6,8 +6,9 @@ struct BlobCommands: ParsableCommand {
         commandName: "blob", abstract: "Uploaded files.",
         discussion: Manual.page(
             """
-            The bytes of an upload are a blob. Blobs are stored in volumes, under a hash that is \
-            not the id that clients see. docs/formats/blob-volume.md describes both.
+            The bytes of an upload are a blob. Blobs are stored in volumes, under a hash that \
+            begins with the id that clients see. Files of the first release have their SHA-256 \
+            instead. docs/formats/blob-volume.md has the details.
             """,
             examples: "blob check ./data", "blob list ./data", "blob show ./data 3fa4 --out a.jpg"),
         subcommands: [Check.self, List.self, Show.self])
@@ -50,12 +51,13 @@ struct BlobCommands: ParsableCommand {
                 "A damaged blob is not copied.",
                 examples: "blob show ./data 3fa4", "blob show ./data 3fa4 --out photo.jpg"))
         @Argument(help: "A volume or a directory.") var path: String
-        @Argument(help: "The hash from `blob list`, or its first digits.") var hash: String
+        @Argument(help: "A blob id, or the hash from `blob list` or its first digits.")
+        var hash: String
         @Option(help: "Copy the blob to this file, which must not exist.") var out: String?
         @OptionGroup var common: CommonOptions
 
         func validate() throws {
-            guard !hash.isEmpty, hash.allSatisfy(\.isHexDigit) else {
+            guard !hash.isEmpty, hash.allSatisfy({ $0.isHexDigit || $0 == "-" }) else {
                 throw ValidationError("a hash has hexadecimal digits, not '\(hash)'")
             }
         }
