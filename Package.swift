@@ -66,7 +66,7 @@ let webClient = [
     "app.js", "icon.svg", "index.html", "style.css", "chat/begin.js", "chat/composer.js",
     "chat/details.js", "chat/group.js", "chat/list.js", "chat/message.js", "chat/mine.js",
     "chat/pane.js", "chat/search.js", "chat/summary.js", "data/api.js", "data/conversation.js",
-    "data/draft.js", "data/relations.js", "data/session.js", "data/socket.js",
+    "data/draft.js", "data/look.js", "data/relations.js", "data/session.js", "data/socket.js",
     "data/store.js",
     "parts/controls.js", "parts/dialog.js", "parts/dom.js", "parts/listing.js", "parts/menu.js",
     "parts/pages.js", "parts/times.js", "people/finder.js", "people/friends.js", "people/groups.js",

@@ -35,6 +35,7 @@ enum WebClient {
         ("data/api.js", PackageResources.api_js),
         ("data/conversation.js", PackageResources.conversation_js),
         ("data/draft.js", PackageResources.draft_js),
+        ("data/look.js", PackageResources.look_js),
         ("data/relations.js", PackageResources.relations_js),
         ("data/session.js", PackageResources.session_js),
         ("data/socket.js", PackageResources.socket_js),

@@ -1,5 +1,6 @@
 // Writing in the open conversation: new messages, pictures, edits and erasures.
 import { uuid } from "../data/api.js";
+import { uploadPicture } from "../data/look.js";
 import { field } from "../parts/controls.js";
 import { ask, tell, warn } from "../parts/dialog.js";
 import { $, el, hasKeyboard } from "../parts/dom.js";
@@ -125,14 +126,14 @@ export class Composer {
   }
 
   offerPicture(file) {
-    const c = this.current, limit = Number(this.store.socket.limits?.mediaBytes || 100 << 20);
+    const c = this.current, limit = Number(this.store.socket.limits?.mediaBytes || 2 ** 31);
     if (!file || !c || this.store.whyReadOnly(c)) return;
     if (file.size > limit) return tell("Too large", `A picture may have at most ${Math.round(limit / (1 << 20))} MiB.`);
     const preview = URL.createObjectURL(file);
     const caption = field("Caption", { placeholder: "Say something about it", maxLength: 4000 });
     ask("Send a picture", [el("img", { class: "preview", src: preview, alt: file.name }), caption], async () => {
-      const { blob } = await this.store.api.upload(file);
-      this.store.send(c, { text: caption.control.value.trim(), media: [{ blob, name: file.name || "picture" }], preview });
+      const picture = await uploadPicture(this.store.api, file);
+      this.store.send(c, { text: caption.control.value.trim(), media: [picture], preview });
       setTimeout(() => URL.revokeObjectURL(preview), 60_000);
       return () => { this.sent(); $("text").focus(); };
     }, "Send");

@@ -1,5 +1,6 @@
 // How a message looks.
 import { here, sentence } from "../data/api.js";
+import { previewUrl } from "../data/look.js";
 import { avatar, button, iconButton, tile } from "../parts/controls.js";
 import { $, classes, el, hueOf, icon, isEmojiOnly, isPicture, linked } from "../parts/dom.js";
 import { onHold, showMenu } from "../parts/menu.js";
@@ -43,28 +44,45 @@ export function messageNode(entry, { author, isMine, isFirst, isInGroup, state, 
 function mediaNode(media, renew) {
   const href = here(media.url || ""), pixels = media.width * media.height;
   if (!isPicture(media)) return el("a", { class: "file", href, download: media.name || "" }, tile("file"), el("b", {}, media.name || "File"));
-  if (pixels === 0 || pixels > PIXELS_MAX) {
+  const isHuge = pixels === 0 || pixels > PIXELS_MAX;
+  if (isHuge && !media.thumbnail) {
     const node = button({ class: "file" }, () => node.replaceWith(mediaNode({ ...media, width: undefined }, renew)),
       tile("picture"), `Show large picture${pixels ? ` (${media.width} × ${media.height})` : ""}`);
     return node;
   }
-  const img = el("img", { src: href, alt: media.name || "picture" });
+  const img = el("img", { loading: "lazy", alt: media.name || "picture" });
+  load(img, media, (file) => file.thumbnailUrl || file.url, renew);
+  return pictureNode(img, media, () => {
+    // The thumbnail stays in view until the original is there.
+    if (!media.thumbnail || isHuge) return;
+    const shown = $("viewer").querySelector("img"), original = el("img", { onload: () => { if (shown.src === img.src) shown.src = original.src; } });
+    load(original, media, (file) => file.url, renew);
+  });
+}
+
+// An address that has run out is renewed once.
+function load(img, media, addressOf, renew) {
+  img.src = here(addressOf(media));
   img.onerror = async () => {
     img.onerror = null;
     const fresh = await renew().catch(() => null);
-    if (fresh) img.src = here(fresh.url);
+    if (fresh) img.src = here(addressOf(fresh));
   };
-  return pictureNode(img, media.width / media.height);
 }
 
-// It has its size before it has loaded, so that nothing moves.
-function pictureNode(img, shape) {
-  return el("div", { class: "pics one", style: `--shape: ${Math.min(2, Math.max(0.75, shape || 1.5))}` },
-    el("a", { href: img.src, title: "Show larger", onclick: (event) => {
-      event.preventDefault();
-      Object.assign($("viewer").querySelector("img"), { src: img.src, alt: img.alt });
-      $("viewer").showModal();
-    } }, img));
+// It has its size and its colours before it has loaded, so that nothing moves.
+function pictureNode(img, { url, width, height, preview }, enlarged) {
+  const link = el("a", { href: url ? here(url) : img.src, title: "Show larger", onclick: (event) => {
+    event.preventDefault();
+    Object.assign($("viewer").querySelector("img"), { src: img.src, alt: img.alt });
+    $("viewer").showModal();
+    enlarged?.();
+  } }, img);
+  if (preview) {
+    link.style.background = `url(${previewUrl(preview)}) center / 100% 100%`;
+    img.addEventListener("load", () => link.removeAttribute("style"));
+  }
+  return el("div", { class: "pics one", style: `--shape: ${Math.min(2, Math.max(0.75, width / height || 1.5))}` }, link);
 }
 
 // A message of the outbox.
@@ -72,7 +90,7 @@ export function pendingNode(store, c, item, isFirst) {
   const again = () => { item.error = undefined; store.changed(); store.flush(c); };
   return el("article", { class: classes("msg mine", isFirst && "first", item.error ? "fail" : "wait") },
     el("div", { class: classes("bubble", item.preview && "pictures") },
-      item.media && (item.preview ? pictureNode(el("img", { src: item.preview, alt: "" })) : "Picture"),
+      item.media && (item.preview ? pictureNode(el("img", { src: item.preview, alt: "" }), item.media[0]) : "Picture"),
       textNode(item.text, el("time", {}, item.error ? icon("alert") : icon("clock", "sending")))),
     item.error && el("div", { class: "after" }, el("span", {}, `Not sent. ${sentence(item.error)}`),
       button({}, again, "Try again"), button({}, () => store.settle(c, item.cid), "Discard")));
