@@ -35,7 +35,7 @@ enum ForwardedFrame {
 }
 
 /// Tells the ownership checker of forwarded commands, and by which map the node went that they
-/// reached.
+/// reached. It also holds up the sends that the album wants late.
 // Confined to the thread that steps the scheduler.
 final class ForwardingWatch: FrameWatch, @unchecked Sendable {
     private unowned let world: SimulatedWorld
@@ -51,6 +51,10 @@ final class ForwardingWatch: FrameWatch, @unchecked Sendable {
     }
 
     func sends(_ frame: [UInt8], from sender: NodeNumber, to receiver: NodeNumber) {
+        if case .batch? = ForwardedFrame(frame), world.album.isAmbushed(frame) {
+            let nanoseconds = UInt64(1_000 + world.draw(25_000)) * 1_000_000
+            world.network.clog(from: sender, to: receiver, nanoseconds: nanoseconds)
+        }
         guard case .answer(let request, let isAccepted)? = ForwardedFrame(frame) else { return }
         world.ownership.answered(request, isAccepted: isAccepted, by: sender, to: receiver)
     }

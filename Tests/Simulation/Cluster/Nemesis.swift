@@ -274,7 +274,7 @@ final class Nemesis: @unchecked Sendable {
         return true
     }
 
-    /// Rots one bit of a log segment, a table, a manifest, the superblock or the search index.
+    /// Rots one bit of a log segment, a table, a manifest, the superblock, a volume or the index.
     private func flip(_ member: SimulatedMember) -> Bool {
         let living = member.disk.paths.filter { path in
             path.hasSuffix(".log")
@@ -288,7 +288,7 @@ final class Nemesis: @unchecked Sendable {
         let targets = member.disk.paths.filter { path in
             let isLog = path.hasSuffix(".log")
             if sparesIndex, path.contains("/search/") { return false }
-            return path != spared && !path.contains("/damaged-") && !path.contains("/blobs/")
+            return path != spared && !path.contains("/damaged-")
                 && !path.hasSuffix("LOCK") && (!isLog || living.contains(path))
         }
         guard let path = world.pick(targets), let bytes = member.disk.contents(path) else {

@@ -28,6 +28,11 @@ package enum Plant: String, Sendable, Codable, CaseIterable {
     case trustOldIndex = "trust-old-index"
     case skipLeaseWait = "skip-lease-wait"
     case ignoreBlock = "ignore-block"
+    case lateSend = "late-send"
+    case shareBytes = "share-bytes"
+    case skipStocktaking = "skip-stocktaking"
+    case dropCondemned = "drop-condemned"
+    case earlyUploadAnswer = "early-upload-answer"
 
     /// What is wrong with it.
     package var summary: String {
@@ -53,6 +58,11 @@ package enum Plant: String, Sendable, Codable, CaseIterable {
         case .trustOldIndex: "a search index that is behind the tables is taken for whole"
         case .skipLeaseWait: "closing an account is acknowledged while other nodes hold leases"
         case .ignoreBlock: "apply accepts the messages of a blocked user"
+        case .lateSend: "apply takes a send whose files were reclaimed since their look-up"
+        case .shareBytes: "equal uploads share their bytes"
+        case .skipStocktaking: "a node keeps the files that were deleted while it was away"
+        case .dropCondemned: "bytes go when their file is condemned, before a backup has them"
+        case .earlyUploadAnswer: "an upload is acknowledged when a copy has only begun"
         }
     }
 
@@ -98,6 +108,11 @@ package enum Plant: String, Sendable, Codable, CaseIterable {
             case .trustOldIndex: .trustOldIndex
             case .skipLeaseWait: .skipLeaseWait
             case .ignoreBlock: .ignoreBlock
+            case .lateSend: .lateSend
+            case .shareBytes: .shareBytes
+            case .skipStocktaking: .skipStocktaking
+            case .dropCondemned: .dropCondemned
+            case .earlyUploadAnswer: .earlyUploadAnswer
             }
         }
     #endif

@@ -1,11 +1,11 @@
 import Bytes
 import Synchronization
 
-/// Which messages one disk's log holds, in the cache and on the platter.
+/// Which messages and files one disk holds, in the cache and on the platter.
 ///
-/// Every simulated message carries a mark in its text, ``mark(_:)``. What is written to a log is
-/// searched for marks; a sync makes those of the file durable. So the simulator knows of each
-/// acknowledged message on how many platters it was at that moment, whatever the nodes believe.
+/// Every simulated message and file carries a mark, ``mark(_:)``. What is written to a log or a
+/// volume is searched for marks; a sync makes those of the file durable. So the simulator knows of
+/// each acknowledged one on how many platters it was at that moment, whatever the nodes believe.
 final class PlatterLedger: PlatterWatch {
     private struct State {
         var cached: [Int: [UInt64]] = [:]
@@ -25,7 +25,13 @@ final class PlatterLedger: PlatterWatch {
     }
 
     func wrote(_ bytes: UnsafeRawBufferPointer, to path: String, inode: Int) {
-        guard path.hasSuffix(".log") else { return }
+        guard path.hasSuffix(".log") || path.contains("/blobs/") else { return }
+        let found = Self.marks(in: bytes)
+        if !found.isEmpty { state.withLock { $0.cached[inode, default: []] += found } }
+    }
+
+    /// The numbers whose marks stand in bytes.
+    static func marks(in bytes: UnsafeRawBufferPointer) -> [UInt64] {
         var found: [UInt64] = []
         var index = 0
         let end = bytes.count - Self.opening.count - Self.digits
@@ -43,7 +49,7 @@ final class PlatterLedger: PlatterWatch {
                 index += 1
             }
         }
-        if !found.isEmpty { state.withLock { $0.cached[inode, default: []] += found } }
+        return found
     }
 
     func synced(inode: Int) {

@@ -1,4 +1,6 @@
+import BlobStore
 import Bytes
+import ChatMedia
 import ChatModel
 import ChatNode
 import Platform
@@ -21,6 +23,13 @@ extension SimulatedWorld {
         configuration.searchTailEventsMax = options.searchTailEvents
         configuration.newestLevel = member.program
         configuration.tick = .milliseconds(options.tickMs)
+        configuration.volumes = BlobStoreOptions(volumeBytes: 16 << 10, sharedBytesMax: 4 << 10)
+        configuration.media.pieceBytes = 2 << 10
+        configuration.media.holdMs = 4_000
+        configuration.media.graceMs = 6_000
+        configuration.media.unsentMs = 20_000
+        configuration.media.reclaimPauseMs = 2_000
+        configuration.media.purgeMs = 30_000
         if options.nodes > 1 {
             configuration.cluster = ClusterConfiguration(
                 name: "simulated", node: member.number,

@@ -22,6 +22,9 @@ extension SimulatedWorld {
         every(ms: Self.probeMs) { [self] in
             for member in members { look(at: member) }
         }
+        every(ms: 1_000) { [self] in
+            for member in members { files.followBackup(on: member) }
+        }
         every(ms: Self.rowsMs) { [self] in
             compareRows()
             for member in members { checkLogSize(of: member) }
@@ -144,7 +147,7 @@ extension SimulatedWorld {
             }
             return shards.compactMap { store.replicator.status(of: $0)?.configuration }
         }
-        guard voices.count == members.count else { return false }
+        guard voices.count == members.count, files.isSpread else { return false }
         return shards.indices.allSatisfy { shard in
             let configurations = voices.compactMap { $0.count > shard ? $0[shard] : nil }
             guard let first = configurations.first, configurations.count == members.count else {

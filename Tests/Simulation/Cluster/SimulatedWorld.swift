@@ -20,6 +20,8 @@ final class SimulatedWorld: @unchecked Sendable {
     let searches: SearchChecker
     let replicas: ReplicaChecker
     let ownership: OwnershipChecker
+    private(set) lazy var files = FileChecker(world: self)
+    private(set) lazy var album = Album(world: self)
     /// The lane of clients, of the operator, and of fate.
     let lane: any Lane
     private(set) var members: [SimulatedMember] = []

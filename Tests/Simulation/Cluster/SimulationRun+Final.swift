@@ -37,8 +37,16 @@ extension SimulationRun {
         guard let device = town.devices.first(where: { $0.identity.user == person }) else {
             preconditionFailure("every person has a device")
         }
+        return read(what, as: device.identity, on: member, start)
+    }
+
+    func read<Value: Sendable>(
+        _ what: String, as identity: Identity, on member: SimulatedMember,
+        _ start: (WholeReads, @escaping WholeReads.Done<Value>) -> Void
+    ) -> Value? {
+        let person = identity.user
         let result = Mutex<Value?>(nil)
-        start(WholeReads(world: world, member: member, identity: device.identity)) { value in
+        start(WholeReads(world: world, member: member, identity: identity)) { value in
             result.withLock { $0 = value }
         }
         if !pass(ms: 60_000, until: { result.withLock { $0 != nil } }) {

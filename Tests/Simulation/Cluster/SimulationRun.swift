@@ -92,6 +92,7 @@ package final class SimulationRun {
         let nemesis = Nemesis(world: world)
         nemesis.start()
         episodes.start()
+        world.album.start()
         let least = world.nowMs + world.options.seconds * 1_000
         pass(ms: 4 * world.options.seconds * 1_000) { [world] in
             world.nowMs >= least && world.faultCount >= 5
@@ -184,6 +185,7 @@ package final class SimulationRun {
         searchEverything()
         episodes.revisitDeletions()
         finishEpisodes()
+        checkFiles()
         if world.verdict.violation == nil { world.history.finish() }
     }
 
@@ -259,6 +261,7 @@ package final class SimulationRun {
         for member in world.members { member.kill() }
         world.scheduler.abandon()
         episodes.script.abandon()
+        world.album.abandon()
         world.dropSomeClient = {}
         return outcome
     }

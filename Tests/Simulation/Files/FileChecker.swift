@@ -1,0 +1,179 @@
+import BlobStore
+import Bytes
+import ChatEngine
+import ChatMedia
+import ChatModel
+import ChatNode
+import LSMTree
+import Session
+import ShardStore
+
+/// I10 and I11 for files: one that a message shows is returned intact, and in the end it is on
+/// every node, while no byte of any other is on any disk.
+// Confined to the thread that steps the scheduler.
+final class FileChecker: @unchecked Sendable {
+    /// The bytes of a file. Unless it is empty they begin with the mark of its number.
+    struct Content {
+        let number: UInt64
+        let bytes: [UInt8]
+    }
+
+    /// What a backup that began on a node relies on: files that were kept then, and until which
+    /// inner time of their shard.
+    private struct Backup {
+        let life: UInt64
+        var files: [(blob: BlobID, untilMs: Milliseconds)]
+    }
+
+    private unowned let world: SimulatedWorld
+    private var contents: [BlobID: Content] = [:]
+    /// Acknowledged files, in that order.
+    private var blobs: [BlobID] = []
+    private var backups: [UInt16: Backup] = [:]
+
+    init(world: SimulatedWorld) { self.world = world }
+
+    // MARK: Uploads
+
+    func newContent() -> Content {
+        let number = world.nextRequestNumber()
+        if world.isDrawn(20) { return Content(number: number, bytes: []) }
+        var generator = SplitMix64(seed: number)
+        let rest = (0..<world.draw(6_000)).map { _ in UInt8(truncatingIfNeeded: generator.next()) }
+        return Content(number: number, bytes: Array(PlatterLedger.mark(number).utf8) + rest)
+    }
+
+    /// The file stands on a majority of platters.
+    func acknowledged(_ blob: BlobID, _ content: Content) {
+        contents[blob] = content
+        blobs.append(blob)
+        let copies = world.members.filter { $0.platters.held(content.number) }.map(\.number)
+        guard !content.bytes.isEmpty, copies.count < world.majority else { return }
+        world.verdict.fail(
+            .durability, "file \(blob) is acknowledged, but on the platters of \(copies) only")
+    }
+
+    /// True when every node has every file, so that one may lose its disk.
+    var isSpread: Bool {
+        world.members.allSatisfy { $0.node?.media.report.isFilled == true }
+    }
+
+    // MARK: Reads
+
+    /// Reads a file that a message shows; `done` gets false when that is to be tried again.
+    func read(
+        _ blob: BlobID, at place: MediaPlace, on member: SimulatedMember,
+        done: @escaping Script.Done
+    ) {
+        let expected = contents[blob]?.bytes ?? []
+        let isHere = member.node?.blobs.contains(BlobName.file(blob).hash) == true
+        world.call(member, timeoutMs: 30_000) { (node, answer: @escaping Answer<[UInt8]>) in
+            node.openBlob(Self.access(node.links.url(for: blob, in: place), blob, place)) {
+                opened in
+                switch opened {
+                case .success(let port): port.read(0..<port.view.size, answer: answer)
+                case .failure(let error): answer(.failure(error))
+                }
+            }
+        } done: { [self] outcome in
+            switch outcome {
+            case .answer(.success(let bytes)) where bytes != expected:
+                world.verdict.fail(.files, "node \(member.number) gives other bytes for \(blob)")
+            case .answer(.success): if !isHere { world.marks.reach(.fileFromPeer) }
+            case .answer(.failure(let error)) where isLoss(error):
+                world.verdict.fail(
+                    .files,
+                    "a message shows \(blob), but node \(member.number) says: \(error.detail)")
+            default: break
+            }
+            done(outcome.value != nil)
+        }
+    }
+
+    private func isLoss(_ error: ServiceError) -> Bool {
+        // Reads can fail on all nodes that have the file at once.
+        error.code == .notFound
+            || error == MediaKeeper.damaged && !world.options.faults.contains(.readFails)
+    }
+
+    private static func access(_ url: String, _ blob: BlobID, _ place: MediaPlace) -> BlobAccess {
+        let values = url.split(separator: "&").suffix(2).map { String($0.dropFirst(2)) }
+        let link = MediaLink(blob: blob, place: place, expiresAtMs: UInt64(values[0]) ?? 0)
+        return .signed(link, signature: values[1])
+    }
+
+    // MARK: Backups
+
+    /// A backup takes the rows first and the volumes later. So the bytes of a file that the rows
+    /// called kept must stay until the grace has passed, whatever is erased meanwhile.
+    func followBackup(on member: SimulatedMember) {
+        guard let node = member.node, node.store.tree.isQuiet else { return }
+        let rows = rows(of: node)
+        guard let times = try? rows.innerTimes() else { return }
+        let map = ShardMap(dataShards: world.options.dataShards)
+        func nowMs(_ blob: BlobID) -> Milliseconds { times[Int(map.shard(of: blob.slot)) - 1] }
+        let stored = Set(node.blobs.hashes)
+        var backup =
+            backups[member.number].flatMap { $0.life == member.lives ? $0 : nil }
+            ?? Backup(life: member.lives, files: [])
+        backup.files.removeAll { nowMs($0.blob) >= $0.untilMs }
+        if let lost = backup.files.first(where: { !stored.contains(BlobName.file($0.blob).hash) }) {
+            return world.verdict.fail(
+                .files, "node \(member.number) drops \(lost.blob) while a backup may still need it")
+        }
+        if backup.files.isEmpty {
+            backup.files = blobs.suffix(8)
+                .filter {
+                    stored.contains(BlobName.file($0).hash) && (try? rows.fate($0))?.isKept == true
+                }
+                .map { ($0, nowMs($0) + node.configuration.media.graceMs) }
+        }
+        backups[member.number] = backup
+    }
+
+    private func rows(of node: ChatNode) -> ChatQueries<Snapshot> {
+        let map = ShardMap(dataShards: world.options.dataShards)
+        return ChatQueries(node.store.tree.snapshot(), shard: { UInt16(map.shard(of: $0)) })
+    }
+
+    // MARK: The end
+
+    /// What is not as it must be in the end, or nil. `shown` is what messages show.
+    func problem(shown: Set<BlobID>) -> Violation? {
+        let needed = Set(shown.compactMap { contents[$0]?.number })
+        for member in world.members {
+            guard let node = member.node else { continue }
+            let volumes = member.disk.paths.filter { $0.contains("/blobs/") }
+            let marks = Set(
+                volumes.flatMap {
+                    member.disk.contents($0)?.withUnsafeBytes(PlatterLedger.marks) ?? []
+                })
+            for blob in blobs {
+                guard let content = contents[blob] else { continue }
+                let bytes = try? node.blobs.bytes(BlobName.file(blob).hash)
+                if shown.contains(blob) {
+                    if bytes == content.bytes { continue }
+                    return Violation(
+                        invariant: .files,
+                        text: "a message shows \(blob), but node \(member.number) lacks its bytes")
+                }
+                let isOnDisk = marks.contains(content.number) && !needed.contains(content.number)
+                guard bytes != nil || isOnDisk else { continue }
+                return Violation(
+                    invariant: .erasure,
+                    text: "nothing shows \(blob), but its bytes stay on node \(member.number)")
+            }
+        }
+        return nil
+    }
+
+    /// Counts what the rows say has happened to files.
+    func noteFates() {
+        guard let node = world.members.first?.node else { return }
+        let rows = rows(of: node)
+        for fate in blobs.compactMap({ try? rows.fate($0) }) {
+            if fate.state == .deleted { world.marks.reach(.fileDeleted) }
+            if fate.step > (fate.isKept ? 1 : 4) { world.marks.reach(.filePardoned) }
+        }
+    }
+}
