@@ -7,6 +7,7 @@ from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
+from nodes import Nodes
 from people import Site
 from playwright.sync_api import Browser, expect, sync_playwright
 from proxies import Certificate
@@ -15,6 +16,7 @@ from servers import Cluster, Program, Server, Service
 from tabs import Tabs
 
 Serve = Callable[..., Server]
+StartNodes = Callable[..., Nodes]
 Keep = Callable[[Program], None]
 # For rules in which no second node has a part.
 one_node = pytest.mark.parametrize("service", ["server"], ids=["one node"], indirect=True)
@@ -109,6 +111,20 @@ def serve(own_folder: Path, keep: Keep) -> Serve:
         server = Server(own_folder, *options, descriptors=descriptors)
         keep(server)
         return server
+
+    return start
+
+
+@pytest.fixture
+def start_nodes(own_folder: Path, request: pytest.FixtureRequest) -> StartNodes:
+    """Makes nodes with settings of the test's own, to kill and wipe."""
+
+    def start(count: int = 3, *, begin: bool = True, **settings: object) -> Nodes:
+        nodes = Nodes(own_folder, count, **settings)
+        request.addfinalizer(nodes.stop)
+        if begin:
+            nodes.start()
+        return nodes
 
     return start
 

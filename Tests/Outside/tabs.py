@@ -1,7 +1,11 @@
 """The web client in browser tabs, and what people do there."""
 
+from collections.abc import Callable
+
 from people import PASSWORD, Person
-from playwright.sync_api import Browser, Locator, Page, expect
+from playwright.sync_api import Browser, Locator, Page, Request, expect
+
+OnRequest = Callable[[Request], None] | None
 
 
 class Tabs:
@@ -14,7 +18,7 @@ class Tabs:
         # The browser logs each request that fails; tests add those that they provoke.
         self.expected = ["ERR_INTERNET_DISCONNECTED"]
 
-    def open(self, url: str, *, phone: bool = False) -> Page:
+    def open(self, url: str, *, phone: bool = False, on_request: OnRequest = None) -> Page:
         """A new tab at an address."""
         page = self._browser.new_context(
             viewport={"width": 390, "height": 844} if phone else {"width": 1200, "height": 700},
@@ -27,12 +31,14 @@ class Tabs:
         complain = self._complaints.append
         page.on("pageerror", lambda error: complain(str(error)))
         page.on("console", lambda said: complain(said.text) if said.type == "error" else None)
+        if on_request:
+            page.on("requestfinished", lambda request: on_request(request))
         page.goto(url)
         return page
 
-    def sign_in(self, person: Person, *, phone: bool = False) -> Page:
+    def sign_in(self, person: Person, *, phone: bool = False, on_request: OnRequest = None) -> Page:
         """A new tab in which somebody is signed in."""
-        page = self.open(person.site.url, phone=phone)
+        page = self.open(person.site.url, phone=phone, on_request=on_request)
         enter(page, person.name)
         expect(page.locator("#list-left")).to_be_visible()
         return page

@@ -1,0 +1,158 @@
+"""A cluster whose nodes can be killed, wiped and given another time, each by itself."""
+
+import json
+import os
+import shutil
+import subprocess
+from pathlib import Path
+from typing import Any
+
+from people import Site
+from rooms import Caller
+from servers import BINARIES, free_port, listens, wait_until
+
+FAKETIME = next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
+
+
+class Node:
+    """One `magpie serve` with a settings file."""
+
+    def __init__(self, folder: Path, number: int) -> None:
+        self.number, self.port, self.peer_port = number, free_port(), free_port()
+        self.site = Site(f"http://127.0.0.1:{self.port}")
+        self.data, self.log = folder / f"node-{number}", folder / f"node-{number}.log"
+        self.clock = folder / "clock"
+        self.settings: dict[str, Any] = {
+            "data": str(self.data),
+            "listen": f"127.0.0.1:{self.port}",
+            "memory": 64,
+            "rateLimits": False,
+        }
+        self.process: subprocess.Popen[bytes] | None = None
+
+    def start(self) -> None:
+        """Starts it, without waiting."""
+        file = self.data.with_suffix(".json")
+        file.write_text(json.dumps(self.settings))
+        assert FAKETIME, "install Debian's faketime"
+        clock = {
+            "LD_PRELOAD": str(FAKETIME),
+            "FAKETIME_TIMESTAMP_FILE": str(self.clock),
+            "FAKETIME_CACHE_DURATION": "1",
+            "FAKETIME_DONT_FAKE_MONOTONIC": "1",
+            "FAKETIME_FORCE_MONOTONIC_FIX": "0",
+        }
+        with self.log.open("ab") as log:
+            self.process = subprocess.Popen(
+                # faketime's first process changes its environment, which hides a Swift
+                # program's arguments from it.
+                ["env", str(BINARIES / "magpie"), "serve", "--config", str(file)],
+                stdout=log,
+                stderr=log,
+                env=os.environ | clock,
+            )
+
+    def await_ready(self) -> None:
+        """Waits until it serves."""
+
+        def is_ready() -> bool:
+            assert self.process and self.process.poll() is None, self.log.read_text()[-2000:]
+            return listens(self.port) and self.site.call("GET", "/readyz").status == 200
+
+        wait_until(is_ready, f"node {self.number} is ready", 120)
+
+    def kill(self) -> None:
+        """As kill -9."""
+        if self.process:
+            self.process.kill()
+            self.process.wait()
+            for left in Path("/dev/shm").glob(f"*faketime_s??_{self.process.pid}"):
+                left.unlink()
+        self.process = None
+
+    def restart(self, *, wiped: bool = False) -> None:
+        """Kills it and waits until it serves again, perhaps with an empty disk."""
+        self.kill()
+        if wiped:
+            shutil.rmtree(self.data)
+        self.start()
+        self.await_ready()
+
+    def admin(self, *words: str) -> subprocess.CompletedProcess[str]:
+        """What `magpie admin` says about it."""
+        access = ["--url", self.site.url, "--token-file", str(self.data / "operator-token")]
+        command = [str(BINARIES / "magpie"), "admin", *words, *access]
+        return subprocess.run(command, capture_output=True, text=True, check=False, timeout=900)
+
+    def media(self) -> dict[str, int]:
+        """The figures of its files in /status."""
+        operator = Caller(self.site, (self.data / "operator-token").read_text().strip())
+        return {name: int(value) for name, value in operator.get("/status")["media"].items()}
+
+    def await_filled(self, seconds: float = 60) -> None:
+        """Waits until it has every file."""
+
+        def is_filled() -> bool:
+            media = self.media()
+            return media["compared"] == 1 and media["missingFiles"] == 0
+
+        wait_until(is_filled, f"node {self.number} has every file", seconds)
+
+    def volumes(self) -> list[Path]:
+        """The files that hold uploads."""
+        return sorted((self.data / "blobs").iterdir())
+
+    def volume_bytes(self) -> int:
+        """What they take together."""
+        du = subprocess.run(["du", "-sb", self.data / "blobs"], capture_output=True, check=False)
+        return int(du.stdout.split()[0])
+
+    def holds(self, content: bytes) -> bool:
+        """Whether some bytes, within one page, stand in its volumes."""
+        found = subprocess.run(
+            ["grep", "-rqsF", content, self.data / "blobs"], env={"LC_ALL": "C"}, check=False
+        )
+        return found.returncode == 0
+
+    def peak_megabytes(self) -> int:
+        """The most memory that its process has had."""
+        assert self.process
+        status = Path(f"/proc/{self.process.pid}/status").read_text()
+        return int(status.split("VmHWM:")[1].split()[0]) >> 10
+
+
+class Nodes:
+    """One node or several, with one clock."""
+
+    def __init__(self, folder: Path, count: int = 3, **settings: object) -> None:
+        self.all = [Node(folder, number + 1) for number in range(count)]
+        self.minutes = 0
+        self.leap(0)
+        members = [
+            {"number": node.number, "peer": f"127.0.0.1:{node.peer_port}", "url": node.site.url}
+            for node in self.all
+        ]
+        for node in self.all:
+            node.settings |= settings
+            if count > 1:
+                node.settings["cluster"] = {"name": "test", "number": node.number, "nodes": members}
+
+    def start(self) -> None:
+        """Starts all and waits until they serve."""
+        for node in self.all:
+            node.start()
+        for node in self.all:
+            node.await_ready()
+
+    def stop(self) -> None:
+        """Ends all and removes their data."""
+        for node in self.all:
+            node.kill()
+            shutil.rmtree(node.data, ignore_errors=True)
+
+    def leap(self, minutes: int) -> None:
+        """Sets the clock of all nodes ahead."""
+        self.minutes += minutes
+        new = self.all[0].clock.with_suffix(".new")
+        new.write_text(f"+{self.minutes}m\n")
+        new.replace(self.all[0].clock)
