@@ -1,3 +1,5 @@
+import ChatModel
+
 /// The query of a URL as forms write it: `name=value&…`, a space as `+` or `%20`. Everything can be
 /// read: a `%` without two digits stands for itself, and what is no UTF-8 is replaced.
 struct FormQuery {
@@ -15,11 +17,23 @@ struct FormQuery {
     /// The first value of that name.
     subscript(name: String) -> String? { fields.first { $0.name == name }?.value }
 
+    /// The same, when it counts.
+    func number(_ name: String) throws(ServiceError) -> UInt64? {
+        guard let text = self[name], !text.isEmpty else { return nil }
+        guard text.utf8.allSatisfy({ (0x30...0x39).contains($0) }), let value = UInt64(text) else {
+            throw ServiceError(.invalidArgument, "\(name): is not a whole number")
+        }
+        return value
+    }
+
     /// All values of that name.
     func all(_ name: String) -> [String] { fields.filter { $0.name == name }.map(\.value) }
 
     /// One name or value, with its escapes undone.
     static func decoded(_ text: Substring.UTF8View) -> String {
+        guard text.contains(where: { $0 == UInt8(ascii: "+") || $0 == UInt8(ascii: "%") }) else {
+            return String(Substring(text))
+        }
         var bytes: [UInt8] = []
         var rest = text[...]
         while let byte = rest.popFirst() {

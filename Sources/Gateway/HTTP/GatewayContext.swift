@@ -11,7 +11,7 @@ struct GatewayContext: RequestContext {
     var coreContext: CoreRequestContextStorage
     /// The address at the other end of the connection, without its port.
     let peer: String?
-    private let loop: any EventLoop
+    let loop: any EventLoop
     /// Who asks; ``FrontDesk`` finds it out before anything else.
     var caller: Caller
 

@@ -56,6 +56,7 @@ enum MediaDisposition {
     /// style itself with. SVG keeps its own: images run nothing, and its page is sandboxed.
     static func delivered(_ type: String) -> String {
         let essence = essence(type)
+        if inlineTypes.contains(essence) { return type }
         let runs =
             ["javascript", "ecmascript", "jscript", "livescript"].contains { essence.contains($0) }
             || ["text/html", "application/xhtml+xml", "text/css", "text/xsl", "application/wasm"]
@@ -66,11 +67,11 @@ enum MediaDisposition {
     /// A type that may stand in a header: token/token with parameters of printable ASCII, at most
     /// 128 bytes. Anything else becomes `application/octet-stream`.
     static func sanitized(_ type: String?) -> String {
+        let bare = essence(type ?? "").utf8
         guard let type, type.utf8.count <= 128,
             type.utf8.allSatisfy({ $0 >= 0x20 && $0 < 0x7F }),
-            essence(type).split(separator: "/").count == 2,
-            essence(type).utf8.count(where: { $0 == UInt8(ascii: "/") }) == 1,
-            essence(type).utf8.allSatisfy(isTokenOrSlash)
+            bare.split(separator: UInt8(ascii: "/")).count == 2,
+            bare.count(where: { $0 == UInt8(ascii: "/") }) == 1, bare.allSatisfy(isTokenOrSlash)
         else { return "application/octet-stream" }
         return type
     }

@@ -75,25 +75,27 @@ extension Routes {
     ) async throws -> Response {
         let id: BlobID = try context.identifier("blob")
         let access: BlobAccess
-        if let signature = query(request, "s"), let expiry = try number(request, "e") {
-            let link = MediaLink(blob: id, place: try place(request), expiresAtMs: expiry)
+        let query = FormQuery(request.uri.query)
+        if let signature = query["s"], let expiry = try query.number("e") {
+            let link = MediaLink(blob: id, place: try Self.place(query), expiresAtMs: expiry)
             access = .signed(link, signature: signature)
         } else {
             access = .user(id, try await identity(request, reading: .slots([id.slot])))
         }
         let port = try await answer { node.openBlob(access, answer: $0) }
-        return try await Self.deliver(request, port, nowMs: host.wallMilliseconds())
+        return try await Self.deliver(
+            request, port, on: context.loop, nowMs: host.wallMilliseconds())
     }
 
     /// What a signed URL names.
-    private func place(_ request: Request) throws -> MediaPlace? {
-        if let text = query(request, "u") {
+    private static func place(_ query: FormQuery) throws -> MediaPlace? {
+        if let text = query["u"] {
             guard let user = UserID(text) else {
                 throw ServiceError(.invalidArgument, "u: is no user")
             }
             return .profile(user)
         }
-        guard let text = query(request, "c"), let seq = try number(request, "n") else { return nil }
+        guard let text = query["c"], let seq = try query.number("n") else { return nil }
         guard let conversation = ConversationID(text) else {
             throw ServiceError(.invalidArgument, "c: is no conversation")
         }
@@ -102,7 +104,7 @@ extension Routes {
 
     /// The response for an opened blob: 200, 206, 304 or 416.
     private static func deliver(
-        _ request: Request, _ port: any BlobPort, nowMs: Milliseconds
+        _ request: Request, _ port: any BlobPort, on loop: any EventLoop, nowMs: Milliseconds
     ) async throws -> Response {
         let view = port.view
         let etag = "\"\(view.blob)\""
@@ -129,10 +131,10 @@ extension Routes {
             response.headers[.contentRange] = "bytes */\(view.size)"
             return response
         case .whole:
-            return try await stream(port, 0..<view.size, .ok, fields)
+            return try await stream(port, 0..<view.size, .ok, fields, on: loop)
         case .part(let part):
             fields[.contentRange] = "bytes \(part.lowerBound)-\(part.upperBound - 1)/\(view.size)"
-            return try await stream(port, part, .partialContent, fields)
+            return try await stream(port, part, .partialContent, fields, on: loop)
         }
     }
 
@@ -153,25 +155,32 @@ extension Routes {
     /// begins, so that a file that can't be had gets an error instead of a broken connection.
     private static func stream(
         _ port: any BlobPort, _ range: Range<UInt64>, _ status: HTTPResponse.Status,
-        _ fields: HTTPFields
+        _ fields: HTTPFields, on loop: any EventLoop
     ) async throws -> Response {
         @Sendable func piece(at start: UInt64) async throws -> ByteBuffer {
             let part = start..<min(start + UInt64(mediaPieceBytes), range.upperBound)
             if part.isEmpty { return ByteBuffer() }
-            let bytes = try await answer { port.read(part, answer: $0) }
-            guard bytes.count == part.count else {
+            let buffer: ByteBuffer = try await answer { answer in
+                // The copy is made on the thread that read the bytes, not on the event loop.
+                port.read(part) { answer($0.map(ByteBuffer.init(bytes:))) }
+            }
+            guard buffer.readableBytes == part.count else {
                 throw ServiceError(.internal, "the media ended early")
             }
-            return ByteBuffer(bytes: bytes)
+            return buffer
         }
         var fields = fields
         fields[.contentLength] = String(range.count)
         let first = try await piece(at: range.lowerBound)
+        let rest = range.dropFirst(first.readableBytes)
+        if rest.isEmpty {
+            return Response(status: status, headers: fields, body: ResponseBody(byteBuffer: first))
+        }
+        let starts = stride(from: rest.lowerBound, to: rest.upperBound, by: mediaPieceBytes)
         let body = ResponseBody(contentLength: range.count) { writer in
-            try await writer.write(first)
-            let rest = range.dropFirst(first.readableBytes)
-            for start in stride(from: rest.lowerBound, to: rest.upperBound, by: mediaPieceBytes) {
-                try await writer.write(piece(at: start))
+            try await withTaskExecutorPreference(LoopExecutor(loop)) {
+                try await writer.write(first)
+                for start in starts { try await writer.write(piece(at: start)) }
             }
             try await writer.finish(nil)
         }

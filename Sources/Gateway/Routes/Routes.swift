@@ -170,11 +170,7 @@ struct Routes: Sendable {
 
     /// A query parameter that counts.
     func number(_ request: Request, _ name: String) throws(ServiceError) -> UInt64? {
-        guard let text = query(request, name), !text.isEmpty else { return nil }
-        guard text.utf8.allSatisfy({ (0x30...0x39).contains($0) }), let value = UInt64(text) else {
-            throw ServiceError(.invalidArgument, "\(name): is not a whole number")
-        }
-        return value
+        try FormQuery(request.uri.query).number(name)
     }
 
     /// `limit`, 1…max.
