@@ -37,6 +37,10 @@ package struct BlobStoreOptions: Sendable {
 /// Threads that finish short blobs at the same time share a sync: each writes its record under the
 /// lock of `state`, then takes `syncing`; whoever gets it first syncs for all that have written.
 package final class BlobStore: Sendable {
+    /// While a file of this name lies in the store's directory, the owner removes no blob for want
+    /// of a row that names it. A repair of the tables writes it.
+    package static let keepMark = "KEEP"
+
     struct Volume {
         let id: UInt64
         let salt: UInt64

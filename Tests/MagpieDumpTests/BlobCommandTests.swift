@@ -82,6 +82,25 @@ struct BlobCommandTests {
         #expect(disk.contents("/copy") == bytes)
     }
 
+    @Test("restores a damaged blob from a backup, and keeps what came after that")
+    func restores() throws {
+        for folder in ["/backup", "/data/tree"] { try disk.makeDirectory(folder) }
+        for path in [Self.shared, Self.single] {
+            disk.setContents("/backup/" + Places.name(path), try #require(disk.contents(path)))
+        }
+        func open() throws -> BlobStore {
+            try .open(fileSystem: disk, directory: "/data/blobs", random: SimulatedRandom(seed: 2))
+        }
+        let later = try open().begin()
+        try later.append([7])
+        _ = try later.finish(as: BlobHash(words: (7, 7, 7, 7)))
+        try flip(Self.shared, at: 193)
+        #expect(
+            try run { try $0.restore("/data", from: "/backup") }.lines.last == "1 blobs restored")
+        let store = try open()
+        #expect(try store.hashes.map { try store.bytes($0) } == [[7]] + Self.blobs.map(\.bytes))
+    }
+
     @Test("copies nothing of a corrupt blob")
     func corrupt() throws {
         try flip(Self.single, at: 140_000)

@@ -141,6 +141,6 @@ struct TreeCommandTests {
             for inner in configuration.subcommands { visit(inner) }
         }
         visit(MagpieDump.self)
-        #expect(commands == 38)
+        #expect(commands == 39)
     }
 }

@@ -75,6 +75,43 @@ struct BlobInspector {
         }
     }
 
+    /// `blob restore`: gives a stopped node the blobs of a backup that it lacks or has with damage.
+    /// The node removes those again that its rows do not name.
+    func restore(_ data: String, from backup: String) throws {
+        guard places.names(data + "/tree") != nil else {
+            throw UsageMistake("\(data) is no data directory")
+        }
+        let lock = try places.lock(data, mustMake: true)
+        defer { lock?.release() }
+        let store = try BlobStore.open(
+            fileSystem: places.fileSystem, directory: data + "/blobs", random: SystemRandom())
+        var count = 0
+        try eachVolume(backup) { file, volume in
+            for (hash, location) in volume.blobs where !isIntact(hash, in: store) {
+                try report.guarding(file) {
+                    let writer = try store.begin()
+                    try volume.read(location) { try writer.append($0) }
+                    _ = try writer.finish(as: hash)
+                    count += 1
+                    report.add("restored", "restored: \(hash)", fields(hash, location, file))
+                }
+            }
+        }
+        try store.mark()
+        report.add("sum", "\(count) blobs restored", ["blobs": count])
+    }
+
+    private func isIntact(_ hash: BlobHash, in store: BlobStore) -> Bool {
+        guard let size = store.size(hash) else { return false }
+        for start in stride(from: 0, to: size, by: 1 << 20) {
+            guard (try? store.bytes(hash, start..<min(size, start + 1 << 20))) != nil else {
+                store.distrust(hash)
+                return false
+            }
+        }
+        return true
+    }
+
     private func copy(_ location: BlobLocation, of volume: VolumeInspection, to out: String) throws
     {
         guard try !places.fileSystem.exists(out) else {

@@ -81,4 +81,18 @@ struct Places {
     func names(_ path: String) -> [String]? {
         try? fileSystem.list(path)
     }
+
+    /// Takes the lock that a node holds while it runs. A look alone makes no lock file.
+    func lock(_ data: String, mustMake: Bool) throws -> (any DirectoryLock)? {
+        let path = data + "/LOCK"
+        guard try mustMake || fileSystem.exists(path) else { return nil }
+        do {
+            return try fileSystem.lock(path, note: "magpie-dump")
+        } catch {
+            if case .locked(let holder) = error.reason {
+                throw UsageMistake("\(data) is in use by \(holder): stop it first")
+            }
+            throw error
+        }
+    }
 }

@@ -71,7 +71,7 @@ struct ServerOverview {
         guard let count = nodes.compactMap(\.media?.lostFiles).max(), count > 0 else { return nil }
         return
             "Uploaded files are damaged or missing, and no node has a good copy: \(count) in all. "
-            + "Restore the directory blobs from a backup, or erase the messages that show them."
+            + "Use 'magpie-dump blob restore' with a backup, or erase the messages that show them."
     }
 
     private static func warning(about node: NodeReport) -> String? {

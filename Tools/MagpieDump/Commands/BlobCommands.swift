@@ -11,7 +11,7 @@ struct BlobCommands: ParsableCommand {
             instead. docs/formats/blob-volume.md has the details.
             """,
             examples: "blob check ./data", "blob list ./data", "blob show ./data 3fa4 --out a.jpg"),
-        subcommands: [Check.self, List.self, Show.self])
+        subcommands: [Check.self, List.self, Show.self, Restore.self])
 
     struct Check: ParsableCommand {
         static let configuration = CommandConfiguration(
@@ -64,6 +64,25 @@ struct BlobCommands: ParsableCommand {
 
         func run() throws {
             try common.inspectBlobs([path]) { try $0.show($1, prefix: hash, out: out) }
+        }
+    }
+
+    struct Restore: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Copies missing and damaged blobs from a backup.",
+            discussion: Manual.page(
+                """
+                Stop the node first, and run this as the user who runs it. The backup may be of \
+                any node of the cluster. Files that were deleted since the backup are removed \
+                again when the node starts.
+                """,
+                examples: "blob restore ./data --from ./backup"))
+        @Argument(help: "The data directory.") var data: String
+        @Option(help: "A copy of a data directory, or one of its volumes.") var from: String
+        @OptionGroup var common: CommonOptions
+
+        func run() throws {
+            try common.inspectBlobs([data]) { try $0.restore($1, from: from) }
         }
     }
 }

@@ -1,3 +1,4 @@
+import BlobStore
 import LSMTree
 import Platform
 import RaftCore
@@ -31,7 +32,7 @@ struct RepairInspector {
     /// The whole of it, for one data directory.
     func repair(_ path: String, _ wishes: Wishes) throws {
         let (tree, data) = try directories(path)
-        let lock = try takeLock(data, mustMake: wishes.writes)
+        let lock = try places.lock(data, mustMake: wishes.writes)
         defer { lock?.release() }
         let repair = try TreeRepair(fileSystem: places.fileSystem, directory: tree)
         if repair.history.manifest == nil, repair.sound.isEmpty, repair.unreadable.isEmpty {
@@ -58,12 +59,25 @@ struct RepairInspector {
                 found: "one that needs this repair; nothing was changed, --write does it")
             return
         }
+        try keepFiles(data)
         let outcome = try repair.write(plan, state: positions.state)
         report.add(
             "written",
             "written: \(outcome.manifest), and CURRENT names it. What was there before has second "
                 + "names in \(outcome.aside); remove that when all is well",
             ["manifest": outcome.manifest, "aside": outcome.aside])
+    }
+
+    /// A node deletes the files that no row shows, and a repair may lose such rows.
+    private func keepFiles(_ data: String) throws {
+        let blobs = data + "/blobs"
+        guard places.names(blobs)?.isEmpty == false else { return }
+        let mark = blobs + "/" + BlobStore.keepMark
+        if try !places.fileSystem.exists(mark) { try places.fileSystem.open(mark, .create).close() }
+        try places.fileSystem.syncDirectory(blobs)
+        report.add(
+            "keep", "written: \(mark). No uploaded file is deleted until you remove it",
+            ["file": mark])
     }
 
     // MARK: Places
@@ -74,20 +88,6 @@ struct RepairInspector {
         let inner = path.hasSuffix("/") ? path + "tree" : path + "/tree"
         if places.names(inner) != nil { return (inner, path) }
         return (path, Places.name(path) == "tree" ? Places.directory(path) : path)
-    }
-
-    /// Takes the lock that a node holds while it runs. A look alone makes no lock file.
-    private func takeLock(_ data: String, mustMake: Bool) throws -> (any DirectoryLock)? {
-        let path = data + "/LOCK"
-        guard try mustMake || places.fileSystem.exists(path) else { return nil }
-        do {
-            return try places.fileSystem.lock(path, note: "magpie-dump db repair")
-        } catch {
-            if case .locked(let holder) = error.reason {
-                throw UsageMistake("\(data) is in use by \(holder): stop it first")
-            }
-            throw error
-        }
     }
 
     private func logCoverage(_ data: String) throws -> [GroupID: LogCoverage]? {
