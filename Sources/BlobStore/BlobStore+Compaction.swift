@@ -6,6 +6,8 @@ import Synchronization
 extension BlobStore {
     /// Which volumes are worth compacting.
     package enum Effort: Sendable {
+        /// Those that are all garbage.
+        case free
         /// Those of which a quarter is garbage.
         case cheap
         /// All with garbage.
@@ -27,6 +29,7 @@ extension BlobStore {
                 .filter { id, volume in
                     if spared.contains(id) { return false }
                     if volume.isDamaged { return effort == .withDamaged }
+                    if effort == .free, volume.liveBytes > 0 { return false }
                     return volume.garbageBytes > (effort == .cheap ? volume.liveBytes / 3 : 0)
                 }
                 .map { ($0.value.liveBytes, $0.key) }.sorted(by: <).map(\.1)

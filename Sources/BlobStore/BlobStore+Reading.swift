@@ -3,6 +3,9 @@ import Platform
 import Synchronization
 
 extension BlobStore {
+    /// A blob is checked, and can be damaged, in pages of so many bytes.
+    package static let pageBytes = UInt64(BlobFormat.pageBytes)
+
     /// The bytes of `range`, or of the whole blob. Every page is checked, so nothing wrong is ever
     /// returned: a bad one throws ``BlobError/corrupt(_:)``. From then on the store does not
     /// ``contains(_:)`` the blob, so that a good copy can take its place, but its other pages can
@@ -40,11 +43,10 @@ extension BlobStore {
         if range.isEmpty { return [] }
         let salt = state.withLock { $0.index.volumes[location.volume]?.salt } ?? 0
         let file = try onDisk { () throws(DiskError) in try files.file(location.volume) }
-        let pageBytes = UInt64(BlobFormat.pageBytes)
-        let pages = (range.lowerBound / pageBytes)..<BlobFormat.pages(range.upperBound)
+        let pages = (range.lowerBound / Self.pageBytes)..<BlobFormat.pages(range.upperBound)
         do {
             var bytes = try VolumePage.read(pages, of: location, salt: salt, in: file)
-            bytes.removeFirst(Int(range.lowerBound % pageBytes))
+            bytes.removeFirst(Int(range.lowerBound % Self.pageBytes))
             bytes.removeLast(bytes.count - range.count)
             return bytes
         } catch {

@@ -12,21 +12,26 @@ final class Compactor: @unchecked Sendable {
     private static let stepBytes: UInt64 = 4 << 20
 
     private let site: MediaSite
-    /// Called when a volume has turned out to be corrupt.
-    private let foundCorruption: @Sendable () -> Void
     private var pace: Pace
     private var volumes: ArraySlice<UInt64> = []
+    /// When to look next for volumes that can go without moving anything.
+    private var lookAtMs: Milliseconds = 0
     private var purgeAtMs: Milliseconds = 0
 
-    init(_ site: MediaSite, foundCorruption: @escaping @Sendable () -> Void) {
+    init(_ site: MediaSite) {
         self.site = site
-        self.foundCorruption = foundCorruption
         pace = Pace(bytesPerSecond: site.options.bytesPerSecond)
     }
 
     /// Takes one step, and the next when it is time.
     func run() {
         if volumes.isEmpty, let effort { volumes = site.blobs.volumes(worth: effort)[...] }
+        // Those do not wait behind a long round.
+        if site.nowMs >= lookAtMs, let first = volumes.first {
+            lookAtMs = site.nowMs + 2_000
+            let empty = site.blobs.volumes(worth: .free)
+            if !empty.contains(first) { volumes = (empty + volumes)[...] }
+        }
         let wait = volumes.first.map(compact) ?? Self.pause
         site.upkeep.submit(after: wait) { [weak self] in self?.run() }
     }
@@ -51,7 +56,7 @@ final class Compactor: @unchecked Sendable {
             return volumes.isEmpty ? max(wait, Self.pause) : wait
         } catch {
             volumes.removeFirst()
-            if case .corrupt = error { foundCorruption() }
+            if case .corrupt = error { site.compare() }
             site.note(error, in: "compacting files")
             return Self.pauseAfterError
         }

@@ -16,6 +16,8 @@ final class Copier: @unchecked Sendable {
         let size: UInt64
         /// No node could give it at the last try.
         var isLost = false
+        /// The piece that none had. It is asked for first, lest all before it be copied in vain.
+        var gap: Range<UInt64>?
     }
 
     private static let offersRunningMax = 8
@@ -89,7 +91,7 @@ final class Copier: @unchecked Sendable {
             let found = Result { try site.queries.blob(blob) }
             site.lane.submit { [self] in
                 switch found {
-                case .success(let record?): copy(record, from: nil)
+                case .success(let record?): probe(record)
                 case .success(nil):
                     forget(blob)
                     ended(blob, .failed)
@@ -100,6 +102,19 @@ final class Copier: @unchecked Sendable {
         if !isQueued { site.lane.submit { [self] in ended(blob, .failed) } }
     }
 
+    private func probe(_ record: BlobRecord) {
+        guard let gap = lacks[record.blob]?.gap, !site.blobs.contains(record.name) else {
+            return copy(record, from: nil)
+        }
+        reader.read(record, gap) { [self] found in
+            switch found {
+            case .piece: copy(record, from: nil)
+            case .absent: ended(record.blob, .absent(gap))
+            case .unreachable: ended(record.blob, .unreachable)
+            }
+        }
+    }
+
     private func copy(_ record: BlobRecord, from source: NodeNumber?) {
         let blob = record.blob
         if site.blobs.contains(record.name) { return ended(blob, .held) }
@@ -107,10 +122,7 @@ final class Copier: @unchecked Sendable {
         Copy(record, from: source, site, reader) { [self] bytes in
             running[blob] == .some(nil) ? pace.wait(for: bytes, nowNs: site.nowNs) : .zero
         } done: { [self] outcome in
-            if outcome == .held {
-                site.report.withLock { $0.copiedBytes += record.size }
-                copied(record)
-            }
+            if outcome == .held { copied(record) }
             ended(blob, outcome)
         }.advance()
     }
@@ -124,10 +136,12 @@ final class Copier: @unchecked Sendable {
         if outcome == .held {
             forget(blob)
             pauseMs = Self.pausesMs.lowerBound
-        } else if let lack = lacks[blob] {
-            let isLost = outcome == .absent && site.asksForFormerNames
-            if isLost, !lack.isLost { site.hooks.notice("no node can read file \(blob)") }
-            set(Lack(size: lack.size, isLost: isLost), of: blob)
+        } else if var lack = lacks[blob] {
+            lack.isLost = false
+            if case .absent(let gap) = outcome {
+                (lack.isLost, lack.gap) = (site.asksForFormerNames, gap)
+            }
+            set(lack, of: blob)
             rest(blob)
         }
         site.lane.submit { [self] in advance() }
@@ -149,6 +163,9 @@ final class Copier: @unchecked Sendable {
     private func set(_ lack: Lack?, of blob: BlobID) {
         let before = lacks[blob]
         lacks[blob] = lack
+        if lack?.isLost == true, before?.isLost != true {
+            site.hooks.notice("no node can read file \(blob): restore it from a backup")
+        }
         site.report.withLock { report in
             report.missingFiles = UInt64(lacks.count)
             report.missingBytes = report.missingBytes + (lack?.size ?? 0) - (before?.size ?? 0)

@@ -3,15 +3,17 @@ import ChatModel
 import Platform
 import Replication
 import Secrets
+import Synchronization
 
 /// One file on its way from other nodes into the store. The next piece is fetched while the last is
 /// written, so two are in memory at most.
 // Confined to the media lane; `writer` and `digest` to one job of the writers at a time.
 final class Copy: @unchecked Sendable {
-    enum Outcome {
+    enum Outcome: Equatable {
         /// The file is durable here.
         case held
-        case absent
+        /// No node can read this piece.
+        case absent(Range<UInt64>)
         case unreachable
         case noRoom
         case failed
@@ -66,7 +68,8 @@ final class Copy: @unchecked Sendable {
             switch found {
             case .piece(let bytes, let node):
                 (piece, source, fetchedBytes) = (bytes, node, range.upperBound)
-            case .absent: outcome = outcome ?? .absent
+                site.report.withLock { $0.copiedBytes += UInt64(bytes.count) }
+            case .absent: outcome = outcome ?? .absent(range)
             case .unreachable: outcome = outcome ?? .unreachable
             }
             isFetching = false

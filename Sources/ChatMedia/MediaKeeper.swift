@@ -73,8 +73,9 @@ package final class MediaKeeper: Sendable {
             site.upkeep.submit { stock.check(copy: record) }
         }
         stock.copier = copier
-        compactor = Compactor(site, foundCorruption: { stock.compare() })
-        verifier = Verifier(site, foundCorruption: { stock.compare() })
+        site.stock = stock
+        compactor = Compactor(site)
+        verifier = Verifier(site)
         reclaimer = Reclaimer(site)
     }
 
@@ -91,7 +92,7 @@ package final class MediaKeeper: Sendable {
         site.upkeep.submit { [self] in
             stock.start()
             compactor.run()
-            reclaimer.rest()
+            if site.options.isReclaiming { reclaimer.rest() }
             if scrubBytesPerSecond > 0 { verifier.schedule(bytesPerSecond: scrubBytesPerSecond) }
         }
     }
@@ -131,7 +132,7 @@ package final class MediaKeeper: Sendable {
         precondition(range.count <= MediaFrame.pieceBytes, "a file is read in pieces")
         let isQueued = site.readers.run { [self] in
             let name = site.blobs.name(of: record)
-            if let name, let bytes = read(name, range) { return answer(.success(bytes)) }
+            if let name, let bytes = site.read([name], range) { return answer(.success(bytes)) }
             site.lane.submit { [self] in readFromPeers(record, range, answer) }
         }
         if !isQueued { site.lane.submit { answer(.failure(.overloaded)) } }
@@ -148,24 +149,6 @@ package final class MediaKeeper: Sendable {
                 // Only a read that failed for the moment leaves the file in the store.
                 answer(.failure(site.blobs.name(of: record) == nil ? Self.damaged : .overloaded))
             }
-        }
-    }
-
-    /// Nil when the store can't give the bytes.
-    private func read(_ name: BlobHash, _ range: Range<UInt64>) -> [UInt8]? {
-        let wasSound = site.blobs.contains(name)
-        do {
-            return try site.blobs.bytes(name, range)
-        } catch .missing, .range {
-            return nil
-        } catch {
-            guard wasSound else { return nil }
-            site.note(error, in: "reading a file")
-            if error.diskError?.isWaitedOut == true { return nil }
-            // Alone, the next try is the only hope.
-            if !site.peers.isEmpty { site.blobs.distrust(name) }
-            compare()
-            return nil
         }
     }
 
@@ -186,8 +169,8 @@ package final class MediaKeeper: Sendable {
         }
     }
 
-    /// Compares volumes with rows: those came another way than through the log, or damage was met.
-    package func compare() { site.upkeep.submit { [stock] in stock.compare() } }
+    /// Compares volumes with rows: those came another way than through the log.
+    package func compare() { site.compare() }
 
     // MARK: For operators
 
@@ -234,9 +217,8 @@ package final class MediaKeeper: Sendable {
         do {
             switch try MediaFrame.decode(bytes) {
             case .ask(let number, let names, let range):
-                _ = site.readers.run { [self] in
-                    let bytes = names.reduce(nil) { $0 ?? read($1, range) }
-                    site.send(.piece(number: number, bytes), to: node)
+                _ = site.readers.run { [site] in
+                    site.send(.piece(number: number, site.read(names, range)), to: node)
                 }
             case .piece(let number, let bytes): reader.take(bytes, number: number, from: node)
             case .offer(let record) where stock.claim(record.name):

@@ -6,6 +6,8 @@ package struct MediaOptions: Sendable {
     package var bytesPerSecond: UInt64 = 32 << 20
     /// Bytes of uploads that one user may have; nil: any number.
     package var userQuota: UInt64?
+    /// False: no file is deleted for being unknown or not shown, since rows may be missing.
+    package var isReclaiming = true
     /// A copy fetches so many bytes at a time, at most what a frame takes.
     package var pieceBytes = MediaFrame.pieceBytes
     /// So long the look-up of a send holds, in inner time.

@@ -16,7 +16,7 @@ package struct MediaReport: Equatable, Sendable {
     package var missingBytes: UInt64 = 0
     /// Those of them that no other node could give.
     package var lostFiles: UInt64 = 0
-    /// Bytes copied from other nodes since the start.
+    /// Bytes fetched from other nodes since the start.
     package var copiedBytes: UInt64 = 0
     /// Bytes of deleted files that wait for compaction.
     package var garbageBytes: UInt64 = 0

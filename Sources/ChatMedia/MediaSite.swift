@@ -8,9 +8,10 @@ import ShardStore
 import Synchronization
 
 /// What all who look after a node's files work with.
-final class MediaSite: Sendable {
-    /// So long after its start a node asks for no file under a former name. The check of released
-    /// data expects, right after an upgrade, the error that the first release gave for a file on
+// `stock` is set once, before anything runs; the rest is immutable or locked.
+final class MediaSite: @unchecked Sendable {
+    /// So long after an upgrade a node asks for no file under a former name. The only reason is the
+    /// check of released data: it expects the error that the first release gave for a file on
     /// another node.
     private static let formerNamesAfterMs: Milliseconds = 60_000
 
@@ -28,8 +29,9 @@ final class MediaSite: Sendable {
     /// Passes over rows and volumes.
     let upkeep: any Lane
     let report = Mutex(MediaReport())
+    weak var stock: Stocktaking?
     private let clock: any Clock
-    private let startedMs: Milliseconds
+    private let formerNamesFromMs: Milliseconds
 
     init(
         store: ShardStore, blobs: BlobStore, shards: ShardMap, options: MediaOptions,
@@ -41,7 +43,9 @@ final class MediaSite: Sendable {
         self.options = options
         self.clock = clock
         self.hooks = hooks
-        startedMs = clock.monotonicNanoseconds() / 1_000_000
+        let isUpgraded = store.cluster.level >= .discreet
+        formerNamesFromMs =
+            isUpgraded ? 0 : clock.monotonicNanoseconds() / 1_000_000 + Self.formerNamesAfterMs
         lane = scheduler.lane("media")
         readers = LanePool(name: "blob-read", count: 2, limit: 16_384, scheduler: scheduler)
         writers = LanePool(name: "blob-copy", count: 2, limit: 256, scheduler: scheduler)
@@ -61,7 +65,34 @@ final class MediaSite: Sendable {
         ChatQueries(store.tree.snapshot(), shard: { [shards] in UInt16(shards.shard(of: $0)) })
     }
 
-    var asksForFormerNames: Bool { nowMs - startedMs >= Self.formerNamesAfterMs }
+    var asksForFormerNames: Bool { nowMs >= formerNamesFromMs }
+
+    /// Has volumes and rows compared. Any thread.
+    func compare() { upkeep.submit { [weak stock] in stock?.compare() } }
+
+    /// Bytes from the first of these blobs that has them intact. Blocks on the disk.
+    func read(_ names: [BlobHash], _ range: Range<UInt64>) -> [UInt8]? {
+        for name in names {
+            let wasSound = blobs.contains(name)
+            do {
+                return try blobs.bytes(name, range)
+            } catch .missing, .range {
+                continue
+            } catch {
+                if wasSound { distrust(name, after: error) }
+            }
+        }
+        return nil
+    }
+
+    /// Has a blob replaced that could not be read.
+    func distrust(_ name: BlobHash, after error: BlobError) {
+        note(error, in: "reading a file")
+        if error.diskError?.isWaitedOut == true { return }
+        // Alone, the next try is the only hope after an error of the disk.
+        if !peers.isEmpty { blobs.distrust(name) }
+        compare()
+    }
 
     /// False when the frame is lost for certain.
     @discardableResult

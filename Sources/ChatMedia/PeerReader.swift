@@ -4,12 +4,13 @@ import Platform
 import Replication
 import ShardStore
 
-/// Reads pieces of files from other nodes, trying one after the other.
+/// Reads pieces of files from other nodes, trying one after the other. A piece that no node has
+/// intact is put together page by page, also from this node's own damaged copy.
 // Confined to the media lane.
 final class PeerReader: @unchecked Sendable {
     enum Outcome {
         case piece([UInt8], from: NodeNumber)
-        /// Every other node said that it can't read it.
+        /// Every node said that it can't read it.
         case absent
         /// A node that may have it did not answer.
         case unreachable
@@ -50,14 +51,32 @@ final class PeerReader: @unchecked Sendable {
         let first = first ?? favourite
         let nodes = site.peers.filter { $0 == first } + site.peers.filter { $0 != first }
         let names = [record.name] + (site.asksForFormerNames ? record.formerNames : [])
-        begin(Read(names: names, range: range, nodes: nodes[...], done: done))
+        let read = Read(names: names, range: range, nodes: nodes[...]) { [self] found in
+            if case .piece = found { return done(found) }
+            gather(names, range, from: [site.cluster.node] + nodes, after: [], done: done)
+        }
+        begin(read)
+    }
+
+    private func gather(
+        _ names: [BlobHash], _ range: Range<UInt64>, from nodes: [NodeNumber], after got: [UInt8],
+        done: @escaping (Outcome) -> Void
+    ) {
+        let pageEnd = (range.lowerBound / BlobStore.pageBytes + 1) * BlobStore.pageBytes
+        let page = range.lowerBound..<min(pageEnd, range.upperBound)
+        let read = Read(names: names, range: page, nodes: nodes[...]) { [self] found in
+            guard case .piece(let bytes, let node) = found else { return done(found) }
+            if page == range { return done(.piece(got + bytes, from: node)) }
+            gather(names, pageEnd..<range.upperBound, from: nodes, after: got + bytes, done: done)
+        }
+        begin(read)
     }
 
     func take(_ bytes: [UInt8]?, number: UInt64, from node: NodeNumber) {
         guard var read = reads[number], read.nodes.first == node else { return }
         reads[number] = nil
         if let bytes, bytes.count == read.range.count {
-            favourite = node
+            if node != site.cluster.node { favourite = node }
             return read.done(.piece(bytes, from: node))
         }
         read.nodes.removeFirst()
@@ -67,8 +86,14 @@ final class PeerReader: @unchecked Sendable {
     private func begin(_ read: Read) {
         guard !read.nodes.isEmpty else { return read.done(read.isAbsent ? .absent : .unreachable) }
         nextNumber &+= 1
-        reads[nextNumber] = read
-        watch(nextNumber, waitedMs: 0, askAtMs: 0)
+        let (number, own, names, range) = (nextNumber, site.cluster.node, read.names, read.range)
+        reads[number] = read
+        guard read.nodes.first == own else { return watch(number, waitedMs: 0, askAtMs: 0) }
+        let isQueued = site.readers.run { [self] in
+            let bytes = site.read(names, range)
+            site.lane.submit { [self] in take(bytes, number: number, from: own) }
+        }
+        if !isQueued { take(nil, number: number, from: own) }
     }
 
     private func watch(_ number: UInt64, waitedMs: Milliseconds, askAtMs: Milliseconds) {

@@ -108,7 +108,7 @@ final class Stocktaking: @unchecked Sendable {
             }
         }
         released = []
-        age(unknown)
+        if site.options.isReclaiming { age(unknown) }
         site.lane.submit { [self, missing] in
             for file in missing { copier?.want(file.blob, size: file.size) }
             site.upkeep.submit { [self] in site.report.withLock { $0.isCompared = !isDue } }

@@ -12,17 +12,12 @@ final class Verifier: @unchecked Sendable {
     private static let fileBytesMin: UInt64 = 16 << 10
 
     private let site: MediaSite
-    /// Called when a blob has turned out to be corrupt.
-    private let foundCorruption: @Sendable () -> Void
     private var pace = Pace(bytesPerSecond: 1)
     /// What is left to read, and how much of the first is read. Nil while none runs.
     private var left: ArraySlice<BlobHash>?
     private var offset: UInt64 = 0
 
-    init(_ site: MediaSite, foundCorruption: @escaping @Sendable () -> Void) {
-        self.site = site
-        self.foundCorruption = foundCorruption
-    }
+    init(_ site: MediaSite) { self.site = site }
 
     /// The first round comes after a day, so that a node that restarts every week has some.
     func schedule(bytesPerSecond: UInt64, after wait: Duration = .seconds(86_400)) {
@@ -73,11 +68,8 @@ final class Verifier: @unchecked Sendable {
         } catch .missing {
             return true
         } catch {
-            site.note(error, in: "verifying files")
-            if error.diskError?.isWaitedOut == true { return true }
-            if !site.peers.isEmpty { site.blobs.distrust(hash) }
-            foundCorruption()
-            return false
+            site.distrust(hash, after: error)
+            return error.diskError?.isWaitedOut == true
         }
     }
 }

@@ -129,10 +129,10 @@ package final class ChatNode: NodePort {
             if !wasStopping { hooks.failed(failure) }
         }
         touches = SearchTouches(shards: shards.all.count)
+        let opening = NodeOpening(
+            directory: directory, configuration: configuration, seams: seams, shards: shards,
+            hooks: hooks, fail: fail)
         do {
-            let opening = NodeOpening(
-                directory: directory, configuration: configuration, seams: seams, shards: shards,
-                hooks: hooks, fail: fail)
             (store, blobs, formation) = try opening.open()
             disk = try opening.watch(store, blobs, searchFigures)
             indexer = opening.indexer(store, touches, searchFigures, disk)
@@ -171,13 +171,9 @@ package final class ChatNode: NodePort {
         searchers = FairLanes(
             name: "search-read", count: configuration.readLanes, limit: SearchLimits.searchesMax,
             isSerial: configuration.limits.isRateLimited, scheduler: seams.scheduler)
-        media = MediaKeeper(
-            store: store, blobs: blobs, shards: shards, options: configuration.media,
-            clock: seams.clock, scheduler: seams.scheduler, random: seams.random,
-            hooks: .init(
-                hasRoom: disk.hasRoom,
-                propose: { [machine] in machine.node?.propose($0, answer: $1) },
-                notice: hooks.incident, failed: { fail(.blobs($0)) }))
+        media = opening.keeper(store, blobs, disk) { [machine] command, answer in
+            machine.node?.propose(command, answer: answer)
+        }
         resumables = ResumableUploads(blobs, quota: quotas.media)
         facts = NodeFacts(
             id: UserID(bytes: directory.superblock.node)?.description ?? "",
@@ -266,6 +262,9 @@ package final class ChatNode: NodePort {
         repeatedly(every: .seconds(5)) { [weak self] in self?.followClock() }
         repeatedly(every: .seconds(5)) { [weak self] in self?.markBlobs() }
         repeatedly(every: .seconds(10)) { [weak self] in self?.tidyUploads() }
+        repeatedly(every: .milliseconds(2 * configuration.media.purgeMs)) { [resumables, blobs] in
+            resumables.forgetCancelled(in: blobs)
+        }
         lookAfterDisk()
         for shard in shards.all where shard != ShardMap.meta { lookAfterAccounts(of: shard) }
         if !cluster.isAlone {

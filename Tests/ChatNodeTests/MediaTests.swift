@@ -1,5 +1,6 @@
 import BlobStore
 import ChatEngine
+import ChatMedia
 import ChatModel
 import Secrets
 import Session
@@ -39,6 +40,20 @@ import Testing
         world.files.setContents(path, bytes)
         #expect(world.boot())
         #expect(world.files.contents(path) == bytes, "the start cuts nothing off")
+        world.stop()
+    }
+
+    @Test("After a repair of the tables no file is deleted", arguments: [true, false])
+    func repaired(isMarked: Bool) throws {
+        let world = try SimulatedNode.started(seed: 74) {
+            ($0.media.unsentMs, $0.media.graceMs, $0.media.reclaimPauseMs) = (1_000, 2_000, 1_000)
+        }
+        _ = try world.upload([7], type: "text/plain", by: try #require(world.register("ann")))
+        world.stop()
+        if isMarked { world.files.setContents("/magpie/blobs/" + BlobStore.keepMark, []) }
+        #expect(world.boot())
+        world.pass(.seconds(30))
+        #expect(world.node?.blobs.count == (isMarked ? 1 : 0))
         world.stop()
     }
 

@@ -1,13 +1,15 @@
 """Files in a cluster: every node has them, mends them, and gives their space back."""
 
 import os
+import shutil
+import subprocess
 import time
 from collections.abc import Callable
 
 from conftest import StartNodes
 from nodes import Node, Nodes
 from rooms import Member
-from servers import wait_until
+from servers import BINARIES, wait_until
 
 MB = 1 << 20
 KIND = "application/octet-stream"
@@ -68,22 +70,20 @@ def test_a_wiped_node_serves_at_once_and_is_filled(start_nodes: StartNodes) -> N
     assert [load(ada, third, room, seq) for seq in seqs] == files
 
 
-def test_an_upload_needs_two_nodes_and_outlives_its_own(start_nodes: StartNodes) -> None:
-    """With one node away it is taken; with two it is refused at once."""
-    first, second, third = start_nodes().all
+def test_an_upload_outlives_the_node_that_took_it(start_nodes: StartNodes) -> None:
+    """Though the third node was away, and the first is killed right after its answer."""
+    first, _, third = start_nodes().all
     ada = Member(first.site)
     room, content = ada.group(), os.urandom(3 * MB)
     third.kill()
     seq = post(ada, room, content)
     first.kill()
-    refused = second.site.call("POST", "/v1/media", b"alone", token=ada.token)
-    assert refused.status in (503, 504), refused
     third.restart()
     assert load(ada, third, room, seq) == content
 
 
 def test_damage_is_mended(start_nodes: StartNodes) -> None:
-    """By a reader who meets it, and by `magpie admin media verify`; a loss is named."""
+    """By a reader who meets it, by `magpie admin media verify`, and from a backup."""
     nodes = start_nodes()
     first, second, _ = nodes.all
     ada = Member(first.site)
@@ -103,15 +103,25 @@ def test_damage_is_mended(start_nodes: StartNodes) -> None:
 
     # No copy is whole, but every page is somewhere.
     for node in nodes.all:
-        spoil(node, (node.number - 1) * MB + 1_000)
+        spoil(node, node.number * 70_000)
     verified = second.admin("media", "verify")
     assert verified.returncode == 0, verified
     assert verified.stdout.count("1 damaged; all mended") == 3, verified
     assert [load(ada, node, room, seq) for node in nodes.all] == [content] * 3
 
+    backup = first.data.with_name("backup")
+    wait_until(lambda: len(first.volumes()) == 1, "the damaged volume is gone")
+    shutil.copytree(first.data / "blobs", backup)
     for node in nodes.all:
-        spoil(node, 1_000)
-    assert ada.call("GET", ada.link(room, seq)).status == 500
+        spoil(node, 3 * MB - 1_000)
+    end = {"Range": "bytes=-10"}
+    assert ada.call("GET", ada.link(room, seq), headers=end).status == 500
+
+    first.kill()
+    restore = [BINARIES / "magpie-dump", "blob", "restore", first.data, "--from", backup]
+    subprocess.run(list(map(str, restore)), check=True)
+    first.restart()
+    assert [load(ada, node, room, seq) for node in nodes.all] == [content] * 3
 
 
 def test_one_full_disk_stops_neither_files_nor_chat(start_nodes: StartNodes) -> None:

@@ -95,7 +95,11 @@ def test_it_outlives_a_broken_line_and_a_crash_and_expires(start_nodes: StartNod
     with send_part(ada, "PATCH", path, fields, content[: MB + 12_345]):
         wait_until(lambda: offset_of(ada, path) == MB, "the first piece is durable")
     wait_until(lambda: offset_of(ada, path) == MB + 12_345, "the rest is kept")
+    cancelled = begin(ada, 1_000)
+    assert patch(ada, cancelled, 0, b"on second thoughts").status == 204
+    assert ada.status("DELETE", cancelled) == 204
     node.restart()
+    assert ada.status("HEAD", cancelled) == 404
     offset = offset_of(ada, path)
     assert offset == MB + 12_345
     assert patch(ada, path, offset, content[offset:]).headers["Upload-Offset"] == str(4 * MB)

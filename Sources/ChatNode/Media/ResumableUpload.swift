@@ -109,8 +109,14 @@ final class ResumableUpload: @unchecked Sendable {
     }
 
     private func drop(_ node: ChatNode) {
+        if isDropped { return }
         isDropped = true
         node.blobs.remove(BlobName.part(blob, 0).hash)
+        // A start finds removed parts again until they are compacted. Empty terms then say that
+        // the upload is over. Of a finished one the rows say so.
+        if finished == nil, (try? store([], as: BlobName.part(blob, 0).hash, node)) != nil {
+            node.resumables.noteCancelled(blob)
+        }
         for offset in bounds.dropLast() { node.blobs.remove(part(at: offset)) }
         node.resumables.remove(blob)
         reservation.release()

@@ -14,6 +14,8 @@ final class ResumableUploads: Sendable {
     private struct State {
         var uploads: [BlobID: ResumableUpload] = [:]
         var counts: [UserID: Int] = [:]
+        /// Uploads whose terms are empty: since the last round, and since the one before.
+        var cancelled: (new: [BlobID], old: [BlobID]) = ([], [])
     }
 
     private let state = Mutex(State())
@@ -23,6 +25,10 @@ final class ResumableUploads: Sendable {
         let parts = blobs.hashes { if case .part? = BlobName($0) { true } else { false } }
         var rest = parts[...]
         while let first = rest.popFirst() {
+            if case .part(let blob, 0)? = BlobName(first), blobs.size(first) == 0 {
+                noteCancelled(blob)
+                continue
+            }
             guard case .part(let blob, 0)? = BlobName(first),
                 let terms = try? UploadTerms.decode(blobs.bytes(first))
             else {
@@ -70,6 +76,18 @@ final class ResumableUploads: Sendable {
             let left = state.counts[user, default: 1] - 1
             state.counts[user] = left == 0 ? nil : left
         }
+    }
+
+    func noteCancelled(_ blob: BlobID) { state.withLock { $0.cancelled.new.append(blob) } }
+
+    /// Removes the empty terms that were there at the last call. Between two calls, every volume
+    /// with garbage must have been compacted.
+    func forgetCancelled(in blobs: BlobStore) {
+        let old = state.withLock { state in
+            defer { state.cancelled = ([], state.cancelled.new) }
+            return state.cancelled.old
+        }
+        for blob in old { blobs.remove(BlobName.part(blob, 0).hash) }
     }
 
     private static func insert(_ upload: ResumableUpload, _ state: inout State) {

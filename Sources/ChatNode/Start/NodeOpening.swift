@@ -1,6 +1,7 @@
 import BlobStore
 import Bytes
 import ChatEngine
+import ChatMedia
 import ChatModel
 import ChatSearch
 import LSMTree
@@ -122,6 +123,25 @@ struct NodeOpening {
             directory: directory.searchPath, clock: seams.clock, scheduler: seams.scheduler,
             tailEventsMax: configuration.searchTailEventsMax, touches: touches, figures: figures,
             hasRoom: { disk.room == .ample }, notice: hooks.incident)
+    }
+
+    /// What looks after the files of a store that is open.
+    func keeper(
+        _ store: ShardStore, _ blobs: BlobStore, _ disk: DiskWatch,
+        propose: @escaping @Sendable (Command, @escaping Answer<CommandResult>) -> Void
+    ) -> MediaKeeper {
+        var options = configuration.media
+        let keepMark = directory.blobPath + "/" + BlobStore.keepMark
+        if (try? seams.fileSystem.exists(keepMark)) != false {
+            options.isReclaiming = false
+            hooks.incident("the space of erased files does not come back while \(keepMark) exists")
+        }
+        return MediaKeeper(
+            store: store, blobs: blobs, shards: shards, options: options, clock: seams.clock,
+            scheduler: seams.scheduler, random: seams.random,
+            hooks: .init(
+                hasRoom: disk.hasRoom, propose: propose, notice: hooks.incident,
+                failed: { [fail] in fail(.blobs($0)) }))
     }
 
     private var hasPeers: Bool { configuration.cluster.map { $0.nodes.count > 1 } ?? false }

@@ -59,7 +59,7 @@ extension Admin {
             }
 
             private static func show(progress work: [UInt64]) {
-                guard work.contains(where: { $0 > 0 }) else { return }
+                guard work[0] + work[1] > 0 else { return }
                 let line = "\(megabytes(work[0])) left to read, \(megabytes(work[1])) to mend\n"
                 FileHandle.standardError.write(Data(line.utf8))
             }
@@ -75,6 +75,7 @@ struct MediaStock: Decodable {
     let missingFiles: Count
     let missingBytes: Count
     let lostFiles: Count
+    let copiedBytes: Count
     let garbageBytes: Count
     let verifications: Count
     let unverifiedBytes: Count
@@ -119,9 +120,9 @@ private struct Stocks: ShownAnswer {
         }
     }
 
-    /// Bytes to read and bytes to fetch, on all nodes together.
+    /// Bytes to read, bytes to fetch and bytes fetched, on all nodes together.
     var work: [UInt64] {
-        [\MediaStock.unverifiedBytes, \.missingBytes].map { count in
+        [\MediaStock.unverifiedBytes, \.missingBytes, \.copiedBytes].map { count in
             nodes.reduce(0) { $0 + ($1.media?[keyPath: count].value ?? 0) }
         }
     }

@@ -153,6 +153,23 @@ import Testing
         #expect(stored(blob, on: 2) == nil)
     }
 
+    @Test("A file whose end no node has is not copied up to there again and again")
+    func lost() throws {
+        world.pass(seconds: 60)
+        let blob = try upload(SimulatedRandom(seed: 1).bytes(70_000))
+        world.pass(seconds: 2)
+        for node in world.numbers {
+            let path = try #require(world.disk(node).paths.first { $0.hasSuffix(".volume") })
+            world.disk(node).flipBit(path, offset: 69_000, bit: 0)
+        }
+        world.node(1)?.media.verifyEverywhere()
+        #expect(world.run { world.node(1)?.media.report.lostFiles == 1 })
+        let copied = world.node(1)?.media.report.copiedBytes
+        world.pass(seconds: 60)
+        #expect(world.node(1)?.media.report.copiedBytes == copied)
+        #expect(world.incidents.value.count { $0.hasPrefix("no node can read file \(blob)") } == 3)
+    }
+
     @Test("An upload that no other node can take is refused, and leaves nothing")
     func nobodyTakesIt() throws {
         for node in [2, 3] as [NodeNumber] {
