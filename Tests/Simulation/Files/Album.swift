@@ -88,7 +88,7 @@ final class Album: @unchecked Sendable {
 
     /// Holds a send up between its look-up and its leader. Chance alone hardly ever hits that gap.
     func ambush(_ cid: ClientMessageID) {
-        if world.options.faults.contains(.clog) { ambushes.append(cid.bytes) }
+        if world.options.faults.contains(.clog) { ambushes = ambushes.suffix(1) + [cid.bytes] }
     }
 
     /// A node forwards commands. True when they are to be held up.

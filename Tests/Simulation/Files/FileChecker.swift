@@ -29,6 +29,9 @@ final class FileChecker: @unchecked Sendable {
     private var contents: [BlobID: Content] = [:]
     /// Acknowledged files, in that order.
     private var blobs: [BlobID] = []
+    /// Contents of which a failed upload may have left bytes without a record. Those stay for a
+    /// day.
+    private var strays: Set<UInt64> = []
     private var backups: [UInt16: Backup] = [:]
 
     init(world: SimulatedWorld) { self.world = world }
@@ -42,6 +45,8 @@ final class FileChecker: @unchecked Sendable {
         let rest = (0..<world.draw(6_000)).map { _ in UInt8(truncatingIfNeeded: generator.next()) }
         return Content(number: number, bytes: Array(PlatterLedger.mark(number).utf8) + rest)
     }
+
+    func failed(_ content: Content) { strays.insert(content.number) }
 
     /// The file stands on a majority of platters.
     func acknowledged(_ blob: BlobID, _ content: Content) {
@@ -140,7 +145,7 @@ final class FileChecker: @unchecked Sendable {
 
     /// What is not as it must be in the end, or nil. `shown` is what messages show.
     func problem(shown: Set<BlobID>) -> Violation? {
-        let needed = Set(shown.compactMap { contents[$0]?.number })
+        let needed = Set(shown.compactMap { contents[$0]?.number }).union(strays)
         for member in world.members {
             guard let node = member.node else { continue }
             let volumes = member.disk.paths.filter { $0.contains("/blobs/") }

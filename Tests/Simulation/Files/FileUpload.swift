@@ -58,7 +58,11 @@ final class FileUpload: @unchecked Sendable {
                 }
             }
         } done: { [self] outcome in
-            if let view = outcome.value { acknowledged(view.blob) }
+            if let view = outcome.value {
+                acknowledged(view.blob)
+            } else {
+                world.files.failed(content)
+            }
             done(blob != nil)
         }
     }
