@@ -41,11 +41,11 @@ let yams = Target.Dependency.product(name: "Yams", package: "Yams")
 
 func library(
     _ name: String, _ dependencies: [Target.Dependency] = [], path: String? = nil,
-    exclude: [String] = [], resources: [Resource] = []
+    exclude: [String] = [], plugins: [Target.PluginUsage] = []
 ) -> Target {
     .target(
         name: name, dependencies: dependencies, path: path, exclude: exclude,
-        resources: resources, swiftSettings: settings)
+        swiftSettings: settings, plugins: plugins)
 }
 
 func tool(_ name: String, _ dependencies: [Target.Dependency], path: String) -> Target {
@@ -60,20 +60,6 @@ func tests(
         name: "\(name)Tests", dependencies: [.byName(name: name)] + dependencies,
         resources: copies.map { .copy($0) }, swiftSettings: settings)
 }
-
-/// The web client's files, built into the program.
-let webClient = [
-    "app.js", "icon.svg", "index.html", "style.css", "chat/begin.js", "chat/composer.js",
-    "chat/details.js", "chat/group.js", "chat/list.js", "chat/message.js", "chat/mine.js",
-    "chat/pane.js", "chat/search.js", "chat/summary.js", "data/api.js", "data/conversation.js",
-    "data/draft.js", "data/look.js", "data/relations.js", "data/session.js", "data/socket.js",
-    "data/store.js",
-    "parts/controls.js", "parts/dialog.js", "parts/dom.js", "parts/listing.js", "parts/menu.js",
-    "parts/pages.js", "parts/times.js", "people/finder.js", "people/friends.js", "people/groups.js",
-    "people/invitations.js", "people/invited.js", "people/person.js", "people/provider.js",
-    "people/settings.js", "people/welcome.js", "server/accounts.js", "server/reports.js",
-    "server/server.js",
-]
 
 /// Engines to compare with, linked into the benchmarks only where their headers are installed.
 let peers = [("CRocksDB", "/usr/include/rocksdb/c.h"), ("CLevelDB", "/usr/include/leveldb/c.h")]
@@ -199,7 +185,8 @@ let package = Package(
                 "PeerLink", "ACME", "Outbound", "CZlib", asyncHTTPClient, configuration, yams,
                 logging, lifecycle, nioCore, nioHTTP1, nioPosix, nioSSL, signals,
             ],
-            resources: webClient.map { .embedInCode("Web/" + $0) }),
+            exclude: ["Web"], plugins: ["EmbedWebClient"]),
+        .plugin(name: "EmbedWebClient", capability: .buildTool(), path: "Tools/EmbedWebClient"),
         // Rank 7
         tool(
             "magpie", ["Bytes", "MagpieServer", argumentParser, asyncHTTPClient, logging],
