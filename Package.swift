@@ -132,6 +132,12 @@ let package = Package(
             ["Bytes", "Platform", "ChatModel", "RecordLog", "RaftCore", "Replication", "LSMTree"]),
         library("ChatEngine", ["Bytes", "ChatModel", "Secrets", "LSMTree"]),
         library("Session", ["Bytes", "ChatModel", "FanOut"]),
+        library(
+            "WebPush",
+            [
+                "Bytes", "Platform", "ChatModel", "Secrets", "Outbound", "WireProtocol", nioCore,
+                nioHTTP1, nioPosix, nioSSL, logging,
+            ]),
         // Rank 4
         library(
             "ChatSearch",
@@ -181,7 +187,7 @@ let package = Package(
             [
                 "Bytes", "Platform", "ChatModel", "RecordLog", "LSMTree", "Replication",
                 "ShardStore", "ChatSearch", "ChatMedia", "ChatNode", "Session", "Secrets",
-                "Gateway",
+                "Gateway", "WebPush",
                 "PeerLink", "ACME", "Outbound", "CZlib", asyncHTTPClient, configuration, yams,
                 logging, lifecycle, nioCore, nioHTTP1, nioPosix, nioSSL, signals,
             ],

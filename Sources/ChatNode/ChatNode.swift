@@ -72,6 +72,7 @@ package final class ChatNode: NodePort {
     let fail: @Sendable (NodeFailure) -> Void
     let hooks: Hooks
     private let feeds = Mutex<FeedWorker?>(nil)
+    let pushing = Mutex<PushWorker?>(nil)
 
     /// The node's lanes beside those of the store and its pools.
     struct NodeLanes: Sendable {
@@ -220,7 +221,10 @@ package final class ChatNode: NodePort {
     private func events(_ worker: FeedWorker) -> ShardStore.Events {
         var events = ShardStore.Events()
         events.notice = hooks.incident
-        events.led = { _, isLed in if isLed { worker.noteLeadership() } }
+        events.led = { [weak self] _, isLed in
+            if isLed { worker.noteLeadership() }
+            self?.pushWorker?.wake()
+        }
         events.frame = { [weak self] in self?.take($1, from: $0) }
         events.map = { [weak self] in self?.take($0) }
         events.left = { [weak self] in self?.finishLeaving($0) }
@@ -359,6 +363,7 @@ package final class ChatNode: NodePort {
         lanes.timer.stop()
         lanes.disk.stop()
         feeds.withLock { $0 }?.stop()
+        pushing.withLock { $0.take() }?.stop()
         hashers.stop()
         readers.stop()
         searchers.stop()

@@ -18,6 +18,8 @@ package struct NodeConfiguration: Sendable {
     package var volumes = BlobStoreOptions()
     /// Public URL, or nil to follow the request's Host.
     package var publicURL: String?
+    /// Whether it follows the log for Web Push; see ``ChatNode/startPushing(through:)``.
+    package var isPushing = false
     /// Bytes for memtables and caches together.
     package var memoryBudget = 512 << 20
     /// Bytes of disk that it may take; nil: as many as the volume has.

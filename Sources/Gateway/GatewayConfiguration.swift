@@ -18,6 +18,8 @@ package struct GatewayConfiguration: Sendable {
     package var staticFiles: [String: StaticFile] = [:]
     /// The organisation's sign-in, if it has one; asked only once the node is open.
     package var provider: @Sendable () -> (any SignInProvider)? = { nil }
+    /// Web Push, unless it is off; asked only once the node is open.
+    package var push: @Sendable () -> (any PushPort)? = { nil }
 
     /// By how many times the limits of one network are higher than usual; nil: it has none.
     package var rateFactor: Int? = 1

@@ -51,8 +51,9 @@ package struct MagpieServer: Sendable {
             logger: logger, onFailure: onFailure)
         let certificate = try TLSCertificates(configuration, opener.seams, logger)
         let provider = try ProviderService(configuration, opener.seams, group, logger)
+        let push = try PushWiring(configuration)
         let gateway = Gateway(
-            gatewayConfiguration(opener, certificate, provider), group: group, logger: logger,
+            gatewayConfiguration(opener, certificate, provider, push), group: group, logger: logger,
             opening: { opener.progress })
         let announcement = Announcement { url in
             manager.ready("serves \(url)")
@@ -78,6 +79,7 @@ package struct MagpieServer: Sendable {
                 outsideURL: configuration.outsideURL, providerWarning: { provider.trouble.warning })
             host.keepOperatorToken(in: configuration.data, logger)
             let checking = provider.start(for: node)
+            push.start(for: node, clock: opener.seams.clock, logger: logger)
             gateway.open(node, host)
             announcement.isOpen()
             let keeping = Task { await certificate?.keep(for: node, on: group) }
@@ -127,7 +129,8 @@ package struct MagpieServer: Sendable {
     private static var eventLoops: Int { max(1, System.coreCount / 2) }
 
     private func gatewayConfiguration(
-        _ opener: NodeOpener, _ certificate: TLSCertificates?, _ provider: ProviderService
+        _ opener: NodeOpener, _ certificate: TLSCertificates?, _ provider: ProviderService,
+        _ push: PushWiring
     ) -> GatewayConfiguration {
         var gateway = GatewayConfiguration(
             host: ListenAddress.here(configuration.host), port: configuration.port)
@@ -142,6 +145,7 @@ package struct MagpieServer: Sendable {
         gateway.waitingBytesMax = (configuration.memoryMegabytes << 20) / 4
         gateway.staticFiles = WebClient.files
         gateway.provider = { provider.flow }
+        gateway.push = { push.port }
         return gateway
     }
 

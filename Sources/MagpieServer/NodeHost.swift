@@ -216,6 +216,7 @@ final class NodeHost: GatewayHost {
         lines.text += StorageStatus.metrics(report)
         lines.text += SearchStatus.metrics(node.searchReport())
         lines.text += MediaStatus.metrics(node.media.report)
+        lines.text += PushStatus.metrics(node.pushReport)
         let figures = gateway.figures
         lines.count("frames_received_total", "WebSocket frames in.", figures.framesReceived)
         lines.count("frames_refused_total", "Those refused by a limit.", figures.framesRefused)

@@ -32,6 +32,8 @@ package struct ServerConfiguration: Sendable, Equatable {
     package var presenceSeconds: Int
     /// Sign-in by OpenID Connect.
     var provider: ProviderSettings
+    /// Web Push.
+    var push: PushSettings
     /// The certificate for clients with its chain, a PEM file; nil: they speak plain HTTP, or the
     /// server gets certificates for `domains`.
     package var tlsCertificate: String?
@@ -79,6 +81,7 @@ package struct ServerConfiguration: Sendable, Equatable {
     var node: NodeConfiguration {
         var node = NodeConfiguration(directory: data)
         node.publicURL = publicURL
+        node.isPushing = push.isOn
         node.memoryBudget = memoryMegabytes << 20
         node.diskBudget = diskBudgetMegabytes.map { UInt64($0) << 20 }
         node.scrubBytesPerSecond = scrubMegabytes << 20
@@ -111,6 +114,7 @@ extension ServerConfiguration {
         deviceDays = try values.requiredInt(forKey: "deviceDays")
         presenceSeconds = try values.requiredInt(forKey: "presenceTtl")
         provider = try ProviderSettings(values)
+        push = try PushSettings(values)
         tlsCertificate = values.string(forKey: "tlsCertificate")
         tlsKey = values.string(forKey: "tlsKey")
         domains = try values.requiredStringArray(forKey: "domains")

@@ -28,6 +28,10 @@ struct ServerOptions: ParsableArguments {
     @Option("oidcRequire") var oidcRequire: [String]
     @Option("oidcAuthority") var oidcAuthority: String?
     @Option("oidcCheckSeconds") var oidcCheckSeconds: String?
+    @Option("push") var push: String?
+    @Option("pushContact") var pushContact: String?
+    @Option("pushHosts") var pushHosts: [String]
+    @Option("pushAuthority") var pushAuthority: String?
     @Option("tlsCertificate") var tlsCertificate: String?
     @Option("tlsKey") var tlsKey: String?
     @Option("domains") var domains: [String]

@@ -40,6 +40,9 @@ enum House {
         "Session": room(3, ["ChatModel", "FanOut"]),
         "ShardStore": room(
             3, ["Platform", "RaftCore", "ChatModel", "RecordLog", "LSMTree", "Replication"]),
+        "WebPush": room(
+            3, ["Platform", "ChatModel", "Outbound", "Secrets", "WireProtocol"],
+            ["Glibc", "Logging", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL"]),
         "ACME": room(
             4, ["Platform", "Secrets", "Outbound"],
             ["AsyncHTTPClient", "Foundation", "Logging", "NIOCore", "NIOHTTP1"]),
@@ -79,6 +82,7 @@ enum House {
             [
                 "Platform", "ChatModel", "RecordLog", "Secrets", "LSMTree", "Session", "ShardStore",
                 "Outbound", "ACME", "ChatSearch", "ChatMedia", "Gateway", "PeerLink", "ChatNode",
+                "WebPush",
             ],
             [
                 "AsyncHTTPClient", "CZlib", "Configuration", "Foundation", "Logging", "NIOCore",

@@ -41,7 +41,9 @@ extension Applier {
         }
         if existing == nil, others.count >= Self.devicesMax {
             others.sort { ($0.row.lastUsedMs, $0.id) < ($1.row.lastUsedMs, $1.id) }
-            for (id, _) in others.prefix(others.count - Self.devicesMax + 1) { revoke(user, id) }
+            for (id, _) in others.prefix(others.count - Self.devicesMax + 1) {
+                try revoke(user, id)
+            }
         }
         var row = existing ?? DeviceRow(createdAtMs: stampMs, name: name)
         row.name = name
@@ -67,12 +69,13 @@ extension Applier {
         guard try rows.get(.accounts, KeySchema.device(user, device)) != nil else {
             throw ServiceError(.notFound, "no such device")
         }
-        revoke(user, device)
+        try revoke(user, device)
         return .done
     }
 
-    mutating func revoke(_ user: UserID, _ device: DeviceID) {
+    mutating func revoke(_ user: UserID, _ device: DeviceID) throws {
         rows.delete(.accounts, KeySchema.device(user, device))
+        try setSubscription(user, device, nil)
         events.append(.deviceRevoked(user: user, device: device))
     }
 

@@ -76,6 +76,7 @@ struct Applier {
         case .setMap(let map): try setMap(map)
         case .setKey(let key): try setKey(key)
         case .people(let command): try perform(command)
+        case .push(let command): try perform(command)
         }
     }
 

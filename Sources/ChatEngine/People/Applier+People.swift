@@ -99,7 +99,7 @@ extension Applier {
     }
 
     private mutating func signOut(_ user: UserID, keeping kept: DeviceID? = nil) throws {
-        for (device, _) in try rows.devices(user) where device != kept { revoke(user, device) }
+        for (device, _) in try rows.devices(user) where device != kept { try revoke(user, device) }
         try setGrant(user, nil)
     }
 

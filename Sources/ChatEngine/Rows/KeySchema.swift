@@ -52,7 +52,7 @@ package enum KeySchema {
         ],
         .accounts: [
             0: ("profile", []), 1: ("credential", []), 2: ("device", [.id("device")]),
-            3: ("account", []), 4: ("grant", []),
+            3: ("account", []), 4: ("grant", []), 5: ("push subscriptions", []),
         ],
         .feeds: [
             0: ("feed head", []),
@@ -164,6 +164,7 @@ package enum KeySchema {
     static func devices(_ user: UserID) -> [UInt8] { key(user, 2) }
     static func account(_ user: UserID) -> [UInt8] { key(user, 3) }
     static func grant(_ user: UserID) -> [UInt8] { key(user, 4) }
+    static func subscriptions(_ user: UserID) -> [UInt8] { key(user, 5) }
 
     static func feedHead(_ user: UserID) -> [UInt8] { key(user, 0) }
     static func list(_ user: UserID) -> [UInt8] { key(user, 1) }

@@ -48,6 +48,9 @@ package struct Names: Sendable {
         SubjectID(hash: hash("subject", Array(text.utf8)))
     }
 
+    /// 32 bytes for another purpose that last as long as the identifiers.
+    package func secret(for purpose: String) -> [UInt8] { hash("secret", Array(purpose.utf8)) }
+
     private static func both(_ one: UserID, _ other: UserID) -> [UInt8] {
         one < other ? one.bytes + other.bytes : other.bytes + one.bytes
     }

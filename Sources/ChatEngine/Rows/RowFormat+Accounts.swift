@@ -108,4 +108,5 @@ extension ClusterMap: ModelRow {}
 extension Grant: ModelRow {}
 extension Invitation: ModelRow {}
 extension OwnSettings: ModelRow {}
+extension PushCursor: ModelRow {}
 extension Report: ModelRow {}

@@ -29,6 +29,8 @@ enum ShardTable: UInt8 {
     case guests = 21
     /// User → bytes of their blobs in this shard.
     case usage = 22
+    /// One row → ``PushCursor``.
+    case pushCursor = 23
 
     // Only in the meta shard:
 

@@ -49,6 +49,8 @@ package enum Command: Equatable, Sendable {
     case setKey(ClusterKey)
     /// Accounts, invitations, friends and blocks.
     case people(PeopleCommand)
+    /// Subscriptions to Web Push, and how far a shard's messages are pushed.
+    case push(PushCommand)
 
     /// Whether it goes to the meta shard, whatever its slot.
     package var isMeta: Bool {
@@ -75,6 +77,7 @@ package enum Command: Equatable, Sendable {
         case .retireBlob(let blob), .setFate(let blob, _): blob.slot
         case .held(_, let command): command.slot
         case .people(let command): command.slot
+        case .push(let command): command.slot
         // It goes to the meta shard, which owns no slots.
         case .setMap, .setKey: Slot(rawValue: 0)
         }

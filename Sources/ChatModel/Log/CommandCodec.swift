@@ -45,6 +45,7 @@ package enum CommandCodec {
             writer.write(raw: encode(command))
         case .setMap(let map): map.write(to: &writer)
         case .people(let command): command.write(to: &writer)
+        case .push(let command): command.write(to: &writer)
         case .setKey(let key): key.write(to: &writer)
         case .setLastSeen(let user, let atMs):
             writer.write(id: user)
@@ -100,6 +101,7 @@ package enum CommandCodec {
         case .people: 23
         case .setFate: 24
         case .held: 25
+        case .push: 26
         }
     }
 
@@ -178,6 +180,7 @@ package enum CommandCodec {
         case 25:
             guard !isHeld else { throw .invalid(offset: reader.offset - 2, what: "command kind") }
             return .held(untilMs: try reader.readVarint(), try read(&reader, isHeld: true))
+        case 26: return .push(try PushCommand(from: &reader))
         default: return try readInConversation(kind, &reader)
         }
     }

@@ -27,6 +27,8 @@ package enum Event: Sendable {
     case map(ClusterMap)
     /// The cluster signs with another key.
     case key(ClusterKey)
+    /// The shard's messages are pushed up to here.
+    case pushCursor(PushCursor)
 }
 
 /// That a user's feed reached a position, and by which conversation.

@@ -177,7 +177,10 @@ extension ChatNode {
     /// lane when it could not be proposed.
     func propose(_ command: Command, answer: @escaping Answer<CommandResult>) {
         let shard = command.isMeta ? ShardMap.meta : shards.shard(of: command.slot)
-        if case .people = command, cluster.level < .discreet { return refuse(answer, .olderNodes) }
+        switch command {
+        case .people, .push: if cluster.level < .discreet { return refuse(answer, .olderNodes) }
+        default: break
+        }
         if let refusal = refusalOfOutsider ?? storageRefusal(command) {
             return refuse(answer, refusal)
         }

@@ -70,13 +70,13 @@ extension Command {
     /// True when users add content by it.
     fileprivate var isAddition: Bool {
         switch self {
-        case .createAccount, .createGroup, .createDirect, .registerBlob: true
+        case .createAccount, .createGroup, .createDirect, .registerBlob, .push(.subscribe): true
         case .people(let command): command.isAddition
         case .message(_, _, _, let change): change.isAddition
         case .held(_, let command): command.isAddition
         case .openDevice, .useDevice, .revokeDevice, .updateProfile, .touchFeed, .setLastSeen,
             .retireBlob, .changeMembers, .setTitle, .setRule, .mark, .clearWork, .setMap,
-            .setKey, .setFate:
+            .setKey, .setFate, .push:
             false
         }
     }
@@ -85,7 +85,7 @@ extension Command {
     fileprivate var needsRoom: Bool {
         switch self {
         case .message(_, _, _, .erase), .retireBlob, .revokeDevice, .clearWork, .setMap, .setKey,
-            .setFate:
+            .setFate, .push(.unsubscribe):
             false
         case .people(let command): command.isAddition
         default: true

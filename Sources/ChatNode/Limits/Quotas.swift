@@ -10,6 +10,7 @@ struct Quotas: Sendable {
     /// How often a user is shown typing.
     let typing: RateLimiter<UserID>
     let reports: RateLimiter<UserID>
+    let testPushes: RateLimiter<UserID>
     let work: WorkShares
     let uploads: UploadSeats
     let media: MediaQuota
@@ -26,6 +27,9 @@ struct Quotas: Sendable {
         typing = limiter(limits.typingsPerWindow)
         reports = RateLimiter(
             burst: limits.reportsPerHour, windowMs: 3_600_000, keysMax: NodeLimits.senderBucketsMax)
+        testPushes = RateLimiter(
+            burst: PushLimits.testsPerMinute * limits.rateFactor, windowMs: 60_000,
+            keysMax: NodeLimits.senderBucketsMax)
         work = WorkShares(limits, clock: clock)
         uploads = UploadSeats(count: configuration.openFiles.uploads)
         media = MediaQuota(limit: configuration.media.userQuota)
@@ -38,6 +42,7 @@ struct Quotas: Sendable {
             ("messages", messages.refusals), ("typing", typing.refusals), ("work", work.refusals),
             ("uploads", uploads.refusals), ("accounts", signIns.accountRefusals),
             ("passwords", signIns.passwordRefusals), ("reports", reports.refusals),
+            ("test_pushes", testPushes.refusals),
         ]
     }
 }

@@ -102,6 +102,7 @@ extension ChatMachine {
         case .blob(let record, let isDeleted): node?.media.note(record, isDeleted: isDeleted)
         case .map(let map): node?.take(map)
         case .key(let key): node?.take(key)
+        case .pushCursor: break
         case .profile(let user): node?.tellProfile(of: user, hub.onlineUsers())
         case .hidden(let user):
             publish(PresenceView(user: user, state: .offline, lastSeenMs: nil))

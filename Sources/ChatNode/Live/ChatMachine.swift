@@ -35,6 +35,8 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
     private let leadership: Leadership
     private let tails: TailCache
     let touches: SearchTouches
+    /// Nil on a node that does not push.
+    let pushBacklog: PushBacklog?
     /// How long a sign of life counts.
     let leaseMs: Milliseconds
     let smallGroupMembers: Int
@@ -66,6 +68,9 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
         self.shards = shards
         self.tails = tails
         self.touches = touches
+        pushBacklog =
+            configuration.isPushing
+            ? PushBacklog(applied: shards.all.map { store.position(of: $0)?.index ?? 0 }) : nil
         leaseMs = limits.presenceMs
         smallGroupMembers = limits.smallGroupMembers
         nextLease = UInt64(store.cluster.node) << 48 + 1
@@ -105,6 +110,12 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
         if outcome.hasOtherTimes { touches.noteOtherTimes(entry.shard, upTo: entry.index) }
         entry.answer(outcome.results)
         publish(outcome.events)
+        let nowMs = clock.monotonicNanoseconds() / 1_000_000
+        if pushBacklog?.note(entry.shard, at: entry.index, outcome.events, nowMs: nowMs) == true,
+            leadership.leads(entry.shard)
+        {
+            node?.pushWorker?.wake()
+        }
     }
 
     func skip(_ shard: ShardID, _ index: LogIndex) { touches.note(shard, upTo: index, []) }
@@ -115,6 +126,7 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
         if shard == ShardMap.meta { node?.readMeta() }
         if let level = try? ChatQueries(tree.snapshot()).level(of: UInt16(shard)) { note(level) }
         touches.noteInstalled(shard, upTo: index)
+        pushBacklog?.noteInstalled(shard, upTo: index)
         node?.media.compare()
         // So did sign-outs and blocks.
         let online = hub.onlineUsers()

@@ -5,7 +5,7 @@ import Logging
 extension Setting {
     /// All settings, in the order in which people see them.
     package static let all: [Setting] = [
-        clients, provider, certificates, resources, files, logs, [cluster],
+        clients, provider, push, certificates, resources, files, logs, [cluster],
     ].flatMap(\.self)
 
     private static let clients = [
@@ -81,6 +81,23 @@ extension Setting {
             "oidcCheckSeconds", flag: "oidc-check-seconds", .number(1...1_800, of: "seconds"),
             \.provider.checkSeconds, default: 900,
             "Seconds between checks that an account is still open at the provider."),
+    ]
+
+    private static let push = [
+        Setting(
+            "push", flag: "push", .toggle, \.push.isOn, default: true,
+            "Notifications by Web Push, through the push services of people's browsers."),
+        Setting(
+            "pushContact", flag: "push-contact", .contact, \.push.contact,
+            sample: "mailto:admin@example.org",
+            "How push services reach the operator; without it, the public URL."),
+        Setting(
+            "pushHosts", flag: "push-host", .list(.host), \.push.hosts, default: [],
+            "Push services that may be in a private network, or speak plain HTTP."),
+        Setting(
+            "pushAuthority", flag: "push-authority", .path, \.push.authorityFile,
+            sample: "/etc/magpie/authority.pem",
+            "Whom else to trust for the HTTPS of push services, a PEM file."),
     ]
 
     private static let certificates = [

@@ -1,6 +1,7 @@
 import Foundation
 import Gateway
 import Secrets
+import WebPush
 import Yams
 
 extension SettingForm {
@@ -34,6 +35,13 @@ extension SettingForm {
             if AddressRange(text) != nil { return .text(text) }
         case .domain:
             return .text(try Self.domain(word))
+        case .host:
+            if HostAndPort(text) != nil { return .text(text) }
+        case .contact:
+            let isMail = text.wholeMatch(of: /mailto:[^\s@]+@[^\s@]+/) != nil
+            if isMail || text.hasPrefix("https://") && WebAddress(text) != nil {
+                return .text(text)
+            }
         case .choice(let words):
             if words.contains(word) { return .text(word) }
             throw SettingObjection(

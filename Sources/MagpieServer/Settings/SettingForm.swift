@@ -23,6 +23,10 @@ indirect enum SettingForm: Sendable {
     case range
     /// The name of a host.
     case domain
+    /// HOST or HOST:PORT.
+    case host
+    /// A `mailto:` or `https:` URL.
+    case contact
     case choice([String])
     case toggle
     case number(ClosedRange<Int>, of: String? = nil)
@@ -46,9 +50,10 @@ indirect enum SettingForm: Sendable {
         case .path: "path"
         case .address, .peer: "host:port"
         case .addressOrOff: "host:port|off"
-        case .url, .origin: "url"
+        case .url, .origin, .contact: "url"
         case .range: "cidr"
         case .domain: "name"
+        case .host: "host[:port]"
         case .choice(let words): words.joined(separator: "|")
         case .toggle: "on|off"
         case .number(_, let unit): unit ?? "number"
@@ -69,6 +74,8 @@ indirect enum SettingForm: Sendable {
         case .origin: "an origin, as https://chat.example.org"
         case .range: "an address or a range, as 10.0.0.0/8"
         case .domain: "a host name, as chat.example.org"
+        case .host: "HOST or HOST:PORT, as push.example.org:8080"
+        case .contact: "mailto:ADDRESS or an https URL, as mailto:admin@example.org"
         case .choice(let words): words.joined(separator: " or ")
         case .toggle: "true or false"
         case .number(let range, let unit):

@@ -113,6 +113,18 @@ package struct HTTPAnswerEncoder: Sendable {
         WireCodec.encode(writer.page(page), encoding)
     }
 
+    /// One entry.
+    package func entry(_ entry: Entry) -> [UInt8] {
+        WireCodec.encode(writer.entry(entry), encoding)
+    }
+
+    /// The VAPID key.
+    package func pushKey(_ publicKey: String) -> [UInt8] {
+        var wire = WirePushKey()
+        wire.publicKey = publicKey
+        return WireCodec.encode(wire, encoding)
+    }
+
     /// What a search found.
     package func results(_ view: SearchView) -> [UInt8] {
         WireCodec.encode(writer.results(view), encoding)

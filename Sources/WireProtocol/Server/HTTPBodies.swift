@@ -1,4 +1,5 @@
 package import ChatModel
+internal import FoundationEssentials
 
 /// Bodies of HTTP requests from bytes. Refusals name the field.
 package enum HTTPBodyDecoder {
@@ -76,6 +77,24 @@ package enum HTTPBodyDecoder {
             wire.whoMayWrite, wire.hasWhoMayWrite, "whoMayWrite", "who_may_write")
         request.adders = try circle(wire.whoMayAdd, wire.hasWhoMayAdd, "whoMayAdd", "who_may_add")
         return request
+    }
+
+    /// The body of `POST /v1/push-subscriptions`; its page may be empty.
+    package static func subscription(
+        _ bytes: [UInt8], _ encoding: WireEncoding
+    ) throws(ServiceError) -> PushSubscription {
+        let wire = try FieldReader.parse(WirePushSubscription.self, bytes, encoding, what: "body")
+        var subscription = PushSubscription(
+            endpoint: try FieldReader.text(
+                wire.endpoint, "endpoint", max: PushSubscription.endpointBytesMax),
+            publicKey: [UInt8](wire.keys.p256Dh), secret: [UInt8](wire.keys.auth), page: wire.page)
+        if wire.hasExpirationTime {
+            guard let ms = Milliseconds(exactly: wire.expirationTime.rounded()) else {
+                throw FieldReader.refusal("expirationTime", "is not a time")
+            }
+            subscription.expiresAtMs = ms
+        }
+        return subscription
     }
 
     /// The body of `POST /v1/conversations`.

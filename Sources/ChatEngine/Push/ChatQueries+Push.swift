@@ -1,0 +1,137 @@
+import Bytes
+package import ChatModel
+import LSMTree
+
+/// The messages of a conversation that were written since some time.
+package struct RecentMessages: Equatable, Sendable {
+    /// Where they stand.
+    package var conversation: ConversationID
+    /// From the first of them to the last.
+    package var seqs: ClosedRange<EntrySequence>
+    /// The time of the last.
+    package var lastAtMs: Milliseconds
+}
+
+/// Who is pushed, and what.
+extension ChatQueries {
+    /// So many entries are looked through for a message to push, from the newest back.
+    private static var pushedEntriesMax: Int { 1_000 }
+
+    /// Nil until a leader with push has led the shard.
+    package func pushCursor(of shard: UInt16) throws -> PushCursor? {
+        try view.row(.meta, ShardTable.pushCursor.key(in: shard))
+    }
+
+    /// A device's subscription, unless it has ended: by its time, by a new key of the cluster, or
+    /// because the device was not used for as long as a token lasts.
+    package func subscription(
+        _ user: UserID, _ device: DeviceID, nowMs: Milliseconds
+    ) throws -> PushSubscription? {
+        guard let subscription = try view.subscriptions(user).byDevice[device],
+            subscription.expiresAtMs ?? .max > nowMs,
+            try subscription.keyNumber == view.clusterKey()?.number ?? 0,
+            let row: DeviceRow = try view.row(.accounts, KeySchema.device(user, device))
+        else { return nil }
+        // A use is noted once a day.
+        return row.lastUsedMs &+ 86_400_000 &+ limits.tokenMs > nowMs ? subscription : nil
+    }
+
+    /// Visits the subscribed devices of those members who have not read up to `seq`.
+    package func visitSubscribers(
+        of conversation: ConversationID, before seq: EntrySequence,
+        _ body: (UserID, DeviceID, PushSubscription) -> Void
+    ) throws {
+        try view.scanMembers(conversation) { user, member in
+            guard member.left == nil else { return true }
+            let row = try view.subscriptions(user)
+            if try !row.byDevice.isEmpty && view.marks(conversation, user, member).read < seq {
+                for (device, subscription) in row.ascending { body(user, device, subscription) }
+            }
+            return true
+        }
+    }
+
+    /// What a device is to show of some entries now: the newest message that its user has neither
+    /// written nor read, and in a muted conversation the newest of those that mentions them.
+    package func push(
+        of conversation: ConversationID, _ seqs: ClosedRange<EntrySequence>, to user: UserID,
+        _ device: DeviceID, nowMs: Milliseconds
+    ) throws -> Push? {
+        guard let subscription = try subscription(user, device, nowMs: nowMs),
+            let (head, member) = try place(of: user, in: conversation), member.left == nil
+        else { return nil }
+        let first = max(seqs.lowerBound, try view.marks(conversation, user, member).read &+ 1)
+        guard first <= seqs.upperBound else { return nil }
+        let isMuted = try ownSettings(of: user, in: conversation)?.mutedUntilMs ?? 0 > nowMs
+        let sinceMs = nowMs - min(nowMs, Push.lifeMs)
+        var found: Entry?
+        try visitMessages(of: conversation, head, first...seqs.upperBound, sinceMs: sinceMs) {
+            entry, message in
+            let isWanted = !isMuted || message.content.mentions.contains(user)
+            if isWanted, entry.from != user { found = entry }
+            return found == nil
+        }
+        guard let found else { return nil }
+        let sender = try self.user(found.from).map {
+            $0.displayName.isEmpty ? $0.username : $0.displayName
+        }
+        return Push(
+            user: user, subscription: subscription,
+            content: .message(found, sender: sender ?? "", group: head.title))
+    }
+
+    /// Looks at up to `limit` conversations of some slots, from `key` on (nil: from the first), for
+    /// messages written since a time. It costs a seek for each conversation. `next` is the key to
+    /// go on from, or nil at the end.
+    package func recentMessages(
+        in slots: ClosedRange<Slot>, sinceMs: Milliseconds, from key: [UInt8]?, limit: Int
+    ) throws -> (found: [RecentMessages], next: [UInt8]?) {
+        let bounds = KeySchema.bounds(slots: slots)
+        var next: [UInt8]? = key ?? bounds.lower
+        var found: [RecentMessages] = []
+        for _ in 0..<limit {
+            guard let lower = next else { break }
+            var id: ConversationID?
+            try view.scan(.conversations, from: lower, to: bounds.upper, isReversed: false) {
+                key, _ in
+                id = ConversationID(bytes: key.dropFirst(2).prefix(16))
+                return false
+            }
+            guard let id else { return (found, nil) }
+            if let recent = try recentMessages(of: id, sinceMs: sinceMs) { found.append(recent) }
+            next = OrderedKey.successor(ofPrefix: KeySchema.partition(id).bytes)
+        }
+        return (found, next)
+    }
+
+    private func recentMessages(
+        of conversation: ConversationID, sinceMs: Milliseconds
+    ) throws -> RecentMessages? {
+        guard let head = try view.head(conversation), head.seq > 0, head.lastAtMs >= sinceMs else {
+            return nil
+        }
+        var recent: RecentMessages?
+        try visitMessages(of: conversation, head, 1...head.seq, sinceMs: sinceMs) { entry, _ in
+            recent = RecentMessages(
+                conversation: conversation,
+                seqs: entry.seq...(recent?.seqs.upperBound ?? entry.seq),
+                lastAtMs: recent?.lastAtMs ?? entry.atMs)
+            return true
+        }
+        return recent
+    }
+
+    /// Visits messages that are not erased, from the newest back to a time.
+    private func visitMessages(
+        of conversation: ConversationID, _ head: HeadRow, _ seqs: ClosedRange<EntrySequence>,
+        sinceMs: Milliseconds, _ body: (Entry, Message) -> Bool
+    ) throws {
+        let times = try times(of: conversation, head)
+        for seq in seqs.reversed().prefix(Self.pushedEntriesMax) {
+            let entry = times.shown(try view.existingEntry(conversation, seq).entry)
+            if entry.atMs < sinceMs { return }
+            guard case .message(let message) = entry.body, !message.isErased else { continue }
+            guard body(entry, message) else { return }
+        }
+    }
+}

@@ -1,0 +1,36 @@
+import Bytes
+import ChatModel
+import LSMTree
+
+/// The push subscriptions of a user's devices. They share a row so that a Bloom filter can pass
+/// over the members of a large group who have none.
+struct SubscriptionsRow: StoredRow {
+    var byDevice: [DeviceID: PushSubscription] = [:]
+
+    var ascending: [(key: DeviceID, value: PushSubscription)] {
+        byDevice.sorted { $0.key < $1.key }
+    }
+
+    static func read(_ reader: inout ByteReader) throws -> Self {
+        var row = SubscriptionsRow()
+        for _ in 0..<(try reader.readCount(max: reader.remaining)) {
+            let device: DeviceID = try reader.readID()
+            row.byDevice[device] = try PushSubscription(from: &reader)
+        }
+        return row
+    }
+
+    func write(to writer: inout ByteWriter) {
+        writer.write(varint: UInt64(byDevice.count))
+        for (device, subscription) in ascending {
+            writer.write(id: device)
+            subscription.write(to: &writer)
+        }
+    }
+}
+
+extension RowView {
+    func subscriptions(_ user: UserID) throws -> SubscriptionsRow {
+        try row(.accounts, KeySchema.subscriptions(user)) ?? SubscriptionsRow()
+    }
+}

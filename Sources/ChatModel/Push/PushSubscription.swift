@@ -1,0 +1,53 @@
+package import Bytes
+
+/// Where and how a device takes pushes, as its browser says (RFC 8030, RFC 8291).
+package struct PushSubscription: Equatable, Sendable {
+    /// Most bytes of ``endpoint``.
+    package static let endpointBytesMax = 2_048
+    /// Most bytes of ``page``, which every push repeats.
+    package static let pageBytesMax = 512
+
+    /// The URL at the push service. Its path is a secret.
+    package var endpoint: String
+    /// The browser's P-256 point, uncompressed: `p256dh`.
+    package var publicKey: [UInt8]
+    /// The 16 bytes of `auth`.
+    package var secret: [UInt8]
+    /// The URL that a notification opens, without a fragment.
+    package var page: String
+    /// When the push service ends it.
+    package var expiresAtMs: Milliseconds?
+    /// Which of the cluster's keys proved the device. The next key signs everybody out without
+    /// touching their rows, and must end their pushes too.
+    package var keyNumber: UInt64 = 0
+
+    package init(
+        endpoint: String, publicKey: [UInt8], secret: [UInt8], page: String,
+        expiresAtMs: Milliseconds? = nil
+    ) {
+        self.endpoint = endpoint
+        self.publicKey = publicKey
+        self.secret = secret
+        self.page = page
+        self.expiresAtMs = expiresAtMs
+    }
+
+    /// Reads what ``write(to:)`` appended.
+    package init(from reader: inout ByteReader) throws(DecodeError) {
+        self.init(
+            endpoint: try reader.readText(), publicKey: try reader.readPrefixedBytes(),
+            secret: try reader.readPrefixedBytes(), page: try reader.readText(),
+            expiresAtMs: try reader.readOptionalVarint())
+        keyNumber = try reader.readVarint()
+    }
+
+    /// Appends its bytes, in commands and rows alike.
+    package func write(to writer: inout ByteWriter) {
+        writer.write(text: endpoint)
+        writer.write(prefixed: publicKey)
+        writer.write(prefixed: secret)
+        writer.write(text: page)
+        writer.write(optionalVarint: expiresAtMs)
+        writer.write(varint: keyNumber)
+    }
+}

@@ -1,0 +1,183 @@
+import ChatEngine
+import ChatModel
+import RaftCore
+import Replication
+import Synchronization
+
+/// Messages of one conversation that came close together, and become one push.
+struct Burst: Equatable, Sendable {
+    let conversation: ConversationID
+    var seqs: ClosedRange<EntrySequence>
+    /// The shard's cursor must not pass this until the burst is pushed.
+    var start: PushCursor
+    /// The log entry of its last message.
+    var lastIndex: LogIndex
+    /// When this node learned of its first and of its last message, by the monotonic clock.
+    let openedMs: Milliseconds
+    var extendedMs: Milliseconds
+
+    func isDue(_ nowMs: Milliseconds) -> Bool { nowMs >= extendedMs + PushLimits.readingMs }
+}
+
+/// Where the messages behind each shard's push cursor stand. Every node keeps it, so that the next
+/// leader goes on at once; the leader takes bursts out, the others drop them as the cursor moves.
+///
+/// A shard has a *gap* when it may lack some: after a start, a snapshot, an overflow or a lost
+/// leadership. Its leader then sweeps the rows for them.
+final class PushBacklog: Sendable {
+    private struct Shard {
+        /// The newest burst of each conversation.
+        var newest: [ConversationID: Burst] = [:]
+        var older: [Burst] = []
+        var applied: LogIndex
+        /// Messages of log entries up to this one may be missing.
+        var gapUpTo: LogIndex?
+        /// Behind the last message. Other entries leave it, or each move of the cursor would call
+        /// for another.
+        var end: PushCursor?
+
+        var count: Int { newest.count + older.count }
+
+        mutating func remove(where isRemoved: (Burst) -> Bool) -> [Burst] {
+            let removed = older.filter(isRemoved) + newest.values.filter(isRemoved)
+            if removed.isEmpty { return [] }
+            older.removeAll(where: isRemoved)
+            newest = newest.filter { !isRemoved($0.value) }
+            return removed
+        }
+    }
+
+    private let shards: Mutex<[Shard]>
+    private let burstsMax: Int
+
+    /// - Parameter applied: how far each shard is in the tables; what follows will be noted.
+    init(applied: [LogIndex], burstsMax: Int = PushLimits.burstsMax) {
+        shards = Mutex(applied.map { Shard(applied: $0, gapUpTo: $0) })
+        self.burstsMax = burstsMax
+    }
+
+    private func change<Value: Sendable>(_ shard: GroupID, _ body: (inout Shard) -> Value) -> Value
+    {
+        shards.withLock { body(&$0[Int(shard)]) }
+    }
+
+    // MARK: Apply lane
+
+    /// Notes what an entry of the log did; true when it has a message.
+    func note(_ shard: GroupID, at index: LogIndex, _ events: [Event], nowMs: Milliseconds) -> Bool
+    {
+        change(shard) { shard in
+            shard.applied = index
+            var hasMessage = false
+            for event in events {
+                switch event {
+                case .entry(let entry, _):
+                    guard case .message = entry.body else { continue }
+                    add(entry, at: index, to: &shard, nowMs: nowMs)
+                    hasMessage = true
+                case .pushCursor(let cursor):
+                    _ = shard.remove { $0.lastIndex < cursor.index }
+                    if let gap = shard.gapUpTo, gap < cursor.index { shard.gapUpTo = nil }
+                default: break
+                }
+            }
+            return hasMessage
+        }
+    }
+
+    private func add(
+        _ entry: ChatModel.Entry, at index: LogIndex, to shard: inout Shard, nowMs: Milliseconds
+    ) {
+        let conversation = entry.conversation
+        shard.end = PushCursor(index: index + 1, ms: entry.atMs &+ 1)
+        if var burst = shard.newest[conversation], nowMs < burst.openedMs + PushLimits.burstMs {
+            burst.seqs = burst.seqs.covering(entry.seq...entry.seq)
+            (burst.lastIndex, burst.extendedMs) = (index, nowMs)
+            shard.newest[conversation] = burst
+        } else if shard.count < burstsMax {
+            let burst = Burst(
+                conversation: conversation, seqs: entry.seq...entry.seq,
+                start: PushCursor(index: index, ms: entry.atMs), lastIndex: index, openedMs: nowMs,
+                extendedMs: nowMs)
+            if let full = shard.newest.updateValue(burst, forKey: conversation) {
+                shard.older.append(full)
+            }
+        } else {
+            shard.gapUpTo = index
+        }
+    }
+
+    /// A shard's rows came from another node.
+    func noteInstalled(_ shard: GroupID, upTo index: LogIndex) {
+        change(shard) { $0 = Shard(applied: index, gapUpTo: index) }
+    }
+
+    // MARK: The leader
+
+    /// Whether messages behind `cursor` may be missing. If so, the caller is to sweep for them.
+    func takeGap(_ shard: GroupID, behind cursor: PushCursor) -> Bool {
+        change(shard) { $0.gapUpTo.take().map { $0 >= cursor.index } ?? false }
+    }
+
+    /// Whether a page of a sweep fits, and leaves room for new messages.
+    func hasRoom(_ shard: GroupID) -> Bool { change(shard) { $0.count <= burstsMax / 2 } }
+
+    /// Adds what a sweep from `cursor` has found. The backlog may have a part of it.
+    func add(
+        _ found: [RecentMessages], to shard: GroupID, from cursor: PushCursor, nowMs: Milliseconds
+    ) {
+        change(shard) { shard in
+            for recent in found {
+                var burst =
+                    shard.newest[recent.conversation]
+                    ?? Burst(
+                        conversation: recent.conversation, seqs: recent.seqs, start: cursor,
+                        lastIndex: shard.applied, openedMs: nowMs, extendedMs: nowMs)
+                burst.seqs = burst.seqs.covering(recent.seqs)
+                burst.start = burst.start.earlier(cursor)
+                shard.newest[recent.conversation] = burst
+                shard.end = PushCursor(
+                    index: shard.applied + 1, ms: max(shard.end?.ms ?? 0, recent.lastAtMs &+ 1))
+            }
+        }
+    }
+
+    /// Drops what began before a time.
+    func drop(_ shard: GroupID, before ms: Milliseconds) {
+        change(shard) { _ = $0.remove { $0.start.ms < ms } }
+    }
+
+    /// Whether ``takeDue(_:nowMs:)`` would give anything.
+    func hasDue(_ shard: GroupID, nowMs: Milliseconds) -> Bool {
+        change(shard) {
+            $0.older.contains { $0.isDue(nowMs) } || $0.newest.values.contains { $0.isDue(nowMs) }
+        }
+    }
+
+    /// Takes the bursts that members have had their time to read, oldest first.
+    func takeDue(_ shard: GroupID, nowMs: Milliseconds) -> [Burst] {
+        change(shard) { $0.remove { $0.isDue(nowMs) } }
+            .sorted { ($0.start.index, $0.conversation) < ($1.start.index, $1.conversation) }
+    }
+
+    /// The caller has lost bursts that it took, or a gap.
+    func giveUp(_ shard: GroupID) { change(shard) { $0.gapUpTo = $0.applied } }
+
+    /// Whether nothing is left to take.
+    func isEmpty(_ shard: GroupID) -> Bool { change(shard) { $0.count == 0 && $0.gapUpTo == nil } }
+
+    /// How far the cursor may go for what is here; nil when it must stay.
+    func limit(_ shard: GroupID) -> PushCursor? {
+        change(shard) { shard in
+            guard shard.gapUpTo == nil, let end = shard.end else { return nil }
+            return (shard.older + shard.newest.values).reduce(end) { $0.earlier($1.start) }
+        }
+    }
+}
+
+extension ClosedRange {
+    /// The least range that holds both.
+    func covering(_ other: Self) -> Self {
+        Swift.min(lowerBound, other.lowerBound)...Swift.max(upperBound, other.upperBound)
+    }
+}

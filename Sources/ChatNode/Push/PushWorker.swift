@@ -1,0 +1,222 @@
+import ChatEngine
+import ChatModel
+import Platform
+import Replication
+import ShardStore
+import Synchronization
+
+/// Pushes the messages of the shards that this node leads, at least once.
+///
+///     apply ──▶ backlog ── after 3 s: who has not read it? ──▶ queue ──▶ sender
+///     rows ── sweep ──┘                       all before it is pushed ──▶ cursor
+///
+/// It works in rounds, and only while something waits. Reasons: decision 0028.
+// Confined to `lane`, except for `wake`, `stop` and `figures`.
+final class PushWorker: @unchecked Sendable {
+    /// What is known of a shard that is led here.
+    private struct Lead {
+        var cursor: PushCursor
+        /// False until the shard has a cursor in its rows.
+        var isStored: Bool
+        /// Set during a sweep of the rows, with the key at which it goes on.
+        var sweep: Sweep?
+        var isMoving = false
+        var movedMs: Milliseconds?
+        /// A request was made since the last move, which a new leader would repeat.
+        var hasPushed = false
+    }
+
+    private struct Sweep {
+        var next: [UInt8]?
+    }
+
+    private static let round = Duration.milliseconds(250)
+
+    let sender: any PushSender
+    let figures = Mutex(PushReport())
+    private let node: ChatNode
+    private let backlog: PushBacklog
+    private let lane: any Lane
+    /// Messages from before it are not pushed where the rows have no cursor.
+    private let startedMs: Milliseconds
+    private let isAwake = Atomic(false)
+    private var leads: [GroupID: Lead] = [:]
+    private var queue = PushQueue()
+    private var isSweeping = false
+    private var isSendingDue = false
+
+    init(node: ChatNode, backlog: PushBacklog, sender: any PushSender) {
+        self.node = node
+        self.backlog = backlog
+        self.sender = sender
+        lane = node.seams.scheduler.lane("push")
+        startedMs = node.seams.clock.wallMilliseconds()
+    }
+
+    /// There may be work: a message, or other leaders.
+    func wake() {
+        guard !isAwake.exchange(true, ordering: .sequentiallyConsistent) else { return }
+        lane.submit(after: Self.round) { [self] in begin() }
+    }
+
+    func stop() { lane.stop() }
+
+    private var led: [GroupID] {
+        node.shards.all.filter { $0 != ShardMap.meta && node.store.leadership.leads($0) }
+    }
+
+    // MARK: Rounds
+
+    private func begin() {
+        let (led, nowMs) = (led, node.monotonicMs)
+        for shard in leads.keys.sorted() where !led.contains(shard) {
+            leads[shard] = nil
+            queue.forget(shard)
+            backlog.giveUp(shard)
+        }
+        let wanting = led.filter { leads[$0] == nil || backlog.hasDue($0, nowMs: nowMs) }
+        guard !wanting.isEmpty, node.meters.isCaughtUp.load(ordering: .acquiring),
+            node.cluster.level >= .discreet
+        else { return end() }
+        // Subscriptions lie in other shards, and one that has ended must get no more.
+        node.confirm(.all) { [self] error in
+            lane.submit { [self] in
+                if error == nil { for shard in wanting { collect(shard, nowMs: nowMs) } }
+                end()
+            }
+        }
+    }
+
+    private func end() {
+        for (shard, lead) in leads where lead.sweep == nil {
+            if backlog.takeGap(shard, behind: lead.cursor) { leads[shard]?.sweep = Sweep() }
+        }
+        if !isSweeping { sweep() }
+        queue.resume(nowMs: node.monotonicMs)
+        send()
+        moveCursors()
+        // In this order, so that a message that comes now finds the worker asleep or is seen.
+        isAwake.store(false, ordering: .sequentiallyConsistent)
+        let led = led
+        if queue.count > 0 || led != leads.keys.sorted() || led.contains(where: hasWork) { wake() }
+    }
+
+    private func hasWork(_ shard: GroupID) -> Bool {
+        guard let lead = leads[shard], lead.isStored, lead.sweep == nil, backlog.isEmpty(shard)
+        else { return true }
+        return backlog.limit(shard) ?? lead.cursor != lead.cursor
+    }
+
+    // MARK: From messages to devices
+
+    /// Queues the bursts that are due. A new leader first reads where to go on.
+    private func collect(_ shard: GroupID, nowMs: Milliseconds) {
+        guard leads[shard] != nil else { return takeOver(shard) }
+        for burst in backlog.takeDue(shard, nowMs: nowMs) {
+            // Rows that can't be read are logged, and would fail again.
+            _ = node.attempt { queries in
+                try queries.visitSubscribers(of: burst.conversation, before: burst.seqs.upperBound)
+                {
+                    queue.add(burst, of: shard, to: $0, $1, at: sender.service(of: $2))
+                }
+            }
+        }
+    }
+
+    private func takeOver(_ shard: GroupID) {
+        guard case .success(let stored) = node.attempt({ try $0.pushCursor(of: UInt16(shard)) })
+        else { return }
+        if stored == nil { backlog.drop(shard, before: startedMs) }
+        leads[shard] = Lead(
+            cursor: stored ?? PushCursor(index: 0, ms: startedMs), isStored: stored != nil)
+    }
+
+    /// Finds in the rows what the backlog lacks, a page of each shard at a time.
+    private func sweep() {
+        isSweeping = false
+        let nowMs = node.seams.clock.wallMilliseconds()
+        for (shard, lead) in leads.sorted(by: { $0.key < $1.key }) {
+            guard let sweep = lead.sweep, let slots = node.shards.slots(of: shard),
+                backlog.hasRoom(shard)
+            else { continue }
+            let page = try? node.attempt {
+                try $0.recentMessages(
+                    in: slots, sinceMs: max(lead.cursor.ms, nowMs - min(nowMs, Push.lifeMs)),
+                    from: sweep.next, limit: PushLimits.sweepPage)
+            }.get()
+            backlog.add(page?.found ?? [], to: shard, from: lead.cursor, nowMs: node.monotonicMs)
+            leads[shard]?.sweep = page?.next.map(Sweep.init)
+            if page?.next != nil { isSweeping = true }
+        }
+        if isSweeping { lane.submit { [self] in sweep() } }
+    }
+
+    // MARK: Requests
+
+    private func send() {
+        isSendingDue = false
+        let nowMs = node.seams.clock.wallMilliseconds()
+        while let (target, seqs) = queue.next() {
+            let push = try? node.attempt {
+                try $0.push(
+                    of: target.conversation, seqs, to: target.user, target.device, nowMs: nowMs)
+            }.get()
+            guard let push else {
+                queue.finish(target, nil, nowMs: node.monotonicMs)
+                continue
+            }
+            let endpoint = push.subscription.endpoint
+            sender.send(push) { [self] outcome in
+                lane.submit { [self] in finish(target, outcome, at: endpoint) }
+            }
+        }
+        figures.withLock { ($0.waiting, $0.dropped) = (queue.count, queue.dropped) }
+    }
+
+    private func finish(_ target: PushQueue.Target, _ outcome: PushOutcome, at endpoint: String) {
+        figures.withLock { $0.count(outcome) }
+        if case .gone = outcome {
+            // If this fails, the next push meets the same answer.
+            node.propose(.push(.unsubscribe(target.user, target.device, endpoint: endpoint))) { _ in
+            }
+        }
+        queue.finish(target, outcome, nowMs: node.monotonicMs)
+        leads[node.shards.shard(of: target.conversation.slot)]?.hasPushed = true
+        if isSendingDue { return }
+        isSendingDue = true
+        lane.submit { [self] in send() }
+    }
+
+    // MARK: Cursors
+
+    private func moveCursors() {
+        let nowMs = node.monotonicMs
+        let movable = leads.filter { _, lead in
+            let (pushed, quiet) = PushLimits.cursorMs
+            let restMs = lead.hasPushed || !lead.isStored ? pushed : quiet
+            return lead.sweep == nil && !lead.isMoving
+                && lead.movedMs.map { nowMs >= $0 + restMs } ?? true
+        }
+        if movable.isEmpty { return }
+        let owed = queue.limits
+        for (shard, lead) in movable.sorted(by: { $0.key < $1.key }) {
+            let limit = backlog.limit(shard).map { $0.earlier(owed[shard] ?? $0) } ?? lead.cursor
+            if limit != lead.cursor || !lead.isStored { move(shard, to: limit, nowMs: nowMs) }
+        }
+    }
+
+    private func move(_ shard: GroupID, to cursor: PushCursor, nowMs: Milliseconds) {
+        guard let slot = node.shards.slots(of: shard)?.lowerBound else { return }
+        leads[shard]?.isMoving = true
+        leads[shard]?.movedMs = nowMs
+        leads[shard]?.hasPushed = false
+        node.propose(.push(.moveCursor(slot, cursor))) { [self] result in
+            lane.submit { [self] in
+                leads[shard]?.isMoving = false
+                guard result == .success(.done) else { return }
+                leads[shard]?.cursor = cursor
+                leads[shard]?.isStored = true
+            }
+        }
+    }
+}

@@ -1,0 +1,26 @@
+/// Strings in JSON whose size is counted.
+enum JSONText {
+    /// The text in quotes. If it takes more than `bytesMax` between them, it is cut after a whole
+    /// character and ends with an ellipsis.
+    static func quoted(_ text: String, bytesMax: Int = .max) -> String {
+        let ellipsis = "…"
+        var (whole, cut) = ("", 0)
+        for character in text {
+            for scalar in character.unicodeScalars { whole += escaped(scalar) }
+            if whole.utf8.count > bytesMax {
+                return "\"\(String(decoding: whole.utf8.prefix(cut), as: UTF8.self))\(ellipsis)\""
+            }
+            if whole.utf8.count <= bytesMax - ellipsis.utf8.count { cut = whole.utf8.count }
+        }
+        return "\"\(whole)\""
+    }
+
+    private static func escaped(_ scalar: Unicode.Scalar) -> String {
+        switch scalar {
+        case "\"", "\\": "\\\(scalar)"
+        case "\n": "\\n"
+        case "\0"..<" ": (scalar.value < 16 ? "\\u000" : "\\u00") + String(scalar.value, radix: 16)
+        default: String(scalar)
+        }
+    }
+}

@@ -1,0 +1,67 @@
+import ChatModel
+import Secrets
+import WireProtocol
+
+/// The plaintext of a push: a declarative notification, which Safari shows by itself and other
+/// browsers hand to the service worker. The server has no texts in any language.
+///
+/// Fields: docs/formats/push-protocol.md.
+struct PushPayload {
+    /// More than any screen shows.
+    private static let titleBytesMax = 256
+
+    /// A notification replaces the one with the same tag.
+    let tag: String
+    /// JSON of at most ``PushEncryption/plaintextBytesMax`` bytes.
+    let bytes: [UInt8]
+
+    init(_ push: Push, links: any MediaLinks) {
+        let page = push.subscription.page
+        let user = #""user":"\#(push.user)""#
+        guard case .message(let entry, let sender, let group) = push.content else {
+            tag = "test"
+            bytes = Self.json(
+                title: "Magpie", body: "✓", navigate: page, tag: tag, data: user + #","test":true"#)
+            return
+        }
+        let tag = entry.conversation.description
+        let body = (group.isEmpty ? "" : "\(sender): ") + Self.summary(entry)
+        func json(_ body: String, bodyBytesMax: Int = .max, data: String) -> [UInt8] {
+            Self.json(
+                title: group.isEmpty ? sender : group, body: body, bodyBytesMax: bodyBytesMax,
+                navigate: "\(page)#\(tag)/\(entry.seq)", tag: tag, data: data)
+        }
+        let room = PushEncryption.plaintextBytesMax - json("", data: user).count
+        let wire = HTTPAnswerEncoder(.json, links: links).entry(entry)
+        let whole = json(
+            body, bodyBytesMax: room,
+            data: user + #","entry":"# + String(decoding: wire, as: UTF8.self))
+        self.tag = tag
+        bytes =
+            whole.count <= PushEncryption.plaintextBytesMax
+            ? whole : json(body, bodyBytesMax: room, data: user)
+    }
+
+    private static func json(
+        title: String, body: String, bodyBytesMax: Int = .max, navigate: String, tag: String,
+        data: String
+    ) -> [UInt8] {
+        let text = """
+            {"web_push":8030,"mutable":true,"notification":{\
+            "title":\(JSONText.quoted(title, bytesMax: titleBytesMax)),\
+            "body":\(JSONText.quoted(body, bytesMax: bodyBytesMax)),\
+            "navigate":\(JSONText.quoted(navigate)),"tag":"\(tag)","data":{\(data)}}}
+            """
+        return Array(text.utf8)
+    }
+
+    private static func summary(_ entry: Entry) -> String {
+        guard case .message(let message) = entry.body else { return "" }
+        guard message.content.text.isEmpty, let file = message.content.media.first else {
+            return message.content.text
+        }
+        if file.type.hasPrefix("image/") { return "📷" }
+        if file.type.hasPrefix("audio/") { return "🎤" }
+        return file.name.isEmpty ? "📎" : "📎 \(file.name)"
+    }
+}
