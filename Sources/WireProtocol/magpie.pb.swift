@@ -720,6 +720,28 @@ nonisolated struct WireSettingsEntry: Sendable {
   /// Clears the value of `adminsOnly`. Subsequent reads from it will return its default value.
   mutating func clearAdminsOnly() {self._adminsOnly = nil}
 
+  /// A blob id.
+  var avatar: String {
+    get {_avatar ?? String()}
+    set {_avatar = newValue}
+  }
+  /// Returns true if `avatar` has been explicitly set.
+  var hasAvatar: Bool {self._avatar != nil}
+  /// Clears the value of `avatar`. Subsequent reads from it will return its default value.
+  mutating func clearAvatar() {self._avatar = nil}
+
+  var description_p: String {
+    get {_description_p ?? String()}
+    set {_description_p = newValue}
+  }
+  /// Returns true if `description_p` has been explicitly set.
+  var hasDescription_p: Bool {self._description_p != nil}
+  /// Clears the value of `description_p`. Subsequent reads from it will return its default value.
+  mutating func clearDescription_p() {self._description_p = nil}
+
+  /// Loads the picture as long as it is the group's.
+  var avatarURL: String = String()
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -728,6 +750,8 @@ nonisolated struct WireSettingsEntry: Sendable {
   fileprivate var _openHistory: Bool? = nil
   fileprivate var _open: Bool? = nil
   fileprivate var _adminsOnly: Bool? = nil
+  fileprivate var _avatar: String? = nil
+  fileprivate var _description_p: String? = nil
 }
 
 /// A blob in a message. In a send only `blob` and `name` count.
@@ -1232,6 +1256,22 @@ nonisolated struct WireConversation: @unchecked Sendable {
   var hasMine: Bool {_storage._mine != nil}
   /// Clears the value of `mine`. Subsequent reads from it will return its default value.
   mutating func clearMine() {_uniqueStorage()._mine = nil}
+
+  /// A blob id, or empty.
+  var avatar: String {
+    get {_storage._avatar}
+    set {_uniqueStorage()._avatar = newValue}
+  }
+
+  var avatarURL: String {
+    get {_storage._avatarURL}
+    set {_uniqueStorage()._avatarURL = newValue}
+  }
+
+  var description_p: String {
+    get {_storage._description_p}
+    set {_uniqueStorage()._description_p = newValue}
+  }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2060,6 +2100,16 @@ nonisolated struct WireSearch: Sendable {
   /// Minutes by which the asker's clock is ahead of UTC.
   var utcOffsetMinutes: Int32 = 0
 
+  /// Only replies to this message of `conversation`.
+  var replyTo: UInt64 {
+    get {_replyTo ?? 0}
+    set {_replyTo = newValue}
+  }
+  /// Returns true if `replyTo` has been explicitly set.
+  var hasReplyTo: Bool {self._replyTo != nil}
+  /// Clears the value of `replyTo`. Subsequent reads from it will return its default value.
+  mutating func clearReplyTo() {self._replyTo = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -2067,6 +2117,7 @@ nonisolated struct WireSearch: Sendable {
   fileprivate var _beforeMs: UInt64? = nil
   fileprivate var _afterMs: UInt64? = nil
   fileprivate var _limit: UInt32? = nil
+  fileprivate var _replyTo: UInt64? = nil
 }
 
 nonisolated struct WireWatch: Sendable {
@@ -2734,41 +2785,55 @@ nonisolated struct WireTicket: Sendable {
   init() {}
 }
 
-nonisolated struct WireMe: Sendable {
+nonisolated struct WireMe: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   var user: WireUser {
-    get {_user ?? WireUser()}
-    set {_user = newValue}
+    get {_storage._user ?? WireUser()}
+    set {_uniqueStorage()._user = newValue}
   }
   /// Returns true if `user` has been explicitly set.
-  var hasUser: Bool {self._user != nil}
+  var hasUser: Bool {_storage._user != nil}
   /// Clears the value of `user`. Subsequent reads from it will return its default value.
-  mutating func clearUser() {self._user = nil}
+  mutating func clearUser() {_uniqueStorage()._user = nil}
 
-  var device: String = String()
+  var device: String {
+    get {_storage._device}
+    set {_uniqueStorage()._device = newValue}
+  }
 
-  var websocketURL: String = String()
+  var websocketURL: String {
+    get {_storage._websocketURL}
+    set {_uniqueStorage()._websocketURL = newValue}
+  }
 
-  var nodes: [WireNode] = []
+  var nodes: [WireNode] {
+    get {_storage._nodes}
+    set {_uniqueStorage()._nodes = newValue}
+  }
 
   var limits: WireLimits {
-    get {_limits ?? WireLimits()}
-    set {_limits = newValue}
+    get {_storage._limits ?? WireLimits()}
+    set {_uniqueStorage()._limits = newValue}
   }
   /// Returns true if `limits` has been explicitly set.
-  var hasLimits: Bool {self._limits != nil}
+  var hasLimits: Bool {_storage._limits != nil}
   /// Clears the value of `limits`. Subsequent reads from it will return its default value.
-  mutating func clearLimits() {self._limits = nil}
+  mutating func clearLimits() {_uniqueStorage()._limits = nil}
+
+  /// The Jitsi server for calls, if the operator has named one.
+  var jitsiURL: String {
+    get {_storage._jitsiURL}
+    set {_uniqueStorage()._jitsiURL = newValue}
+  }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _user: WireUser? = nil
-  fileprivate var _limits: WireLimits? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// Absent keeps, empty clears.
@@ -2965,6 +3030,25 @@ nonisolated struct WireConversationPatch: Sendable {
   /// Clears the value of `adminsOnly`. Subsequent reads from it will return its default value.
   mutating func clearAdminsOnly() {self._adminsOnly = nil}
 
+  /// A blob id.
+  var avatar: String {
+    get {_avatar ?? String()}
+    set {_avatar = newValue}
+  }
+  /// Returns true if `avatar` has been explicitly set.
+  var hasAvatar: Bool {self._avatar != nil}
+  /// Clears the value of `avatar`. Subsequent reads from it will return its default value.
+  mutating func clearAvatar() {self._avatar = nil}
+
+  var description_p: String {
+    get {_description_p ?? String()}
+    set {_description_p = newValue}
+  }
+  /// Returns true if `description_p` has been explicitly set.
+  var hasDescription_p: Bool {self._description_p != nil}
+  /// Clears the value of `description_p`. Subsequent reads from it will return its default value.
+  mutating func clearDescription_p() {self._description_p = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -2973,6 +3057,8 @@ nonisolated struct WireConversationPatch: Sendable {
   fileprivate var _openHistory: Bool? = nil
   fileprivate var _open: Bool? = nil
   fileprivate var _adminsOnly: Bool? = nil
+  fileprivate var _avatar: String? = nil
+  fileprivate var _description_p: String? = nil
 }
 
 nonisolated struct WireConversations: Sendable {
@@ -4371,7 +4457,7 @@ nonisolated extension WireMembershipEntry: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireSettingsEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".SettingsEntry"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{4}\u{4}open_history\0\u{1}open\0\u{3}admins_only\0\u{b}avatar\0\u{b}retention\0\u{b}encryption\0\u{c}\u{2}\u{3}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}avatar\0\u{4}\u{3}open_history\0\u{1}open\0\u{3}admins_only\0\u{1}description\0\u{3}avatar_url\0\u{b}retention\0\u{b}encryption\0\u{c}\u{3}\u{1}\u{c}\u{4}\u{1}")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4380,9 +4466,12 @@ nonisolated extension WireSettingsEntry: SwiftProtobuf.Message, SwiftProtobuf._M
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self._title) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self._avatar) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self._openHistory) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self._open) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self._adminsOnly) }()
+      case 8: try { try decoder.decodeSingularStringField(value: &self._description_p) }()
+      case 9: try { try decoder.decodeSingularStringField(value: &self.avatarURL) }()
       default: break
       }
     }
@@ -4396,6 +4485,9 @@ nonisolated extension WireSettingsEntry: SwiftProtobuf.Message, SwiftProtobuf._M
     try { if let v = self._title {
       try visitor.visitSingularStringField(value: v, fieldNumber: 1)
     } }()
+    try { if let v = self._avatar {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 2)
+    } }()
     try { if let v = self._openHistory {
       try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
     } }()
@@ -4405,6 +4497,12 @@ nonisolated extension WireSettingsEntry: SwiftProtobuf.Message, SwiftProtobuf._M
     try { if let v = self._adminsOnly {
       try visitor.visitSingularBoolField(value: v, fieldNumber: 7)
     } }()
+    try { if let v = self._description_p {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 8)
+    } }()
+    if !self.avatarURL.isEmpty {
+      try visitor.visitSingularStringField(value: self.avatarURL, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4413,6 +4511,9 @@ nonisolated extension WireSettingsEntry: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs._openHistory != rhs._openHistory {return false}
     if lhs._open != rhs._open {return false}
     if lhs._adminsOnly != rhs._adminsOnly {return false}
+    if lhs._avatar != rhs._avatar {return false}
+    if lhs._description_p != rhs._description_p {return false}
+    if lhs.avatarURL != rhs.avatarURL {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -4940,7 +5041,7 @@ nonisolated extension WireRelation: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Conversation"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}kind\0\u{1}title\0\u{4}\u{2}member_count\0\u{1}members\0\u{1}role\0\u{1}head\0\u{1}m\0\u{1}floor\0\u{1}unread\0\u{1}delivered\0\u{1}read\0\u{1}marks\0\u{1}last\0\u{3}last_at_ms\0\u{2}\u{3}left\0\u{3}open_history\0\u{1}pins\0\u{1}open\0\u{3}admins_only\0\u{1}mine\0\u{b}avatar\0\u{b}retention\0\u{b}encryption\0\u{c}\u{4}\u{1}\u{c}\u{11}\u{1}\u{c}\u{12}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}kind\0\u{1}title\0\u{1}avatar\0\u{3}member_count\0\u{1}members\0\u{1}role\0\u{1}head\0\u{1}m\0\u{1}floor\0\u{1}unread\0\u{1}delivered\0\u{1}read\0\u{1}marks\0\u{1}last\0\u{3}last_at_ms\0\u{2}\u{3}left\0\u{3}open_history\0\u{1}pins\0\u{1}open\0\u{3}admins_only\0\u{1}mine\0\u{3}avatar_url\0\u{1}description\0\u{b}retention\0\u{b}encryption\0\u{c}\u{11}\u{1}\u{c}\u{12}\u{1}")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -4964,6 +5065,9 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _open: Bool = false
     var _adminsOnly: Bool = false
     var _mine: WireMine? = nil
+    var _avatar: String = String()
+    var _avatarURL: String = String()
+    var _description_p: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -4995,6 +5099,9 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
       _open = source._open
       _adminsOnly = source._adminsOnly
       _mine = source._mine
+      _avatar = source._avatar
+      _avatarURL = source._avatarURL
+      _description_p = source._description_p
     }
   }
 
@@ -5016,6 +5123,7 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 1: try { try decoder.decodeSingularStringField(value: &_storage._id) }()
         case 2: try { try decoder.decodeSingularEnumField(value: &_storage._kind) }()
         case 3: try { try decoder.decodeSingularStringField(value: &_storage._title) }()
+        case 4: try { try decoder.decodeSingularStringField(value: &_storage._avatar) }()
         case 5: try { try decoder.decodeSingularUInt64Field(value: &_storage._memberCount) }()
         case 6: try { try decoder.decodeRepeatedMessageField(value: &_storage._members) }()
         case 7: try { try decoder.decodeSingularEnumField(value: &_storage._role) }()
@@ -5034,6 +5142,8 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 22: try { try decoder.decodeSingularBoolField(value: &_storage._open) }()
         case 23: try { try decoder.decodeSingularBoolField(value: &_storage._adminsOnly) }()
         case 24: try { try decoder.decodeSingularMessageField(value: &_storage._mine) }()
+        case 25: try { try decoder.decodeSingularStringField(value: &_storage._avatarURL) }()
+        case 26: try { try decoder.decodeSingularStringField(value: &_storage._description_p) }()
         default: break
         }
       }
@@ -5055,6 +5165,9 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
       try { if let v = _storage._title {
         try visitor.visitSingularStringField(value: v, fieldNumber: 3)
       } }()
+      if !_storage._avatar.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._avatar, fieldNumber: 4)
+      }
       try { if let v = _storage._memberCount {
         try visitor.visitSingularUInt64Field(value: v, fieldNumber: 5)
       } }()
@@ -5109,6 +5222,12 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
       try { if let v = _storage._mine {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 24)
       } }()
+      if !_storage._avatarURL.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._avatarURL, fieldNumber: 25)
+      }
+      if !_storage._description_p.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._description_p, fieldNumber: 26)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -5139,6 +5258,9 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._open != rhs_storage._open {return false}
         if _storage._adminsOnly != rhs_storage._adminsOnly {return false}
         if _storage._mine != rhs_storage._mine {return false}
+        if _storage._avatar != rhs_storage._avatar {return false}
+        if _storage._avatarURL != rhs_storage._avatarURL {return false}
+        if _storage._description_p != rhs_storage._description_p {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -6389,7 +6511,7 @@ nonisolated extension WirePull: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
 
 nonisolated extension WireSearch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Search"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}q\0\u{1}conversation\0\u{1}from\0\u{3}before_ms\0\u{3}after_ms\0\u{1}has\0\u{1}sort\0\u{1}limit\0\u{1}cursor\0\u{3}utc_offset_minutes\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}q\0\u{1}conversation\0\u{1}from\0\u{3}before_ms\0\u{3}after_ms\0\u{1}has\0\u{1}sort\0\u{1}limit\0\u{1}cursor\0\u{3}utc_offset_minutes\0\u{3}reply_to\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -6407,6 +6529,7 @@ nonisolated extension WireSearch: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       case 8: try { try decoder.decodeSingularUInt32Field(value: &self._limit) }()
       case 9: try { try decoder.decodeSingularStringField(value: &self.cursor) }()
       case 10: try { try decoder.decodeSingularInt32Field(value: &self.utcOffsetMinutes) }()
+      case 11: try { try decoder.decodeSingularUInt64Field(value: &self._replyTo) }()
       default: break
       }
     }
@@ -6447,6 +6570,9 @@ nonisolated extension WireSearch: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if self.utcOffsetMinutes != 0 {
       try visitor.visitSingularInt32Field(value: self.utcOffsetMinutes, fieldNumber: 10)
     }
+    try { if let v = self._replyTo {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 11)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -6461,6 +6587,7 @@ nonisolated extension WireSearch: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if lhs._limit != rhs._limit {return false}
     if lhs.cursor != rhs.cursor {return false}
     if lhs.utcOffsetMinutes != rhs.utcOffsetMinutes {return false}
+    if lhs._replyTo != rhs._replyTo {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -7588,53 +7715,104 @@ nonisolated extension WireTicket: SwiftProtobuf.Message, SwiftProtobuf._MessageI
 
 nonisolated extension WireMe: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Me"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}device\0\u{3}websocket_url\0\u{1}nodes\0\u{1}limits\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}device\0\u{3}websocket_url\0\u{1}nodes\0\u{1}limits\0\u{3}jitsi_url\0")
+
+  fileprivate class _StorageClass {
+    var _user: WireUser? = nil
+    var _device: String = String()
+    var _websocketURL: String = String()
+    var _nodes: [WireNode] = []
+    var _limits: WireLimits? = nil
+    var _jitsiURL: String = String()
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _user = source._user
+      _device = source._device
+      _websocketURL = source._websocketURL
+      _nodes = source._nodes
+      _limits = source._limits
+      _jitsiURL = source._jitsiURL
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._user) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.device) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.websocketURL) }()
-      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.nodes) }()
-      case 5: try { try decoder.decodeSingularMessageField(value: &self._limits) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._user) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._device) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._websocketURL) }()
+        case 4: try { try decoder.decodeRepeatedMessageField(value: &_storage._nodes) }()
+        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._limits) }()
+        case 6: try { try decoder.decodeSingularStringField(value: &_storage._jitsiURL) }()
+        default: break
+        }
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._user {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    if !self.device.isEmpty {
-      try visitor.visitSingularStringField(value: self.device, fieldNumber: 2)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._user {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      if !_storage._device.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._device, fieldNumber: 2)
+      }
+      if !_storage._websocketURL.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._websocketURL, fieldNumber: 3)
+      }
+      if !_storage._nodes.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._nodes, fieldNumber: 4)
+      }
+      try { if let v = _storage._limits {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      } }()
+      if !_storage._jitsiURL.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._jitsiURL, fieldNumber: 6)
+      }
     }
-    if !self.websocketURL.isEmpty {
-      try visitor.visitSingularStringField(value: self.websocketURL, fieldNumber: 3)
-    }
-    if !self.nodes.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.nodes, fieldNumber: 4)
-    }
-    try { if let v = self._limits {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireMe, rhs: WireMe) -> Bool {
-    if lhs._user != rhs._user {return false}
-    if lhs.device != rhs.device {return false}
-    if lhs.websocketURL != rhs.websocketURL {return false}
-    if lhs.nodes != rhs.nodes {return false}
-    if lhs._limits != rhs._limits {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._user != rhs_storage._user {return false}
+        if _storage._device != rhs_storage._device {return false}
+        if _storage._websocketURL != rhs_storage._websocketURL {return false}
+        if _storage._nodes != rhs_storage._nodes {return false}
+        if _storage._limits != rhs_storage._limits {return false}
+        if _storage._jitsiURL != rhs_storage._jitsiURL {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -7824,7 +8002,7 @@ nonisolated extension WireNewConversation: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireConversationPatch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ConversationPatch"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{4}\u{4}open_history\0\u{1}open\0\u{3}admins_only\0\u{b}avatar\0\u{b}retention\0\u{b}encryption\0\u{c}\u{2}\u{3}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}avatar\0\u{4}\u{3}open_history\0\u{1}open\0\u{3}admins_only\0\u{1}description\0\u{b}retention\0\u{b}encryption\0\u{c}\u{3}\u{1}\u{c}\u{4}\u{1}")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -7833,9 +8011,11 @@ nonisolated extension WireConversationPatch: SwiftProtobuf.Message, SwiftProtobu
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self._title) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self._avatar) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self._openHistory) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self._open) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self._adminsOnly) }()
+      case 8: try { try decoder.decodeSingularStringField(value: &self._description_p) }()
       default: break
       }
     }
@@ -7849,6 +8029,9 @@ nonisolated extension WireConversationPatch: SwiftProtobuf.Message, SwiftProtobu
     try { if let v = self._title {
       try visitor.visitSingularStringField(value: v, fieldNumber: 1)
     } }()
+    try { if let v = self._avatar {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 2)
+    } }()
     try { if let v = self._openHistory {
       try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
     } }()
@@ -7858,6 +8041,9 @@ nonisolated extension WireConversationPatch: SwiftProtobuf.Message, SwiftProtobu
     try { if let v = self._adminsOnly {
       try visitor.visitSingularBoolField(value: v, fieldNumber: 7)
     } }()
+    try { if let v = self._description_p {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 8)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -7866,6 +8052,8 @@ nonisolated extension WireConversationPatch: SwiftProtobuf.Message, SwiftProtobu
     if lhs._openHistory != rhs._openHistory {return false}
     if lhs._open != rhs._open {return false}
     if lhs._adminsOnly != rhs._adminsOnly {return false}
+    if lhs._avatar != rhs._avatar {return false}
+    if lhs._description_p != rhs._description_p {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
