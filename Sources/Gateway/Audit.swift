@@ -69,7 +69,7 @@ final class Audit: Sendable {
         switch change {
         case .changeMember, .createGroup, .setRule: true
         case .message(let message): if case .erase = message.change { true } else { false }
-        case .mark, .createDirect, .setTitle: false
+        case .mark, .createDirect, .setTitle, .setGroupProfile: false
         }
     }
 
@@ -104,7 +104,7 @@ final class Audit: Sendable {
                 case .adminsOnly(let isOn): isOn ? "only admins write" : "all members write"
                 }
             details = ["conversation": "\(conversation)"]
-        case .mark, .createDirect, .setTitle:
+        case .mark, .createDirect, .setTitle, .setGroupProfile:
             return
         }
         var refusal: ServiceError?

@@ -33,6 +33,13 @@ extension WireWriter {
             case nil: break
             }
             wire.settings = settings
+        case .groupProfile(let change):
+            wire.settings = WireSettingsEntry()
+            if let avatar = change.avatar { wire.settings.avatar = avatar }
+            if let picture = change.picture {
+                wire.settings.avatarURL = links.url(for: picture, in: .group(entry.conversation))
+            }
+            if let description = change.description { wire.settings.description_p = description }
         case .annotation(let target, .reaction(let emoji, let isRemoved)):
             wire.reaction.target = target
             wire.reaction.emoji = emoji
@@ -114,6 +121,11 @@ extension WireViews {
             return .membership(
                 user: try FieldReader.identifier(membership.user, "membership.user"),
                 change: change, role: Role(membership.role) ?? .member)
+        case .settings(let settings) where settings.hasAvatar || settings.hasDescription_p:
+            return .groupProfile(
+                GroupProfile(
+                    avatar: settings.hasAvatar ? settings.avatar : nil,
+                    description: settings.hasDescription_p ? settings.description_p : nil))
         case .settings(let settings):
             var rule: GroupRule?
             if settings.hasOpenHistory { rule = .openHistory(settings.openHistory) }

@@ -46,6 +46,16 @@ import Testing
         #expect(try world.run(.registerBlob(file)).code == .conflict)
     }
 
+    @Test("A group's picture is kept while the group shows it, and no longer")
+    mutating func groupPicture() throws {
+        let picture = GroupProfile(avatar: file.blob.description)
+        try world.run(.setGroupProfile(conversation: room, by: ann, picture))
+        try world.run(.setGroupProfile(conversation: room, by: ann, .init(description: "birds")))
+        #expect(try step(afterMs: 60_000) == nil)
+        try world.run(.setGroupProfile(conversation: room, by: ann, .init(avatar: "")))
+        #expect(try step() == .condemned)
+    }
+
     @Test("A file is condemned at once when its last message is erased")
     mutating func erased() throws {
         guard case .sent(let sent) = try world.run(send) else { throw Stop() }

@@ -78,7 +78,8 @@ struct RoundTripTests {
             if let isOpen { wire.openHistory = isOpen }
             let bytes = WireCodec.encode(wire, encoding)
             let patch = try HTTPBodyDecoder.conversationPatch(bytes, encoding, limits)
-            #expect(patch == (title, isOpen.map { [GroupRule.openHistory($0)] } ?? []))
+            #expect(
+                patch == (title, GroupProfile(), isOpen.map { [GroupRule.openHistory($0)] } ?? []))
         }
         for role in [Role.member, .admin, .owner] {
             #expect(

@@ -62,6 +62,8 @@ struct Applier {
             try changeMembers(conversation, by: by, users: users, role: role)
         case .setTitle(let conversation, let by, let title):
             try setTitle(conversation, by: by, title: title)
+        case .setGroupProfile(let conversation, let by, let change):
+            try setGroupProfile(conversation, by: by, change)
         case .setRule(let conversation, let by, let rule): try setRule(conversation, by: by, rule)
         case .mark(let conversation, let user, let delivered, let read):
             try mark(conversation, user, delivered: delivered, read: read)

@@ -31,6 +31,9 @@ extension ChatQueries {
             isHistoryOpen: member.left == nil && head.openSince != nil, pins: try pins(in: sight))
         whole.isOpen = member.left == nil && head.isOpen
         whole.isAdminsOnly = member.left == nil && head.isAdminsOnly
+        if member.left == nil, head.kind == .group {
+            whole.profile = try view.groupProfile(conversation)
+        }
         return whole
     }
 

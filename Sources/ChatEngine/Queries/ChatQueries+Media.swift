@@ -10,7 +10,7 @@ extension ChatQueries {
     }
 
     /// The name of a file as it is shown at a place now, empty for a thumbnail and for a picture
-    /// of somebody; nil when it is not shown there, or not any more.
+    /// of a user or a group; nil when it is not shown there, or not any more.
     package func name(of record: BlobRecord, at place: MediaPlace) throws -> String? {
         switch place {
         case .message(let conversation, let seq):
@@ -19,6 +19,8 @@ extension ChatQueries {
             }
             guard message.content.blobs.contains(record.blob) else { return nil }
             return message.content.media.first { $0.blob == record.blob }?.name ?? ""
+        case .group(let conversation):
+            return try view.groupProfile(conversation).picture == record.blob ? "" : nil
         case .profile(let user):
             let picture = try self.user(user).flatMap { BlobID($0.avatar) }
             return picture == record.blob && record.uploader == user ? "" : nil

@@ -53,7 +53,7 @@ extension ChatQueries {
         return verdicts
     }
 
-    /// All that a message or a profile shows.
+    /// All that a message, a group or a profile shows.
     package func shownBlobs() throws -> Set<BlobID> {
         var shown = Set<BlobID>()
         try visit(.media, field: 1) { key, _ in

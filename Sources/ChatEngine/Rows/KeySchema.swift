@@ -49,6 +49,7 @@ package enum KeySchema {
             8: ("relation", []),
             9: ("own settings", [.id("user")]),
             10: ("erased up to", [.id("user")]),
+            11: ("group profile", []),
         ],
         .accounts: [
             0: ("profile", []), 1: ("credential", []), 2: ("device", [.id("device")]),
@@ -157,6 +158,7 @@ package enum KeySchema {
     static func erasedUpTo(_ conversation: ConversationID, _ user: UserID) -> [UInt8] {
         key(conversation, 10, user)
     }
+    static func groupProfile(_ conversation: ConversationID) -> [UInt8] { key(conversation, 11) }
 
     static func profile(_ user: UserID) -> [UInt8] { key(user, 0) }
     static func credential(_ user: UserID) -> [UInt8] { key(user, 1) }

@@ -106,6 +106,7 @@ extension BlobFate: ModelRow {}
 extension ClusterKey: ModelRow {}
 extension ClusterMap: ModelRow {}
 extension Grant: ModelRow {}
+extension GroupProfile: ModelRow {}
 extension Invitation: ModelRow {}
 extension OwnSettings: ModelRow {}
 extension PushCursor: ModelRow {}

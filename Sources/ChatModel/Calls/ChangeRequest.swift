@@ -6,6 +6,7 @@ package enum ChangeRequest: Equatable, Sendable {
     /// `cid` nil: the node makes one.
     case createGroup(members: [UserID], title: String, cid: ClientMessageID?)
     case setTitle(ConversationID, String)
+    case setGroupProfile(ConversationID, GroupProfile)
     case setRule(ConversationID, GroupRule)
     /// `role` nil removes; removing oneself leaves.
     case changeMember(ConversationID, user: UserID, role: Role?)

@@ -134,6 +134,8 @@ package struct ConversationView: Equatable, Sendable {
     package var isOpen = false
     /// Only admins and owners write.
     package var isAdminsOnly = false
+    /// A group's picture and description; not for those who have left.
+    package var profile = GroupProfile()
     /// The pinned messages that the asker may read, ascending.
     package var pins: [EntrySequence]
 
@@ -327,11 +329,13 @@ package enum MediaPlace: Equatable, Sendable {
     case message(ConversationID, EntrySequence)
     /// Somebody's profile, as their picture.
     case profile(UserID)
+    /// A group, as its picture.
+    case group(ConversationID)
 
     /// The slot of what decides.
     package var slot: Slot {
         switch self {
-        case .message(let conversation, _): conversation.slot
+        case .message(let conversation, _), .group(let conversation): conversation.slot
         case .profile(let user): user.slot
         }
     }

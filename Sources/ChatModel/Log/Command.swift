@@ -21,6 +21,8 @@ package enum Command: Equatable, Sendable {
     case changeMembers(conversation: ConversationID, by: UserID, users: [UserID], role: Role?)
     /// Changes a group's title.
     case setTitle(conversation: ConversationID, by: UserID, title: String)
+    /// Changes a group's picture or description.
+    case setGroupProfile(conversation: ConversationID, by: UserID, GroupProfile)
     /// Sets one of a group's switches.
     case setRule(conversation: ConversationID, by: UserID, GroupRule)
     /// Moves a member's cumulative marks; merged by max, clamped to the head.
@@ -71,7 +73,7 @@ package enum Command: Equatable, Sendable {
         case .createDirect(let conversation, _, _), .message(let conversation, _, _, _),
             .changeMembers(let conversation, _, _, _), .setTitle(let conversation, _, _),
             .setRule(let conversation, _, _), .mark(let conversation, _, _, _),
-            .clearWork(let conversation, _, _):
+            .clearWork(let conversation, _, _), .setGroupProfile(let conversation, _, _):
             conversation.slot
         case .registerBlob(let blob): blob.blob.slot
         case .retireBlob(let blob), .setFate(let blob, _): blob.slot

@@ -53,7 +53,7 @@ package enum CommandCodec {
         case .touchFeed(let user, let touch):
             writer.write(id: user)
             write(touch, to: &writer)
-        case .message, .changeMembers, .setTitle, .setRule, .mark, .clearWork:
+        case .message, .changeMembers, .setTitle, .setGroupProfile, .setRule, .mark, .clearWork:
             writeInConversation(command, to: &writer)
         }
         return writer.bytes
@@ -102,6 +102,7 @@ package enum CommandCodec {
         case .setFate: 24
         case .held: 25
         case .push: 26
+        case .setGroupProfile: 27
         }
     }
 
@@ -125,6 +126,10 @@ package enum CommandCodec {
             writer.write(id: conversation)
             writer.write(id: by)
             writer.write(text: title)
+        case .setGroupProfile(let conversation, let by, let change):
+            writer.write(id: conversation)
+            writer.write(id: by)
+            change.write(to: &writer)
         case .setRule(let conversation, let by, let rule):
             writer.write(id: conversation)
             writer.write(id: by)
@@ -211,6 +216,10 @@ package enum CommandCodec {
                 throw .invalid(offset: reader.offset - 1, what: "rule")
             }
             return .setRule(conversation: conversation, by: by, rule)
+        case 27:
+            return .setGroupProfile(
+                conversation: conversation, by: try reader.readID(), try GroupProfile(from: &reader)
+            )
         case 14:
             let start = reader.offset
             guard let work = WorkKind(rawValue: try reader.readByte()) else {

@@ -37,6 +37,7 @@ package struct Entry: Equatable, Sendable {
                 * (48 + Reaction.bytesMax)
         case .edit(_, let content): 320 + content.estimatedBytes
         case .settings(let title, _): 320 + (title?.utf8.count ?? 0)
+        case .groupProfile(let change): 480 + (change.description?.utf8.count ?? 0)
         default: 320
         }
     }
@@ -62,6 +63,8 @@ package enum EntryBody: Equatable, Sendable {
     case membership(user: UserID, change: MembershipChange, role: Role)
     /// New settings; nil keeps, empty clears.
     case settings(title: String?, rule: GroupRule? = nil)
+    /// A group has another picture or description.
+    case groupProfile(GroupProfile)
     /// Somebody put something on an earlier message, or took it away.
     case annotation(target: EntrySequence, Annotation)
 
@@ -69,7 +72,7 @@ package enum EntryBody: Equatable, Sendable {
     package var target: EntrySequence? {
         switch self {
         case .edit(let target, _), .erase(let target), .annotation(let target, _): target
-        case .message, .membership, .settings: nil
+        case .message, .membership, .settings, .groupProfile: nil
         }
     }
 
@@ -78,7 +81,7 @@ package enum EntryBody: Equatable, Sendable {
     package var withoutContent: EntryBody? {
         switch self {
         case .edit, .annotation: .edit(target: 0, content: MessageContent(text: ""))
-        case .message, .erase, .membership, .settings: nil
+        case .message, .erase, .membership, .settings, .groupProfile: nil
         }
     }
 }

@@ -43,6 +43,7 @@ package enum EntryCodec {
         case .settings(let title, let rule):
             writer.write(optionalText: title)
             if let rule { writer.write(rule.byte + 1) }
+        case .groupProfile(let change): change.write(to: &writer)
         case .annotation(let target, let annotation):
             writer.write(varint: target)
             annotation.write(to: &writer)
@@ -110,6 +111,7 @@ package enum EntryCodec {
         case .membership: 4
         case .settings: 5
         case .annotation: 6
+        case .groupProfile: 7
         }
     }
 
@@ -153,6 +155,8 @@ package enum EntryCodec {
             return .settings(title: title, rule: rule)
         case 6:
             return .annotation(target: try reader.readVarint(), try Annotation(from: &reader))
+        case 7:
+            return .groupProfile(try GroupProfile(from: &reader))
         default:
             throw .invalid(offset: 1, what: "entry kind")
         }

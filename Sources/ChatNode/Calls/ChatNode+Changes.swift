@@ -15,6 +15,8 @@ extension ChatNode {
         var pair: ConversationID?
         /// Files of a message that is to be erased.
         var erased: [BlobID] = []
+        /// The command will show blobs, so its look-up must hold.
+        var showsBlobs = false
     }
 
     /// Proposes a change on the asker's behalf.
@@ -55,7 +57,7 @@ extension ChatNode {
         let (user, times) = (identity.user, machine.innerTimes)
         lookUp(request, user, freshness(for: request, identity)) { [self] looked in
             switch looked {
-            case .success(let found) where !found.media.isEmpty:
+            case .success(let found) where found.showsBlobs:
                 propose(held(command(request, user, found), since: times)) { [self] result in
                     if result == .success(.refused(.lookUpExpired)), tries > 1 {
                         return lookUpAndPropose(
@@ -113,6 +115,7 @@ extension ChatNode {
             }
             // Outdated rows would show a file that is condemned.
             slots += message.change.content?.blobs.map(\.slot) ?? []
+        case .setGroupProfile(_, let change): slots += change.picture.map { [$0.slot] } ?? []
         case .mark, .setTitle, .setRule, .changeMember: break
         }
         return fresh(.slots(slots))
@@ -192,7 +195,7 @@ extension ChatNode {
 
     private func rateRefusal(_ request: ChangeRequest, _ identity: Identity) -> ServiceError? {
         switch request {
-        case .message, .createGroup, .createDirect, .setTitle, .setRule:
+        case .message, .createGroup, .createDirect, .setTitle, .setGroupProfile, .setRule:
             messageRefusal(identity.user)
         case .mark, .changeMember: nil
         }
@@ -220,7 +223,7 @@ extension ChatNode {
             objection =
                 message.change.content?.media.lazy
                 .compactMap { ShownName.objection(to: $0.name, field: "media.name") }.first
-        case .mark, .createDirect, .setRule, .changeMember: objection = nil
+        case .mark, .createDirect, .setGroupProfile, .setRule, .changeMember: objection = nil
         }
         return objection.map { ServiceError(.invalidArgument, $0) }
     }
@@ -235,6 +238,7 @@ extension ChatNode {
                 message.conversation == nil || message.change.content?.media.isEmpty == false
             }
         case .changeMember(_, _, let role): role != nil
+        case .setGroupProfile(_, let change): change.picture != nil
         case .mark, .setTitle, .setRule: false
         }
     }
@@ -266,6 +270,11 @@ extension ChatNode {
             } else {
                 try requireWelcome(user, adding: member, queries)
             }
+        case .setGroupProfile(_, let change):
+            guard let picture = change.picture else { break }
+            guard try queries.blob(picture)?.uploader == user, try queries.mayAttach(user, picture)
+            else { throw ServiceError(.notFound, "avatar: you have no upload \(picture)") }
+            return Found(showsBlobs: true)
         case .mark, .setTitle, .setRule, .changeMember: break
         }
         return Found()
@@ -285,6 +294,7 @@ extension ChatNode {
         }
         if let content = message.change.content {
             found.media = try lookUp(content.media, for: user, queries)
+            found.showsBlobs = !found.media.isEmpty
         }
         return found
     }
@@ -340,6 +350,8 @@ extension ChatNode {
                     members: members.filter { $0 != user }, title: title))
         case .setTitle(let conversation, let title):
             return .setTitle(conversation: conversation, by: user, title: title)
+        case .setGroupProfile(let conversation, let change):
+            return .setGroupProfile(conversation: conversation, by: user, change)
         case .setRule(let conversation, let rule):
             return .setRule(conversation: conversation, by: user, rule)
         case .changeMember(let conversation, let member, let role):

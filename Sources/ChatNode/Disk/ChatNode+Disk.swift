@@ -75,7 +75,8 @@ extension Command {
         case .message(_, _, _, let change): change.isAddition
         case .held(_, let command): command.isAddition
         case .openDevice, .useDevice, .revokeDevice, .updateProfile, .touchFeed, .setLastSeen,
-            .retireBlob, .changeMembers, .setTitle, .setRule, .mark, .clearWork, .setMap,
+            .retireBlob, .changeMembers, .setTitle, .setGroupProfile, .setRule, .mark, .clearWork,
+            .setMap,
             .setKey, .setFate, .push:
             false
         }

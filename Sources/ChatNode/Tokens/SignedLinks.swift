@@ -5,8 +5,8 @@ import Secrets
 import Session
 
 /// Media URLs as capabilities: `/media/{blob}?c=CONVERSATION&n=SEQ&e=EXPIRY&s=SIGNATURE`. That of
-/// somebody's picture has `u=USER` instead of `c` and `n`; that of an upload, which nothing shows
-/// yet, has none of them, nor have those of version 0.1.0.
+/// somebody's picture has `u=USER` instead of `c` and `n`, and a group's `g=CONVERSATION`; that of
+/// an upload, which nothing shows yet, has none of them, nor have those of version 0.1.0.
 ///
 /// A URL names what shows the file, never the reader: so all hear the same frames, and any node
 /// decides with one look at that. The expiry is rounded up to the hour, so that the same file has
@@ -27,6 +27,7 @@ struct SignedLinks: MediaLinks {
             switch place {
             case .message(let conversation, let seq)?: "c=\(conversation)&n=\(seq)&"
             case .profile(let user)?: "u=\(user)&"
+            case .group(let conversation)?: "g=\(conversation)&"
             case nil: ""
             }
         return "/media/\(blob)?\(shown)e=\(expiresAtMs)&s=\(signature(link))"
@@ -47,6 +48,8 @@ struct SignedLinks: MediaLinks {
             writer.write(raw: conversation.bytes)
             writer.write(fixed: seq)
         case .profile(let user)?: writer.write(raw: user.bytes)
+        // One byte more than a user's.
+        case .group(let conversation)?: writer.write(raw: conversation.bytes + [0])
         case nil: break
         }
         return Base64URL.encode(Array(HMAC.sha256(key: key.bytes, writer.bytes).prefix(16)))

@@ -73,9 +73,15 @@ extension Routes {
         if let objection = patch.title.flatMap({ ShownName.objection(to: $0, field: "title") }) {
             throw ServiceError(.invalidArgument, objection)
         }
+        if let picture = patch.profile.picture, patch.title != nil || !patch.rules.isEmpty {
+            _ = try await answer { node.openBlob(.user(picture, identity), answer: $0) }
+        }
         for rule in patch.rules { _ = try await submit(.setRule(id, rule), by: identity, context) }
         if let title = patch.title {
             _ = try await submit(.setTitle(id, title), by: identity, context)
+        }
+        if patch.profile != GroupProfile() {
+            _ = try await submit(.setGroupProfile(id, patch.profile), by: identity, context)
         }
         let view = try await answer { node.conversation(id, for: identity, answer: $0) }
         return reply(request, by: identity) { $0.conversation(view) }

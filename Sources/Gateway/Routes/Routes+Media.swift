@@ -95,6 +95,12 @@ extension Routes {
             }
             return .profile(user)
         }
+        if let text = query["g"] {
+            guard let group = ConversationID(text) else {
+                throw ServiceError(.invalidArgument, "g: is no conversation")
+            }
+            return .group(group)
+        }
         guard let text = query["c"], let seq = try query.number("n") else { return nil }
         guard let conversation = ConversationID(text) else {
             throw ServiceError(.invalidArgument, "c: is no conversation")

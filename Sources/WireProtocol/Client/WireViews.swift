@@ -28,6 +28,8 @@ enum WireViews {
                 last: wire.hasLast ? try entry(wire.last) : nil, hasLeft: wire.left),
             lastAtMs: wire.lastAtMs, isHistoryOpen: wire.openHistory, pins: wire.pins)
         (view.isOpen, view.isAdminsOnly) = (wire.open, wire.adminsOnly)
+        if !wire.avatar.isEmpty { view.profile.avatar = wire.avatar }
+        if !wire.description_p.isEmpty { view.profile.description = wire.description_p }
         view.state.own = wire.hasMine ? wire.mine.settings : nil
         return view
     }

@@ -119,11 +119,11 @@ package enum HTTPBodyDecoder {
         }
     }
 
-    /// The body of `PATCH /v1/conversations/{id}`: the new title, empty clears, nil keeps; and
-    /// the switches in the order in which they are to be set.
+    /// The body of `PATCH /v1/conversations/{id}`: title and profile, where empty clears and
+    /// nil keeps, and the switches in the order in which they are to be set.
     package static func conversationPatch(
         _ bytes: [UInt8], _ encoding: WireEncoding, _ limits: Limits
-    ) throws(ServiceError) -> (title: String?, rules: [GroupRule]) {
+    ) throws(ServiceError) -> (title: String?, profile: GroupProfile, rules: [GroupRule]) {
         let wire = try FieldReader.parse(
             WireConversationPatch.self, bytes, encoding, what: "body")
         let title =
@@ -136,7 +136,25 @@ package enum HTTPBodyDecoder {
         if wire.hasOpen { rules.append(.open(wire.open)) }
         if wire.hasOpenHistory { rules.append(.openHistory(wire.openHistory)) }
         if wire.hasAdminsOnly { rules.append(.adminsOnly(wire.adminsOnly)) }
-        return (title, rules)
+        return (title, try profile(wire), rules)
+    }
+
+    private static func profile(_ wire: WireConversationPatch) throws(ServiceError) -> GroupProfile
+    {
+        var profile = GroupProfile(avatar: wire.hasAvatar ? "" : nil)
+        if !wire.avatar.isEmpty {
+            let picture: BlobID = try FieldReader.identifier(wire.avatar, "avatar")
+            profile.avatar = picture.description
+        }
+        guard wire.hasDescription_p else { return profile }
+        let text = try FieldReader.text(
+            wire.description_p, "description", max: GroupProfile.descriptionBytesMax)
+        let joined = String(text.filter { !$0.isNewline && $0 != "\t" })
+        guard ShownName.cleaned(joined) == joined else {
+            throw FieldReader.refusal("description", "has an invisible control character")
+        }
+        profile.description = text
+        return profile
     }
 
     /// The body of `PUT /v1/conversations/{id}/members/{userId}`. No body at all is a MEMBER.

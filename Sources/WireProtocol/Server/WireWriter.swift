@@ -45,6 +45,11 @@ struct WireWriter {
         wire.pins = view.pins
         wire.open = view.isOpen
         wire.adminsOnly = view.isAdminsOnly
+        if let picture = view.profile.picture {
+            wire.avatar = picture.description
+            wire.avatarURL = links.url(for: picture, in: .group(view.state.conversation))
+        }
+        wire.description_p = view.profile.description ?? ""
         if let own = view.state.own { wire.mine = WireMine(own, in: view.state.conversation) }
         return wire
     }
