@@ -3,14 +3,29 @@ import SearchIndex
 
 /// What of an entry stands in the index.
 enum SearchDocuments {
-    /// The document of an entry, its text and the names of its files; nil when it has none: it is
-    /// no message, or was erased.
-    static func document(_ entry: Entry) -> (document: SearchDocument, texts: [String])? {
+    /// What gives a document its terms.
+    struct Content {
+        /// The text, then the names of the files.
+        let texts: [String]
+        /// The term of the message that it answers.
+        let reply: [UInt8]?
+    }
+
+    /// The term of all replies to a message. No word, so no query, begins with its first byte.
+    static func replyTerm(_ conversation: ConversationID, _ seq: EntrySequence) -> [UInt8] {
+        Array("\u{1}\(conversation)/\(seq)".utf8)
+    }
+
+    /// The document of an entry; nil when it has none: it is no message, or was erased.
+    static func document(_ entry: Entry) -> (document: SearchDocument, content: Content)? {
         guard case .message(let message) = entry.body, !message.isErased else { return nil }
         let document = SearchDocument(
             key: DocumentKey(conversation: SearchID(entry.conversation), seq: entry.seq),
             time: entry.atMs, sender: SearchID(entry.from), flags: flags(message.content))
-        return (document, [message.content.text] + message.content.media.map(\.name))
+        let content = Content(
+            texts: [message.content.text] + message.content.media.map(\.name),
+            reply: message.content.replyTo.map { replyTerm(entry.conversation, $0) })
+        return (document, content)
     }
 
     private static func flags(_ content: MessageContent) -> DocumentFlags {
@@ -75,11 +90,12 @@ extension SegmentBuilder {
     /// Adds the words of some texts. A position between two texts stays free: a phrase asks at most
     /// for the next but one, so none begins in one text and ends in another.
     mutating func put(
-        _ document: SearchDocument, _ texts: [String], _ tokenizer: inout Tokenizer
+        _ document: SearchDocument, _ content: SearchDocuments.Content, _ tokenizer: inout Tokenizer
     ) {
         put(document) { give in
+            content.reply?.withUnsafeBytes { give($0, 0) }
             var first: UInt32 = 0
-            for var text in texts {
+            for var text in content.texts {
                 var last = first
                 text.withUTF8 { bytes in
                     tokenizer.tokenize(UnsafeRawBufferPointer(bytes)) { word, position, _, _ in

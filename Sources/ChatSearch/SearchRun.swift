@@ -115,6 +115,11 @@ package struct SearchRun {
             conversations: { names.conversations($0).map { SearchID($0) } },
             offset: min(max(query.utcOffsetMinutes, -1_440), 1_440) * 60_000, now: now)
         var meaning = compiler.meaning(of: query.text)
+        if let conversation = query.conversation, let seq = query.replyTo {
+            let reply = SearchExpression.word(SearchDocuments.replyTerm(conversation, seq))
+            meaning.expression = .all([reply, meaning.expression])
+            meaning.copy = meaning.copy.map { .all([reply, $0]) }
+        }
         // A message cannot be before the beginning of time, nor behind its end.
         let isNever =
             query.beforeMs.map { before in
@@ -253,13 +258,13 @@ package struct SearchRun {
         let conversation = ConversationID(high: key.conversation.high, low: key.conversation.low)
         guard let entry = try queries.entry(conversation, key.seq),
             case .message(let message) = entry.body,
-            let (document, texts) = SearchDocuments.document(entry)
+            let (document, content) = SearchDocuments.document(entry)
         else { return nil }
         if let sight = former[conversation], !sight.sees(message) { return nil }
         // Only an edit can have changed it since it was put into the index.
-        if copy != nil || message.editedAtMs != nil, try !isHit(document, texts) { return nil }
-        var shown = highlighter.snippet(of: texts[0])
-        for name in texts.dropFirst() where shown.highlights.isEmpty {
+        if copy != nil || message.editedAtMs != nil, try !isHit(document, content) { return nil }
+        var shown = highlighter.snippet(of: content.texts[0])
+        for name in content.texts.dropFirst() where shown.highlights.isEmpty {
             let named = highlighter.snippet(of: name)
             if !named.highlights.isEmpty { shown = named }
         }
@@ -269,11 +274,13 @@ package struct SearchRun {
     }
 
     /// Asks the same of the message alone, and only one that holds the query's text for its words.
-    private func isHit(_ document: SearchDocument, _ texts: [String]) throws -> Bool {
-        let isCopy = copy.map { texts.contains(where: $0.isPart(of:)) } ?? false
+    private func isHit(_ document: SearchDocument, _ content: SearchDocuments.Content) throws
+        -> Bool
+    {
+        let isCopy = copy.map { content.texts.contains(where: $0.isPart(of:)) } ?? false
         var tokenizer = Tokenizer()
         var builder = SegmentBuilder(memoryMax: .max)
-        builder.put(document, texts, &tokenizer)
+        builder.put(document, content, &tokenizer)
         let alone = try SearchSnapshot.empty.preview(builder, tokens: .current)
         let request = SearchRequest(
             isCopy ? expression : meaning.expression, filter: filter, limit: 1)

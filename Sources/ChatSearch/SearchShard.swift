@@ -240,8 +240,8 @@ final class SearchShard {
                 return
             }
         #endif
-        if let entry, let (document, texts) = SearchDocuments.document(entry) {
-            tail.put(document, texts, &tokenizer)
+        if let entry, let (document, content) = SearchDocuments.document(entry) {
+            tail.put(document, content, &tokenizer)
         } else {
             tail.remove(key)
         }
@@ -254,9 +254,9 @@ final class SearchShard {
 
     /// Takes a message that the scan found.
     func scan(_ entry: ChatModel.Entry, _ tokenizer: inout Tokenizer) {
-        guard let (document, texts) = SearchDocuments.document(entry) else { return }
+        guard let (document, content) = SearchDocuments.document(entry) else { return }
         stage = nil
-        tail.put(document, texts, &tokenizer)
+        tail.put(document, content, &tokenizer)
     }
 
     /// The scan goes on from a key; nil: it is over.

@@ -6,6 +6,8 @@ package struct SearchQuery: Equatable, Sendable {
     package var conversation: ConversationID?
     /// Only by this user.
     package var from: UserID?
+    /// Only replies to this message; it counts only with ``conversation``.
+    package var replyTo: EntrySequence?
     /// Only what was said before this moment.
     package var beforeMs: Milliseconds?
     /// Only what was said after this moment.

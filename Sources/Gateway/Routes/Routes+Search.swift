@@ -19,6 +19,7 @@ extension Routes {
         fields.text = form["q"] ?? ""
         fields.conversation = form["conversation"] ?? ""
         fields.from = form["from"] ?? ""
+        fields.replyTo = try number(request, "replyTo")
         fields.beforeMs = try number(request, "beforeMs")
         fields.afterMs = try number(request, "afterMs")
         fields.has = form.all("has")

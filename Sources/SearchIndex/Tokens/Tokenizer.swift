@@ -24,8 +24,8 @@ enum TokenKind {
 ///
 /// Rules: docs/formats/search-tokens.md.
 package struct Tokenizer: ~Copyable {
-    /// The number of these rules.
-    package static let version: UInt16 = 2
+    /// The number of these rules, and of the terms that a message has beside its words.
+    package static let version: UInt16 = 3
     /// The version of Unicode of the tables: 15_00_00 is 15.0.0.
     package static let unicodeVersion = UnicodeClasses.version
     /// The longest token in bytes. A longer one is its beginning, "~" and 16 hexadecimal digits.

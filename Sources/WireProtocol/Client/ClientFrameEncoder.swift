@@ -79,6 +79,7 @@ package enum ClientFrameEncoder {
         wire.q = query.text
         if let conversation = query.conversation { wire.conversation = conversation.description }
         if let from = query.from { wire.from = from.description }
+        if let replyTo = query.replyTo { wire.replyTo = replyTo }
         if let beforeMs = query.beforeMs { wire.beforeMs = beforeMs }
         if let afterMs = query.afterMs { wire.afterMs = afterMs }
         wire.has = SearchHas.allCases.filter(query.has.contains).map(\.rawValue)

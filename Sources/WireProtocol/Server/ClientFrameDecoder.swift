@@ -173,6 +173,7 @@ package enum ClientFrameDecoder {
         fields.text = search.q
         fields.conversation = search.conversation
         fields.from = search.from
+        if search.hasReplyTo { fields.replyTo = search.replyTo }
         if search.hasBeforeMs { fields.beforeMs = search.beforeMs }
         if search.hasAfterMs { fields.afterMs = search.afterMs }
         fields.has = search.has

@@ -16,6 +16,8 @@ package struct SearchFields: Sendable {
     package var conversation = ""
     /// A user's UUID.
     package var from = ""
+    /// A seq in `conversation`.
+    package var replyTo: EntrySequence?
     /// Said before this moment.
     package var beforeMs: Milliseconds?
     /// Said after this moment.
@@ -41,6 +43,12 @@ package struct SearchFields: Sendable {
             query.conversation = try FieldReader.identifier(conversation, prefix + "conversation")
         }
         if !from.isEmpty { query.from = try FieldReader.identifier(from, prefix + "from") }
+        if let replyTo {
+            guard query.conversation != nil else {
+                throw FieldReader.refusal(prefix + "replyTo", "needs conversation")
+            }
+            query.replyTo = try FieldReader.sequence(replyTo, prefix + "replyTo")
+        }
         for name in has.joined(separator: ",").split(separator: ",") {
             guard let has = SearchHas(rawValue: name.lowercased()) else {
                 throw FieldReader.refusal(
