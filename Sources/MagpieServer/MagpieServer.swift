@@ -144,6 +144,7 @@ package struct MagpieServer: Sendable {
         gateway.connectionsMax = min(gateway.connectionsMax, opener.connectionsMax)
         gateway.waitingBytesMax = (configuration.memoryMegabytes << 20) / 4
         gateway.staticFiles = WebClient.files
+        gateway.jitsiURL = configuration.jitsiURL
         gateway.provider = { provider.flow }
         gateway.push = { push.port }
         return gateway

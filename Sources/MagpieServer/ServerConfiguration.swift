@@ -30,6 +30,8 @@ package struct ServerConfiguration: Sendable, Equatable {
     package var deviceDays: Int
     /// Seconds after which a silent user is offline.
     package var presenceSeconds: Int
+    /// The Jitsi server on which clients open calls.
+    package var jitsiURL: String?
     /// Sign-in by OpenID Connect.
     var provider: ProviderSettings
     /// Web Push.
@@ -113,6 +115,7 @@ extension ServerConfiguration {
         rateFactor = try values.requiredInt(forKey: "rateFactor")
         deviceDays = try values.requiredInt(forKey: "deviceDays")
         presenceSeconds = try values.requiredInt(forKey: "presenceTtl")
+        jitsiURL = values.string(forKey: "jitsiUrl")
         provider = try ProviderSettings(values)
         push = try PushSettings(values)
         tlsCertificate = values.string(forKey: "tlsCertificate")

@@ -18,6 +18,7 @@ struct ServerOptions: ParsableArguments {
     @Option("rateFactor") var rateFactor: String?
     @Option("deviceDays") var deviceDays: String?
     @Option("presenceTtl") var presenceTtl: String?
+    @Option("jitsiUrl") var jitsiUrl: String?
     @Option("oidcIssuer") var oidcIssuer: String?
     @Option("oidcClientId") var oidcClientId: String?
     @Option("oidcClientSecret") var oidcClientSecret: String?

@@ -153,7 +153,7 @@ extension Routes {
             $0.me(
                 user, device: identity.device,
                 websocketURL: websocketURL(context, of: identity.user),
-                nodes: nodes(context), limits: limits)
+                nodes: nodes(context), limits: limits, jitsiURL: configuration.jitsiURL)
         }
     }
 

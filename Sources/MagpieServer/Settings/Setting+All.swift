@@ -43,6 +43,9 @@ extension Setting {
         Setting(
             "presenceTtl", flag: "presence-ttl", .number(1...86_400, of: "seconds"),
             \.presenceSeconds, default: 300, "Seconds after which a silent user is offline."),
+        Setting(
+            "jitsiUrl", flag: "jitsi-url", .url, \.jitsiURL, sample: "https://meet.example.org",
+            "The Jitsi server on which people call each other; without it there are no calls."),
     ]
 
     private static let provider = [

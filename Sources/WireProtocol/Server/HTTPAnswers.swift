@@ -36,7 +36,8 @@ package struct HTTPAnswerEncoder: Sendable {
 
     /// `GET /v1/me`.
     package func me(
-        _ user: UserView, device: DeviceID, websocketURL: String, nodes: [NodeView], limits: Limits
+        _ user: UserView, device: DeviceID, websocketURL: String, nodes: [NodeView], limits: Limits,
+        jitsiURL: String? = nil
     ) -> [UInt8] {
         var wire = WireMe()
         wire.user = writer.user(user)
@@ -44,6 +45,7 @@ package struct HTTPAnswerEncoder: Sendable {
         wire.websocketURL = websocketURL
         wire.nodes = nodes.map(writer.node)
         wire.limits = writer.limits(limits)
+        wire.jitsiURL = jitsiURL ?? ""
         return WireCodec.encode(wire, encoding)
     }
 
