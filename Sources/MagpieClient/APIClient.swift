@@ -85,6 +85,37 @@ package struct APIClient: Sendable {
         return try HTTPAnswerDecoder.results(bytes, encoding)
     }
 
+    /// Changes a group's picture or description.
+    package func setProfile(_ change: GroupProfile, of id: ConversationID, token: String)
+        async throws
+    {
+        _ = try await call(
+            "PATCH", "/v1/conversations/\(id)", token: token,
+            body: HTTPBodyEncoder.profile(change, encoding))
+    }
+
+    /// The server for calls, if there is one.
+    package func jitsiURL(token: String) async throws -> String? {
+        try HTTPAnswerDecoder.jitsiURL(try await call("GET", "/v1/me", token: token), encoding)
+    }
+
+    /// The VAPID key.
+    package func pushKey() async throws -> String {
+        try HTTPAnswerDecoder.pushKey(try await call("GET", "/v1/push-key"), encoding)
+    }
+
+    /// Gives the device its push subscription, or ends it.
+    package func setSubscription(_ subscription: PushSubscription?, token: String) async throws {
+        _ = try await call(
+            subscription == nil ? "DELETE" : "POST", "/v1/push-subscriptions", token: token,
+            body: subscription.map { HTTPBodyEncoder.subscription($0, encoding) } ?? [])
+    }
+
+    /// Has a test push sent to the device.
+    package func testPush(token: String) async throws {
+        _ = try await call("POST", "/v1/push-subscriptions/test", token: token)
+    }
+
     private func call(
         _ method: String, _ path: String, token: String? = nil, body: [UInt8] = []
     ) async throws -> [UInt8] {

@@ -157,6 +157,37 @@ public final class ChatClient: Sendable {
         return view.state.conversation.description
     }
 
+    /// A group's title, picture and description.
+    public func group(_ conversation: String) async throws(ChatError) -> ChatGroup {
+        let room: ConversationID = try id(conversation, "conversation")
+        return ChatGroup(try await call { try await api.conversation(room, token: token) })
+    }
+
+    /// Changes a group, as its admins and owners may; nil keeps and empty clears. `avatar` is the
+    /// blob id of one of the user's uploads.
+    public func updateGroup(
+        _ conversation: String, avatar: String? = nil, description: String? = nil
+    ) async throws(ChatError) {
+        let room: ConversationID = try id(conversation, "conversation")
+        let change = GroupProfile(avatar: avatar, description: description)
+        try await call { try await api.setProfile(change, of: room, token: token) }
+    }
+
+    /// The replies to a message, newest first. `cursor` is an earlier part's; `limit` is 1…100.
+    public func replies(
+        to seq: UInt64, in conversation: String, cursor: String? = nil, limit: Int = 20
+    ) async throws(ChatError) -> ChatSearchResults {
+        let room: ConversationID = try id(conversation, "conversation")
+        var query = SearchQuery(text: "", conversation: room, limit: limit, cursor: cursor)
+        query.replyTo = seq
+        return ChatSearchResults(try await call { try await api.search(query, token: token) })
+    }
+
+    /// The Jitsi server for calls, if the operator has named one.
+    public func jitsiURL() async throws(ChatError) -> String? {
+        try await call { try await api.jitsiURL(token: token) }
+    }
+
     /// Messages of a conversation in order: those after a position, or the newest ones. Entries
     /// that are no messages are left out, so there may be fewer than `limit` (1…200).
     public func messages(
@@ -191,6 +222,16 @@ public final class ChatClient: Sendable {
         let room: ConversationID = try id(conversation, "conversation")
         return try await change(
             .send(.conversation(room), cid: makeID(), content: MessageContent(text: text)))
+    }
+
+    /// Sends a message that answers an earlier one; returns its position once it stands.
+    @discardableResult
+    public func reply(
+        _ text: String, to seq: UInt64, in conversation: String
+    ) async throws(ChatError) -> UInt64 {
+        let room: ConversationID = try id(conversation, "conversation")
+        let content = MessageContent(text: text, replyTo: seq)
+        return try await change(.send(.conversation(room), cid: makeID(), content: content))
     }
 
     /// Gives one's own message another text.
@@ -257,6 +298,33 @@ public final class ChatClient: Sendable {
     /// Delivers what comes after `seq` without holes, also what came while the client was away.
     public func follow(_ conversation: String, from seq: UInt64) throws(ChatError) {
         connection.follow(try id(conversation, "conversation"), from: seq)
+    }
+
+    // MARK: Web Push
+
+    /// The key to subscribe with at a push service: a P-256 point in Base64URL.
+    public func pushKey() async throws(ChatError) -> String {
+        try await call { try await api.pushKey() }
+    }
+
+    /// Has messages pushed to this device, in place of an earlier subscription. `p256dh` and `auth`
+    /// are the keys of RFC 8291; `page` is what notifications open, by default the server's page.
+    public func subscribeToPush(
+        endpoint: String, p256dh: [UInt8], auth: [UInt8], page: String? = nil
+    ) async throws(ChatError) {
+        let subscription = PushSubscription(
+            endpoint: endpoint, publicKey: p256dh, secret: auth, page: page ?? "")
+        try await call { try await api.setSubscription(subscription, token: token) }
+    }
+
+    /// Ends this device's subscription, if it has one.
+    public func unsubscribeFromPush() async throws(ChatError) {
+        try await call { try await api.setSubscription(nil, token: token) }
+    }
+
+    /// Returns once the push service has taken a test push for this device.
+    public func testPush() async throws(ChatError) {
+        try await call { try await api.testPush(token: token) }
     }
 
     // MARK: Identifiers

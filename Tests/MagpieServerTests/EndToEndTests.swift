@@ -33,6 +33,7 @@ import WireProtocol
             var configuration = NodeConfiguration(directory: directory)
             configuration.passwordCost = .init(logN: 4, r: 8, p: 1)
             configuration.segmentBytes = 1 << 20
+            configuration.isPushing = true
             let settled = configuration
             let starter = seams.scheduler.lane("starter")
             let opened = Mutex<ChatNode?>(nil)
@@ -59,9 +60,12 @@ import WireProtocol
             }
             let node = try #require(opened.withLock { $0 })
             let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-            let gateway = Gateway(
-                GatewayConfiguration(host: "127.0.0.1", port: 0), group: group,
-                logger: Logger(label: "test"))
+            let push = try PushWiring(ServerConfiguration(data: directory, listen: "127.0.0.1:0"))
+            push.start(for: node, clock: seams.clock, logger: Logger(label: "test"))
+            var front = GatewayConfiguration(host: "127.0.0.1", port: 0)
+            front.push = { push.port }
+            front.jitsiURL = "https://meet.example.org"
+            let gateway = Gateway(front, group: group, logger: Logger(label: "test"))
             gateway.open(node, NodeHost(node: node, seams: seams, gateway: gateway))
             let (ports, port) = AsyncStream<Int>.makeStream()
             let task = Task { try await gateway.run { bound in port.yield(bound) } }
@@ -127,6 +131,31 @@ import WireProtocol
         try await bob.unpin(seq, in: room)
         #expect(try await ann.pins(in: room).isEmpty)
         for client in [ann, bob] { await client.close() }
+        try await server.stop()
+    }
+
+    @Test("The public client describes a group, finds replies and subscribes to pushes")
+    func groupsRepliesAndPush() async throws {
+        let server = try await RunningServer.start(in: folder.path)
+        let url = "http://127.0.0.1:\(server.port)"
+        let ann = try await ChatClient.register(url: url, username: "ann", password: "a good one")
+        let room = try await ann.createGroup(title: "birds", members: [])
+        try await ann.updateGroup(room, description: "of all kinds")
+        #expect(try await ann.group(room).description == "of all kinds")
+        let seq = try await ann.send("lunch?", to: room)
+        try await ann.reply("yes", to: seq, in: room)
+        #expect(try await ann.replies(to: seq, in: room).hits.map(\.message.text) == ["yes"])
+        #expect(try await ann.jitsiURL() == "https://meet.example.org")
+        let point = try #require(Base64URL.decode(try await ann.pushKey()))
+        // The server takes the name, and refuses its addresses before it connects.
+        try await ann.subscribeToPush(
+            endpoint: "https://localhost:\(server.port)/a", p256dh: point, auth: Array(0..<16))
+        let refused = await #expect(throws: ChatError.self) { try await ann.testPush() }
+        #expect(refused?.detail == "the push service has no public address")
+        try await ann.unsubscribeFromPush()
+        let missing = await #expect(throws: ChatError.self) { try await ann.testPush() }
+        #expect(missing?.code == "not_found")
+        await ann.close()
         try await server.stop()
     }
 

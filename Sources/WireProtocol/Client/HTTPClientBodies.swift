@@ -1,5 +1,6 @@
 internal import Bytes
 package import ChatModel
+internal import FoundationEssentials
 
 /// Bodies of HTTP requests, to bytes: the client's side.
 package enum HTTPBodyEncoder {
@@ -47,6 +48,25 @@ package enum HTTPBodyEncoder {
         return WireCodec.encode(wire, encoding)
     }
 
+    /// `PATCH /v1/conversations/{id}`, for the picture and the description.
+    package static func profile(_ change: GroupProfile, _ encoding: WireEncoding) -> [UInt8] {
+        var wire = WireConversationPatch()
+        if let avatar = change.avatar { wire.avatar = avatar }
+        if let description = change.description { wire.description_p = description }
+        return WireCodec.encode(wire, encoding)
+    }
+
+    /// `POST /v1/push-subscriptions`.
+    package static func subscription(_ body: PushSubscription, _ encoding: WireEncoding) -> [UInt8]
+    {
+        var wire = WirePushSubscription()
+        wire.endpoint = body.endpoint
+        wire.keys.p256Dh = Data(body.publicKey)
+        wire.keys.auth = Data(body.secret)
+        wire.page = body.page
+        return WireCodec.encode(wire, encoding)
+    }
+
     /// Path and query of `GET /v1/search`.
     package static func searchPath(_ query: SearchQuery) -> String {
         var fields = [("q", SearchFields.cut(query.text))]
@@ -54,6 +74,7 @@ package enum HTTPBodyEncoder {
             fields.append(("conversation", conversation.description))
         }
         if let from = query.from { fields.append(("from", from.description)) }
+        if let replyTo = query.replyTo { fields.append(("replyTo", String(replyTo))) }
         if let beforeMs = query.beforeMs { fields.append(("beforeMs", String(beforeMs))) }
         if let afterMs = query.afterMs { fields.append(("afterMs", String(afterMs))) }
         for has in SearchHas.allCases where query.has.contains(has) {
@@ -130,6 +151,21 @@ package enum HTTPAnswerDecoder {
     ) throws(ServiceError) -> SearchView {
         try WireViews.results(
             try FieldReader.parse(WireResults.self, bytes, encoding, what: "answer"))
+    }
+
+    /// The Jitsi server in `GET /v1/me`.
+    package static func jitsiURL(
+        _ bytes: [UInt8], _ encoding: WireEncoding
+    ) throws(ServiceError) -> String? {
+        let url = try FieldReader.parse(WireMe.self, bytes, encoding, what: "answer").jitsiURL
+        return url.isEmpty ? nil : url
+    }
+
+    /// The VAPID key.
+    package static func pushKey(
+        _ bytes: [UInt8], _ encoding: WireEncoding
+    ) throws(ServiceError) -> String {
+        try FieldReader.parse(WirePushKey.self, bytes, encoding, what: "answer").publicKey
     }
 
     /// What an answer that isn't a success says; the status decides when the body says nothing.
