@@ -284,6 +284,7 @@ let package = Package(
         tests("FanOut", ["Bytes", "ChatModel"]),
         tests("WireProtocol", ["Bytes", "ChatModel", protobuf]),
         tests("WebSocketCodec", ["Bytes", nioCore]),
+        tests("WebPush", [nioCore]),
         tests(
             "ShardStore",
             [

@@ -95,6 +95,9 @@ import Testing
         (own.isArchived, own.revision) = (true, 300)
         var account = Account()
         (account.status, account.choreDueMs) = (.erased, stamp)
+        var subscription = PushSubscription(
+            endpoint: "e", publicKey: [4, 5], secret: [6], page: "p", expiresAtMs: 300)
+        subscription.keyNumber = 2
         return [
             ("head of open group", open), ("head admins only", quiet), ("member guest", guest),
             ("relation", relation), ("own settings", own), ("account", account),
@@ -102,6 +105,9 @@ import Testing
             ("invitation", Invitation(id: id(8), maker: id(1), key: 2, terms: Invitation.Terms())),
             ("report", Report(reporter: id(1), user: id(2), reason: "spam")),
             ("member barred", barred),
+            ("push subscriptions", SubscriptionsRow(byDevice: [id(2): subscription])),
+            ("push cursor", PushCursor(index: 9, ms: 300)),
+            ("group profile", GroupProfile(avatar: "", description: "hi")),
         ]
     }
 

@@ -18,7 +18,12 @@ package enum Samples {
 
     /// Not stored: enums keep their case in spare bits of pointers, so the leak sanitizer would
     /// take what they point to for lost.
-    package static var commands: [Command] { chatCommands + peopleCommands + mediaCommands }
+    package static var commands: [Command] {
+        chatCommands + peopleCommands + mediaCommands + pushCommands
+            + [.setGroupProfile(conversation: id(5), by: id(1), profile)]
+    }
+
+    private static let profile = GroupProfile(avatar: "", description: "hi")
 
     private static let chatCommands: [Command] = [
         .createAccount(
@@ -94,6 +99,7 @@ package enum Samples {
             .annotation(target: 12, .pin(isRemoved: false)),
         ]
         bodies += rules.map { .settings(title: nil, rule: $0) }
+        bodies.append(.groupProfile(profile))
         return bodies.enumerated().map { index, body in
             let entry = Entry(
                 conversation: id(5), seq: 12 + UInt64(index), m: 300,
