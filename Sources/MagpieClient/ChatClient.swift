@@ -309,12 +309,16 @@ public final class ChatClient: Sendable {
 
     /// Has messages pushed to this device, in place of an earlier subscription. `p256dh` and `auth`
     /// are the keys of RFC 8291; `page` is what notifications open, by default the server's page.
+    /// With `onlyMentions`, a group's messages are pushed only if they mention the user.
     public func subscribeToPush(
-        endpoint: String, p256dh: [UInt8], auth: [UInt8], page: String? = nil
+        endpoint: String, p256dh: [UInt8], auth: [UInt8], page: String? = nil,
+        onlyMentions: Bool = false
     ) async throws(ChatError) {
-        let subscription = PushSubscription(
+        var subscription = PushSubscription(
             endpoint: endpoint, publicKey: p256dh, secret: auth, page: page ?? "")
-        try await call { try await api.setSubscription(subscription, token: token) }
+        subscription.wantsOnlyMentions = onlyMentions
+        try await call { [subscription] in try await api.setSubscription(subscription, token: token)
+        }
     }
 
     /// Ends this device's subscription, if it has one.

@@ -3230,7 +3230,7 @@ nonisolated struct WirePushKey: Sendable {
   init() {}
 }
 
-/// In JSON, what a browser's PushSubscription gives, and `page`.
+/// In JSON, what a browser's PushSubscription gives, `page` and `onlyMentions`.
 nonisolated struct WirePushSubscription: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -3258,6 +3258,8 @@ nonisolated struct WirePushSubscription: Sendable {
   mutating func clearKeys() {self._keys = nil}
 
   var page: String = String()
+
+  var onlyMentions: Bool = false
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -8381,7 +8383,7 @@ nonisolated extension WirePushKey: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension WirePushSubscription: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".PushSubscription"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}endpoint\0\u{3}expiration_time\0\u{1}keys\0\u{1}page\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}endpoint\0\u{3}expiration_time\0\u{1}keys\0\u{1}page\0\u{3}only_mentions\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -8393,6 +8395,7 @@ nonisolated extension WirePushSubscription: SwiftProtobuf.Message, SwiftProtobuf
       case 2: try { try decoder.decodeSingularDoubleField(value: &self._expirationTime) }()
       case 3: try { try decoder.decodeSingularMessageField(value: &self._keys) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.page) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.onlyMentions) }()
       default: break
       }
     }
@@ -8415,6 +8418,9 @@ nonisolated extension WirePushSubscription: SwiftProtobuf.Message, SwiftProtobuf
     if !self.page.isEmpty {
       try visitor.visitSingularStringField(value: self.page, fieldNumber: 4)
     }
+    if self.onlyMentions != false {
+      try visitor.visitSingularBoolField(value: self.onlyMentions, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -8423,6 +8429,7 @@ nonisolated extension WirePushSubscription: SwiftProtobuf.Message, SwiftProtobuf
     if lhs._expirationTime != rhs._expirationTime {return false}
     if lhs._keys != rhs._keys {return false}
     if lhs.page != rhs.page {return false}
+    if lhs.onlyMentions != rhs.onlyMentions {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -97,7 +97,7 @@ import Testing
         (account.status, account.choreDueMs) = (.erased, stamp)
         var subscription = PushSubscription(
             endpoint: "e", publicKey: [4, 5], secret: [6], page: "p", expiresAtMs: 300)
-        subscription.keyNumber = 2
+        (subscription.keyNumber, subscription.wantsOnlyMentions) = (2, true)
         return [
             ("head of open group", open), ("head admins only", quiet), ("member guest", guest),
             ("relation", relation), ("own settings", own), ("account", account),

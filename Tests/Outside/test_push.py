@@ -150,6 +150,25 @@ def test_who_is_passed_over(site: Site, pushes: PushService) -> None:
     }
 
 
+def test_a_device_may_want_only_the_mentions_of_groups(site: Site, pushes: PushService) -> None:
+    ann, bob = Member(site), Member(site)
+    phone = pushes.subscribe(bob, onlyMentions=True)
+    laptop = pushes.subscribe(bob.device(site), onlyMentions=False)
+    quiet, calling = ann.group(bob), ann.group(bob)
+    ann.say(quiet, "for nobody")
+    mention(ann, calling, "for you", bob)
+    ann.say(calling, "for all")
+    ann.say(ann.direct(bob), "direct")
+    settle(site, pushes)
+    assert sorted(phone.bodies) == ["direct", "for you"]
+    assert sorted(laptop.bodies) == ["direct", "for all", "for nobody"]
+
+    bob.change("POST", SUBSCRIPTIONS, phone.subscription)
+    ann.say(quiet, "everything again")
+    settle(site, pushes)
+    assert phone.bodies[2:] == ["everything again"]
+
+
 def test_a_burst_becomes_its_newest_message_and_changes_are_not_pushed(
     site: Site, pushes: PushService
 ) -> None:

@@ -52,7 +52,8 @@ extension ChatQueries {
     }
 
     /// What a device is to show of some entries now: the newest message that its user has neither
-    /// written nor read, and in a muted conversation the newest of those that mentions them.
+    /// written nor read. It must mention them if the conversation is muted, or if it is a group and
+    /// the device wants only mentions.
     package func push(
         of conversation: ConversationID, _ seqs: ClosedRange<EntrySequence>, to user: UserID,
         _ device: DeviceID, nowMs: Milliseconds
@@ -63,11 +64,12 @@ extension ChatQueries {
         let first = max(seqs.lowerBound, try view.marks(conversation, user, member).read &+ 1)
         guard first <= seqs.upperBound else { return nil }
         let isMuted = try ownSettings(of: user, in: conversation)?.mutedUntilMs ?? 0 > nowMs
+        let needsMention = isMuted || (subscription.wantsOnlyMentions && head.kind == .group)
         let sinceMs = nowMs - min(nowMs, Push.lifeMs)
         var found: Entry?
         try visitMessages(of: conversation, head, first...seqs.upperBound, sinceMs: sinceMs) {
             entry, message in
-            let isWanted = !isMuted || message.content.mentions.contains(user)
+            let isWanted = !needsMention || message.content.mentions.contains(user)
             if isWanted, entry.from != user { found = entry }
             return found == nil
         }

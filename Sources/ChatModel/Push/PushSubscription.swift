@@ -17,6 +17,8 @@ package struct PushSubscription: Equatable, Sendable {
     package var page: String
     /// When the push service ends it.
     package var expiresAtMs: Milliseconds?
+    /// Whether a group's messages are pushed only if they mention the user.
+    package var wantsOnlyMentions = false
     /// Which of the cluster's keys proved the device. The next key signs everybody out without
     /// touching their rows, and must end their pushes too.
     package var keyNumber: UInt64 = 0
@@ -39,6 +41,7 @@ package struct PushSubscription: Equatable, Sendable {
             secret: try reader.readPrefixedBytes(), page: try reader.readText(),
             expiresAtMs: try reader.readOptionalVarint())
         keyNumber = try reader.readVarint()
+        wantsOnlyMentions = try reader.readFlag()
     }
 
     /// Appends its bytes, in commands and rows alike.
@@ -49,5 +52,6 @@ package struct PushSubscription: Equatable, Sendable {
         writer.write(text: page)
         writer.write(optionalVarint: expiresAtMs)
         writer.write(varint: keyNumber)
+        writer.write(flag: wantsOnlyMentions)
     }
 }

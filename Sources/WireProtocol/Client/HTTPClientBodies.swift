@@ -64,6 +64,7 @@ package enum HTTPBodyEncoder {
         wire.keys.p256Dh = Data(body.publicKey)
         wire.keys.auth = Data(body.secret)
         wire.page = body.page
+        wire.onlyMentions = body.wantsOnlyMentions
         return WireCodec.encode(wire, encoding)
     }
 

@@ -88,6 +88,7 @@ package enum HTTPBodyDecoder {
             endpoint: try FieldReader.text(
                 wire.endpoint, "endpoint", max: PushSubscription.endpointBytesMax),
             publicKey: [UInt8](wire.keys.p256Dh), secret: [UInt8](wire.keys.auth), page: wire.page)
+        subscription.wantsOnlyMentions = wire.onlyMentions
         if wire.hasExpirationTime {
             guard let ms = Milliseconds(exactly: wire.expirationTime.rounded()) else {
                 throw FieldReader.refusal("expirationTime", "is not a time")
