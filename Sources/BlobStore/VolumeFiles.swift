@@ -40,9 +40,25 @@ final class VolumeFiles: Sendable {
         return file
     }
 
+    /// The volume's file, if it is open.
+    func openFile(_ id: UInt64) -> (any File)? { state.withLock { $0.handles[id] } }
+
+    /// Holds a handle that was opened elsewhere, as the latest used one.
+    func keep(_ file: any File, of id: UInt64) {
+        state.withLock { state in
+            state.handles[id] = file
+            _ = state.use(id)
+        }
+    }
+
     /// Removes the volume's file and lets its handle go.
     func remove(_ id: UInt64) throws(DiskError) {
         if try fileSystem.exists(path(id)) { try fileSystem.unlink(path(id)) }
+        letGo(id)
+    }
+
+    /// Drops the volume's handle, so that the next use opens the file by its name.
+    func letGo(_ id: UInt64) {
         // Closing a large file takes time, so not under the lock.
         let handle = state.withLock { state in
             state.removals += 1

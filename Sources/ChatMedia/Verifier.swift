@@ -34,7 +34,26 @@ final class Verifier: @unchecked Sendable {
         pace = Pace(bytesPerSecond: bytesPerSecond)
         let bytes = site.blobs.bytes
         site.report.withLock { ($0.unverifiedBytes, $0.damagedFiles) = (bytes, 0) }
+        rescueDeletedVolumes()
         if !isRunning { step() }
+    }
+
+    /// Before the reads, which would push the last handles of such volumes out of the cache.
+    private func rescueDeletedVolumes() {
+        do {
+            for rescue in try site.blobs.rescueDeletedVolumes() {
+                if let failure = rescue.failure {
+                    // The round counts its blobs, which are corrupt now.
+                    site.hooks.notice("\(rescue.path) is gone and can't be rewritten: \(failure)")
+                    site.compare()
+                } else {
+                    site.hooks.notice("\(rescue.path) was gone; rewrote it from its open file")
+                    site.report.withLock { $0.damagedFiles += UInt64(rescue.blobCount) }
+                }
+            }
+        } catch {
+            site.note(error, in: "looking for deleted volumes")
+        }
     }
 
     private func step() {

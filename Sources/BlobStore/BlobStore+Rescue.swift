@@ -1,0 +1,73 @@
+import Platform
+import Synchronization
+
+/// Volumes whose file somebody has deleted under a running store. Reads through an open handle go
+/// on working, so nothing else would show the loss before the next start.
+extension BlobStore {
+    /// What became of such a volume.
+    package struct Rescue: Sendable {
+        /// Where its file belongs.
+        package let path: String
+        /// How many blobs it holds.
+        package let blobCount: Int
+        /// Why it could not be written again; its blobs then count as corrupt. Nil: it is back.
+        package let failure: BlobError?
+    }
+
+    private static let rescueStepBytes: UInt64 = 8 << 20
+
+    /// Writes deleted volumes again from their open handles. For the thread that compacts.
+    package func rescueDeletedVolumes() throws(BlobError) -> [Rescue] {
+        let (ids, shared) = state.withLock { ($0.index.volumes.keys.sorted(), $0.shared) }
+        // All handles are taken first: other reads may push them out while a volume is copied.
+        var deleted: [(id: UInt64, file: (any File)?)] = []
+        for id in ids {
+            if try onDisk({ () throws(DiskError) in try fileSystem.exists(files.path(id)) }) {
+                continue
+            }
+            deleted.append((id, id == shared?.id ? shared?.file : files.openFile(id)))
+        }
+        var rescues: [Rescue] = []
+        for (id, file) in deleted {
+            try seal { $0.id == id }
+            let hashes = state.withLock { state in
+                Set(state.index.volumes[id]?.hashes ?? [])
+                    .filter { state.index.locations[$0]?.volume == id }
+            }
+            if hashes.isEmpty { continue }
+            var failure: BlobError?
+            do throws(DiskError) {
+                try rewrite(id, from: file)
+            } catch {
+                failure = .disk(error)
+                // Its bytes are safe nowhere else: the next call may have more luck.
+                if let file { files.keep(file, of: id) }
+                for hash in hashes { distrust(hash) }
+            }
+            rescues.append(Rescue(path: files.path(id), blobCount: hashes.count, failure: failure))
+        }
+        return rescues
+    }
+
+    /// The copy keeps id, salt and offsets, so the index stays true. Until it is whole it has the
+    /// name of an upload, which a start removes.
+    private func rewrite(_ id: UInt64, from handle: (any File)?) throws(DiskError) {
+        let source = if let handle { handle } else { try files.file(id) }
+        let size = try source.size()
+        try fileSystem.makeDirectory(directory)
+        let copy = try fileSystem.open(files.uploadPath(id), .create)
+        defer { copy.close() }
+        do throws(DiskError) {
+            for offset in stride(from: 0, to: size, by: Int(Self.rescueStepBytes)) {
+                let count = Int(min(Self.rescueStepBytes, size - offset))
+                try copy.write(try source.read(count, at: offset), at: offset)
+                try copy.sync()
+            }
+            try fileSystem.renameDurably(files.uploadPath(id), to: files.path(id))
+        } catch {
+            try? fileSystem.unlink(files.uploadPath(id))
+            throw error
+        }
+        files.letGo(id)
+    }
+}
