@@ -136,6 +136,9 @@ def test_one_full_disk_stops_neither_files_nor_chat(start_nodes: StartNodes) -> 
     announced = {"Content-Length": str(len(content))}
     refused = ada.at(third.site).call("POST", "/v1/media", headers=announced)
     assert (refused.status, refused.json()["code"]) == (423, "read_only")
+    wait_until(lambda: "Uploads are refused" in third.admin("server").stdout, "it warns")
+    assert third.log.read_text().count("uploads are refused") == 1
+    assert "Uploads are refused" not in first.admin("server").stdout
     ada.at(third.site).say(room, "Still here")
     assert load(ada, third, room, seq) == content
     assert third.volume_bytes() < MB

@@ -15,6 +15,8 @@ package struct DiskReport: Equatable, Sendable {
     package var freeBytes: UInt64 = 0
     /// Those of them that files may take.
     package var fileRoomBytes = UInt64.max
+    /// The room that the last refused upload needed; nil once that much is free for files.
+    package var refusedUploadBytes: UInt64?
     /// Bytes that the node has taken: tables, log, media, search index, ballast.
     package var usedBytes: UInt64 = 0
     /// Bytes of ballast that are written.
@@ -50,6 +52,8 @@ final class DiskWatch: @unchecked Sendable {
     private let isShort = Atomic<Bool>(false)
     /// What the blob store may grow to, by the last reading.
     private let blobBytesMax = Atomic<UInt64>(.max)
+    /// The room that an upload lacked since the last reading; 0 if none did.
+    private let refusedBytes = Atomic<UInt64>(0)
     /// Turns to wait after the ballast could not be written: what is free may not be to be had.
     private static let ballastPause = 60
     private var pausedTurns = 0
@@ -90,6 +94,13 @@ final class DiskWatch: @unchecked Sendable {
         blobs.diskBytes + bytes < blobBytesMax.load(ordering: .relaxed)
     }
 
+    /// As ``hasRoom(forFile:)``, and the operator hears of a refusal. Any thread.
+    func admits(upload bytes: UInt64) -> Bool {
+        if hasRoom(forFile: bytes) { return true }
+        refusedBytes.store(max(1, bytes), ordering: .relaxed)
+        return false
+    }
+
     /// As it was a second ago at most. Any thread.
     var report: DiskReport { latest.withLock { $0 } }
 
@@ -115,6 +126,7 @@ final class DiskWatch: @unchecked Sendable {
             notice("the ballast file, tried again in a minute: \(error)")
         }
         report.ballastBytes = ballast.bytes
+        noteRefusedUploads(in: &report)
         let before = latest.withLock { latest in
             defer { latest = report }
             return latest
@@ -127,6 +139,24 @@ final class DiskWatch: @unchecked Sendable {
                     ? "too many open files: new messages are refused until some are closed; "
                         + DiskError.allowMoreFiles
                     : "files can be opened again")
+        }
+    }
+
+    /// No threshold could tell in advance: whether uploads fail depends on their sizes.
+    private func noteRefusedUploads(in report: inout DiskReport) {
+        let refused = refusedBytes.exchange(0, ordering: .relaxed)
+        if refused > 0 {
+            if report.refusedUploadBytes == nil {
+                notice(
+                    "uploads are refused: \(report.freeBytes >> 20) MB are free for this node, but "
+                        + "files may take only \(report.fileRoomBytes >> 20) MB; the rest is "
+                        + "reserved for messages and the ballast. Free some space or enlarge the "
+                        + "disk. If diskBudget is set, raise it")
+            }
+            report.refusedUploadBytes = refused
+        } else if let needed = report.refusedUploadBytes, needed < report.fileRoomBytes {
+            report.refusedUploadBytes = nil
+            notice("uploads have room again: files may take \(report.fileRoomBytes >> 20) MB")
         }
     }
 

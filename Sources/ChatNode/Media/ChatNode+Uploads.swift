@@ -93,7 +93,7 @@ extension ChatNode {
             return refuse(answer, error)
         }
         if let refusal = additionRefusal ?? media.refusal { return refuse(answer, refusal) }
-        guard disk.hasRoom(forFile: times * size) else { return refuse(answer, .diskIsFull) }
+        guard disk.admits(upload: times * size) else { return refuse(answer, .diskIsFull) }
         let (user, quota) = (identity.user, quotas.media)
         if quota.limit == nil { return next(.init(quota, for: user, storedBytes: 0)) }
         read(fresh(.all, for: identity), for: .user(user), orRefuse: answer) { queries in
@@ -147,7 +147,7 @@ extension ChatNode {
     }
 
     func requireRoom(for bytes: UInt64) throws(ServiceError) {
-        guard disk.hasRoom(forFile: bytes) else { throw .diskIsFull }
+        guard disk.admits(upload: bytes) else { throw .diskIsFull }
     }
 
     /// Runs `body` on a blob lane, that of `key` if there is one. What it throws goes to `answer`.

@@ -54,8 +54,10 @@ struct ServerOverview {
         if disk.room != .ample {
             return "The disk is nearly full, so new messages are refused. \(remedy)"
         }
-        if disk.fileRoomBytes < 1 << 20 {
-            return "The disk has no room for more files; messages are still taken. \(remedy)"
+        if disk.refusedUploadBytes != nil || disk.fileRoomBytes < 1 << 20 {
+            return "Uploads are refused, because files may take only "
+                + "\(disk.fileRoomBytes / 1_000_000) MB more. The rest of the free space is "
+                + "reserved, so that messages are still taken. \(remedy)"
         }
         guard disk.freeBytes < disk.usedBytes / 9 else { return nil }
         return "The server has used more than 90% of its disk space. \(remedy)"
