@@ -56,6 +56,8 @@ final class MediaQuota: Sendable {
         throw ServiceError(
             .quotaExceeded,
             "you may store \(limit >> 20) MB of files, and \((limit - min(limit, taken)) >> 20) MB "
-                + "are left. Erase messages with files: their space is back within half an hour")
+                + "are left. Erase messages with files: their space is back within half an hour. "
+                + "Uploads that are unfinished or were never sent count too, for a day or until "
+                + "they are cancelled")
     }
 }

@@ -8,7 +8,9 @@ import Session
 // Confined to the blob lane of its key.
 final class ResumableUpload: @unchecked Sendable {
     static let unknown = ServiceError(
-        .notFound, "no such upload on this node: it may have expired; begin it again")
+        .notFound,
+        "no such upload on this node: go on at the node that began it, or begin it again if it "
+            + "has expired")
 
     /// A part takes memory in the store's index. Beyond the first ones, parts must have this size
     /// on average.
