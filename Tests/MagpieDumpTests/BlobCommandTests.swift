@@ -45,7 +45,7 @@ struct BlobCommandTests {
     func intact() throws {
         #expect(
             try run { try $0.check("/data") }.lines == [
-                "ok: \(Self.shared): 2 blobs, 5 bytes", "ok: \(Self.single): 1 blobs, 150000 bytes",
+                "ok: \(Self.shared): 2 blobs, 5 bytes", "ok: \(Self.single): 1 blob, 150000 bytes",
             ])
         let hash = String(repeating: "b3", count: 32)
         #expect(
@@ -95,8 +95,11 @@ struct BlobCommandTests {
         try later.append([7])
         _ = try later.finish(as: BlobHash(words: (7, 7, 7, 7)))
         try flip(Self.shared, at: 193)
-        #expect(
-            try run { try $0.restore("/data", from: "/backup") }.lines.last == "1 blobs restored")
+        let restored = try run { try $0.restore("/data", from: "/backup") }.lines
+        #expect(restored.last == "1 blob restored")
+        #expect(restored.contains { $0.contains("until the node has run") })
+        let (lines, problems) = try run { try $0.check("/data") }
+        #expect(problems == 1 && lines.count { $0.hasPrefix("replaced: ") } == 1, "\(lines)")
         let store = try open()
         #expect(try store.hashes.map { try store.bytes($0) } == [[7]] + Self.blobs.map(\.bytes))
     }

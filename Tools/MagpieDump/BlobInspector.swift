@@ -5,15 +5,28 @@ import Platform
 
 /// Looks into the volumes of uploaded files.
 struct BlobInspector {
+    private static let oldCopyNote =
+        "`blob check` reports a damaged copy as corrupt until the node has run and removed it"
+
     let places: Places
     let report: Report
 
     /// `blob check`: every header and every page.
     func check(_ path: String) throws {
+        var damaged = Set<BlobHash>()
         try eachVolume(path) { file, volume in
             let problems = report.problems
-            for blob in volume.blobs {
-                try report.guarding(file) { try volume.read(blob.location) { _ in } }
+            for (hash, location) in volume.blobs {
+                let wasDamaged = !damaged.insert(hash).inserted
+                try report.guarding(file) {
+                    try volume.read(location) { _ in }
+                    damaged.remove(hash)
+                    guard wasDamaged else { return }
+                    report.add(
+                        "replaced",
+                        "replaced: \(file) has an intact copy of \(hash); \(Self.oldCopyNote)",
+                        fields(hash, location, file))
+                }
             }
             let tornBytes = try volume.tornBytes()
             if tornBytes > 0 {
@@ -24,7 +37,7 @@ struct BlobInspector {
             guard report.problems == problems, volume.corruption.isEmpty else { return }
             let bytes = volume.blobs.reduce(0) { $0 + $1.location.length }
             report.add(
-                "volume", "ok: \(file): \(volume.blobs.count) blobs, \(bytes) bytes",
+                "volume", "ok: \(file): \(blobCount(volume.blobs.count)), \(bytes) bytes",
                 ["file": file, "blobs": volume.blobs.count, "bytes": bytes])
         }
     }
@@ -98,8 +111,11 @@ struct BlobInspector {
             }
         }
         try store.mark()
-        report.add("sum", "\(count) blobs restored", ["blobs": count])
+        if count > 0 { report.add("note", "note: \(Self.oldCopyNote)", ["text": Self.oldCopyNote]) }
+        report.add("sum", "\(blobCount(count)) restored", ["blobs": count])
     }
+
+    private func blobCount(_ count: Int) -> String { count == 1 ? "1 blob" : "\(count) blobs" }
 
     private func isIntact(_ hash: BlobHash, in store: BlobStore) -> Bool {
         guard let size = store.size(hash) else { return false }
