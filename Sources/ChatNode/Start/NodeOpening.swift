@@ -72,8 +72,9 @@ struct NodeOpening {
         let policy = configuration.diskPolicy
         if let budget = configuration.diskBudget, budget < policy.budgetMin {
             throw StartFailure(
-                "a disk budget of \(budget >> 20) MB is too small: with this much memory it is "
-                    + "\(policy.budgetMin >> 20) MB at least")
+                "a disk budget of \(budget >> 20) MB is too small: the minimum grows with memory, "
+                    + "and with this much it is \(policy.budgetMin >> 20) MB. Raise diskBudget or "
+                    + "lower memory")
         }
         try DiskWatch.makeRoom(files, directory.path, policy: policy)
         var isMarked = false

@@ -137,7 +137,8 @@ extension Setting {
         Setting(
             "diskBudget", flag: "disk-budget", .number(1_024...1_073_741_824, of: "megabytes"),
             \.diskBudgetMegabytes, sample: 100_000,
-            "Megabytes of disk it may take; without it, as many as the volume has."),
+            "Megabytes of disk it may take; without it, as many as the volume has. The minimum "
+                + "grows with memory: 1152 with the default, and never less than 1024."),
         Setting(
             "scrub", flag: "scrub", .number(0...1_024, of: "megabytes a second"),
             \.scrubMegabytes, default: 4,
