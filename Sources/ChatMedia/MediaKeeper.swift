@@ -39,7 +39,8 @@ package final class MediaKeeper: Sendable {
         }
     }
 
-    /// For a file that no node can read.
+    /// For a file that no node can read. The words are those of the first release, whose answers
+    /// are checked byte for byte; the remedy is `magpie-dump blob restore`.
     package static let damaged = ServiceError(
         .internal, "the blob's bytes are damaged; restore its volume")
     private static let unreachable = ServiceError(
