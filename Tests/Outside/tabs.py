@@ -3,7 +3,8 @@
 from collections.abc import Callable
 
 from people import PASSWORD, Person
-from playwright.sync_api import Browser, Locator, Page, Request, expect
+from playwright.sync_api import Browser, Error, Locator, Page, Request, expect
+from servers import wait_until
 
 OnRequest = Callable[[Request], None] | None
 
@@ -67,7 +68,9 @@ def press(page: Page, *names: str) -> None:
     """Clicks, one after the other, on the buttons or links in front that have these words."""
     for name in names:
         words = front(page).locator("button, a").get_by_text(name, exact=True)
-        words.or_(front(page).get_by_label(name, exact=True)).filter(visible=True).first.click()
+        label = front(page).get_by_label(name, exact=True)
+        item = front(page).get_by_role("menuitem", name=name, exact=True)  # may show a key too
+        words.or_(label).or_(item).filter(visible=True).first.click()
 
 
 def confirm(page: Page) -> None:
@@ -75,7 +78,12 @@ def confirm(page: Page) -> None:
     button = page.wait_for_selector("#dialog-ok")
     assert button
     button.click()
-    button.wait_for_element_state("hidden")
+    try:
+        button.wait_for_element_state("hidden")
+    except Error as error:
+        # At the end of a session the page is loaded anew, and the button goes with it.
+        if not any(words in error.message for words in ("not attached", "context")):
+            raise
 
 
 def go_to(page: Page, *names: str) -> None:
@@ -100,6 +108,40 @@ def write(page: Page, text: str) -> None:
     """Sends a message in the open conversation."""
     page.fill("#text", text)
     page.click("#send")
+
+
+def begin_with(page: Page, name: str) -> None:
+    """Submits a user name in the dialog for a new conversation."""
+    page.click("#new-direct")
+    page.get_by_label("Name or user name").fill(name)
+    page.get_by_label("Name or user name").press("Enter")
+
+
+def scroll_until(page: Page, text: str, *, up: bool) -> list[str]:
+    """Scrolls as far as a message, and returns all texts on the way, the oldest first.
+
+    The log holds only the messages around the screen. Each such stretch must be without a hole.
+    """
+    stretches: list[list[tuple[int, str]]] = []
+
+    def is_there() -> bool:
+        stretch = page.locator("#entries").evaluate(
+            """(box, up) => {
+              box.scrollTop = up ? 0 : box.scrollHeight;
+              return [...box.querySelectorAll(".msg[data-seq] .body")]
+                .map((body) => [Number(body.closest(".msg").dataset.seq), body.textContent]);
+            }""",
+            up,
+        )
+        stretches.append([(seq, words) for seq, words in stretch])
+        return any(words == text for _, words in stretch)
+
+    wait_until(is_there, f"the message {text!r}")
+    whole = sorted({message for stretch in stretches for message in stretch})
+    for stretch in filter(None, stretches):
+        start = whole.index(stretch[0])
+        assert stretch == whole[start : start + len(stretch)]
+    return [words for _, words in whole]
 
 
 def sees(page: Page, text: str) -> None:

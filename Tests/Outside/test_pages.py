@@ -1,5 +1,6 @@
 """The web client in a browser, in places where proxies put it."""
 
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -8,16 +9,18 @@ from people import PASSWORD, Person, Site
 from playwright.sync_api import Browser, Page, Request, expect
 from proxies import Certificate, Nginx
 from servers import Server, free_port
+from tabs import begin_with
 from test_proxies import start_proxy
 
 
 @pytest.fixture
-def page(browser: Browser) -> Page:
+def page(browser: Browser) -> Iterator[Page]:
     """A tab with nothing in it."""
     context = browser.new_context(viewport={"width": 1000, "height": 700}, ignore_https_errors=True)
     page = context.new_page()
     page.set_default_timeout(20_000)
-    return page
+    yield page
+    context.close()
 
 
 def sign_up(page: Page, name: str) -> Request:
@@ -53,20 +56,18 @@ def test_page_below_a_path(
     site, _ = start_proxy(proxy, server, own_folder, keep, certificate)
     ben = Person(site)
     asked: list[str] = []
-    page.on("request", lambda request: asked.append(request.url))
+    page.context.on("request", lambda request: asked.append(request.url))
     page.on("websocket", lambda live: asked.append(live.url.replace("wss", "https", 1)))
 
     page.goto(site.url)  # without a slash at its end, as people type it
     page.click("#auth-switch")
     sign_up(page, new_name(site))
-    page.click("#new-direct")
-    page.fill("#dialog-body input", ben.name)
-    page.press("#dialog-body input", "Enter")
+    begin_with(page, ben.name)
     page.fill("#text", "Hello from below a path")
     page.press("#text", "Enter")
-    expect(page.locator(".msg[data-state=sent]")).to_contain_text("Hello from below a path")
+    expect(page.locator(".msg[data-seq]")).to_contain_text("Hello from below a path")
     page.set_input_files("#file", Path(__file__).parents[2] / "docs" / "images" / "web-client.png")
-    page.click("#dialog-ok")
+    page.click("#send")
     page.wait_for_function(
         "() => [...document.querySelectorAll('.msg .pics img')]"
         ".some(i => i.src.startsWith('http') && i.complete && i.naturalWidth > 0)"

@@ -9,7 +9,8 @@ from typing import Any
 from people import Site
 from playwright.sync_api import Request, expect
 from rooms import Member
-from tabs import Tabs, confirm, row
+from servers import wait_until
+from tabs import Tabs, enter, row
 
 
 def png(width: int, height: int) -> bytes:
@@ -39,7 +40,7 @@ def photos(folder: Path, count: int) -> list[Path]:
 def test_ten_large_photos_open_with_less_than_500_kb(
     site: Site, tabs: Tabs, own_folder: Path, screenshots: Path
 ) -> None:
-    """Everything counts that a new browser loads, the page itself too."""
+    """Everything counts that a new browser loads, the page and its service worker too."""
     ada, ben = Member(site), Member(site)
     room = ada.group(ben, title="Holiday")
     files = photos(own_folder, 10)
@@ -48,14 +49,16 @@ def test_ten_large_photos_open_with_less_than_500_kb(
     row(sender, "Holiday").click()
     for count, file in enumerate(files, 1):
         sender.set_input_files("#file", file)
-        confirm(sender)
+        sender.click("#send")
         expect(sender.locator(".msg[data-seq] .pics")).to_have_count(count)
     last = ben.get(f"/v1/conversations/{room}/entries")["entries"][-1]["message"]["media"][0]
     assert (last["width"], last["height"]) == (3000, 4000)
     assert len(base64.b64decode(last["preview"])) == 48
 
     requests: list[Request] = []
-    page = tabs.sign_in(ben, on_request=requests.append)
+    page = tabs.open(site.url, on_request=requests.append)
+    page.context.on("requestfinished", lambda r: requests.append(r) if r.service_worker else None)
+    enter(page, ben.name)
     row(page, "Holiday").click()
     pictures = page.locator(".pics img")
     expect(pictures).to_have_count(10)
@@ -63,17 +66,17 @@ def test_ten_large_photos_open_with_less_than_500_kb(
         picture.scroll_into_view_if_needed()
         expect(picture).not_to_have_js_property("naturalWidth", 0)
     page.screenshot(path=screenshots / "photos.png")
+    wait_until(lambda: page.evaluate("!!navigator.serviceWorker.controller"), "the worker's files")
     loaded = [request.sizes() for request in requests if request.url.startswith("http")]
     total = sum(sizes["responseBodySize"] + sizes["responseHeadersSize"] for sizes in loaded)
     print(f"the chat opened with {total} bytes in {len(loaded)} requests")
     assert 100_000 < total < 500_000
 
     pictures.last.click()
-    expect(page.locator("#viewer img")).to_have_js_property("naturalHeight", 4000)
+    expect(page.locator("#viewer figure img")).to_have_js_property("naturalHeight", 4000)
 
     page.route("**/media/**", lambda _: None)
     page.reload()
-    row(page, "Holiday").click()
     expect(page.locator(".pics a[style*=background]")).to_have_count(10)
     page.screenshot(path=screenshots / "photos-before-loading.png")
 

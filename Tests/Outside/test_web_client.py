@@ -1,13 +1,17 @@
-"""What the web client makes of names, notes, groups, clocks and searches."""
+"""What the web client makes of messages, names, notes, groups, clocks and lost connections."""
 
+import re
 from typing import Any
 
 import pytest
+from conftest import StartNodes
 from people import Person, Site
-from playwright.sync_api import Route, expect
+from playwright.sync_api import Page, Request, Route, expect
 from rooms import Member
 from servers import wait_until
-from tabs import Tabs, row, switch
+from tabs import Tabs, begin_with, confirm, enter, go_to, press, row, scroll_until, switch, write
+
+HERE = r"(, \d here now)?"
 
 
 def call(person: Person, method: str, path: str, body: object = None) -> Any:
@@ -63,12 +67,10 @@ def test_notes_to_oneself(site: Site, tabs: Tabs, way: str) -> None:
     """They have a title, and nobody whose presence or receipts could be shown."""
     ada = Person(site)
     page = tabs.sign_in(ada)
-    page.click("#new-direct")
     if way == "by the link":
-        page.get_by_role("button", name="Notes to yourself").click()
+        press(page, "New conversation", "Notes to yourself")
     else:
-        page.fill("#dialog-body input", ada.name)
-        page.press("#dialog-body input", "Enter")
+        begin_with(page, ada.name)
     expect(page.locator("#open-title")).to_have_text("Notes to yourself")
     page.fill("#text", "Buy seeds")
     page.press("#text", "Enter")
@@ -76,7 +78,7 @@ def test_notes_to_oneself(site: Site, tabs: Tabs, way: str) -> None:
     say(ada, ada.direct(ada), "From my phone")
     expect(page.locator(".msg")).to_have_count(2)
     expect(row(page, "Notes to yourself").locator(".last")).to_have_text("From my phone")
-    expect(page.locator("[data-state], #list .count, #chat .here")).to_have_count(0)
+    expect(page.locator(".msg time svg, .msg .read, #list .count, #chat .here")).to_have_count(0)
 
 
 def test_newcomers_read_an_open_history(site: Site, tabs: Tabs) -> None:
@@ -87,14 +89,14 @@ def test_newcomers_read_an_open_history(site: Site, tabs: Tabs) -> None:
     owner, member = tabs.sign_in(ada), tabs.sign_in(ben)
     for page in (owner, member):
         row(page, "Garden").click()
-        expect(page.locator("#open-state")).to_have_text("2 members")
+        expect(page.locator("#open-state")).to_have_text(re.compile(f"^2 members{HERE}$"))
         page.click("#people")
     expect(switch(member, "Open history")).to_have_count(0)
     member.click("#details-close")
     switch(owner, "Open history").click()
     owner.click("#dialog-ok")
     for page in (owner, member):
-        expect(page.locator("#open-state")).to_have_text("2 members, open history")
+        expect(page.locator("#open-state")).to_contain_text("2 members, open history")
         expect(page.locator(".event").last).to_contain_text("opened the history")
     say(ben, room, "After")
     call(ada, "PUT", f"/v1/conversations/{room}/members/{eve.id}")
@@ -103,7 +105,7 @@ def test_newcomers_read_an_open_history(site: Site, tabs: Tabs) -> None:
     expect(newcomer.locator(".msg .body")).to_have_text(["After"])
     call(ada, "PATCH", f"/v1/conversations/{room}", {"openHistory": False})
     for page in (owner, member, newcomer):
-        expect(page.locator("#open-state")).to_have_text("3 members")
+        expect(page.locator("#open-state")).to_have_text(re.compile(f"^3 members{HERE}$"))
         expect(page.locator(".event").last).to_contain_text("closed the history")
 
 
@@ -115,24 +117,28 @@ def test_who_came_back_reads_across_the_hole(site: Site, tabs: Tabs) -> None:
     say(ada, room, *(f"early {number}" for number in range(70)))
     page = tabs.sign_in(ben)
     row(page, "Harbour").click()
-    expect(page.locator(".msg").last).to_contain_text("early 69")
+    scroll_until(page, "early 69", up=False)
     call(ada, "DELETE", place)
     expect(page.locator("#composer")).to_be_hidden()
     say(ada, room, *(f"secret {number}" for number in range(70)))
     call(ada, "PUT", place)
     expect(page.locator("#composer")).to_be_visible()
     say(ada, room, *(f"late {number}" for number in range(70)))
-    expect(page.locator(".msg").last).to_contain_text("late 69")
+    scroll_until(page, "late 69", up=False)
 
-    def scrolls_to_the_start() -> bool:
-        page.locator("#entries").evaluate("box => { box.scrollTop = 0; }")
-        return page.locator(".msg", has_text="early 0").count() > 0
+    def reads_all(tab: Page) -> None:
+        expect(tab.locator(".msg").last).to_contain_text("late 69")
+        texts = [f"{when} {number}" for when in ("early", "late") for number in range(70)]
+        assert scroll_until(tab, "early 0", up=True) == texts
 
-    for _ in ("as it grew", "as it is loaded"):
-        expect(page.locator(".msg").last).to_contain_text("late 69")
-        wait_until(scrolls_to_the_start, "the first message")
-        expect(page.locator(".msg")).to_have_count(140)
-        page.reload()
+    reads_all(page)
+    place = f"/v1/conversations/{room}"
+    wait_until(lambda: not int(call(ben, "GET", place).get("unread", 0)), "all to be read")
+    page.reload()
+    reads_all(page)
+    new_device = tabs.sign_in(ben)
+    row(new_device, "Harbour").click()
+    reads_all(new_device)
 
 
 def test_who_came_back_sees_what_changed(site: Site, tabs: Tabs) -> None:
@@ -175,9 +181,9 @@ def test_who_answers_is_shown_online(site: Site, tabs: Tabs) -> None:
         page = tabs.sign_in(ada)
         row(page, "Hello?").click()
         expect(page.locator(".msg")).to_be_visible()
-        expect(page.locator("#open-state")).to_have_text("offline")
+        expect(page.locator("#open-state")).to_be_empty()
         live.write(room, "Hello!")
-        expect(page.locator("#open-state")).to_have_text("online")
+        expect(page.locator("#open-state")).to_have_text("here now")
 
 
 def test_left_groups_can_be_read(site: Site, tabs: Tabs) -> None:
@@ -219,7 +225,7 @@ def test_the_list_is_right_when_a_clock_was_put_right(site: Site, tabs: Tabs) ->
 
     page.route("**/v1/conversations?*", dated_ahead)
     page.reload()
-    expect(row(page, "wrong").locator("time")).to_contain_text(", 2")  # a day with its year
+    expect(row(page, "wrong").locator("time")).to_contain_text(re.compile(r"\d{4}"))  # a year
     is_wrong = False
     say(eve, right, "right now")
     expect(page.locator("#list li").first).to_contain_text("right now")
@@ -239,12 +245,13 @@ def test_search_says_what_it_did_not_understand(site: Site, tabs: Tabs) -> None:
     page = tabs.sign_in(ada)
     page.click("#search-open")
     page.get_by_role("button", name="on:today").click()
-    expect(page.locator("#hits li")).to_have_count(2)
+    expect(page.locator("#hits .message")).to_have_count(2)
     page.fill("#query", "invoice")
-    expect(page.locator("#hits .found")).to_have_text(["You: Invoice <i>12</i>.pdf"])
+    expect(page.locator("#hits .found")).to_have_text(["Invoice <i>12</i>.pdf"])
+    expect(page.locator("#hits .message b")).to_have_text(["You"])
     expect(page.locator("#search-notes")).to_be_empty()
     page.fill("#query", "dance on:tomorow")
-    expect(page.locator("#hits .found")).to_have_text(["You: on:tomorow we dance"])
+    expect(page.locator("#hits .found")).to_have_text(["on:tomorow we dance"])
     notes_shown = page.locator("#search-notes")
     expect(notes_shown).to_contain_text(
         "“on:tomorow” was not understood and was searched for as words."
@@ -252,18 +259,19 @@ def test_search_says_what_it_did_not_understand(site: Site, tabs: Tabs) -> None:
     expect(notes_shown).to_contain_text("on:today")
 
 
-def test_a_huge_picture_waits_for_a_click(site: Site, tabs: Tabs) -> None:
+def test_a_huge_picture_is_offered_as_a_file(site: Site, tabs: Tabs) -> None:
     """A small file of 30,000 by 30,000 pixels would take gigabytes in every member's browser."""
     ada = Member(site)
     upload = ada.upload(b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR" + (30_000).to_bytes(4, "big") * 2)
     ada.say(ada.group(title="Maps"), "Look", (upload["blob"], "map.png"))
     page = tabs.sign_in(ada)
     row(page, "Maps").click()
-    button = page.get_by_role("button", name="Show large picture")
+    button = page.locator(".msg").get_by_role("link", name="map.png")
     expect(button).to_be_visible()
     expect(page.get_by_alt_text("map.png")).to_have_count(0)
-    with page.expect_request(lambda request: upload["blob"] in request.url):
+    with page.expect_download() as download:
         button.click()
+    assert upload["blob"] in download.value.url
 
 
 def test_an_open_page_renews_its_token(site: Site, tabs: Tabs) -> None:
@@ -275,3 +283,115 @@ def test_an_open_page_renews_its_token(site: Site, tabs: Tabs) -> None:
     with page.expect_response("**/v1/sessions/current/refresh") as renewal:
         page.clock.fast_forward(5 * 3_600_000)
     assert renewal.value.ok
+
+
+def test_a_wrong_name_for_a_new_conversation_is_refused_in_words(site: Site, tabs: Tabs) -> None:
+    """The right one opens the conversation, ready for typing."""
+    ada, ben = Person(site), Person(site)
+    page = tabs.sign_in(ada)
+    begin_with(page, f"nobody-{ada.name}")
+    expect(page.locator("#dialog-error")).to_contain_text("no user")
+    page.keyboard.press("Escape")
+    begin_with(page, ben.name)
+    expect(page.locator("#open-title")).to_have_text(ben.name)
+    expect(page.locator("#text")).to_be_focused()
+
+
+def test_two_people_talk(site: Site, tabs: Tabs) -> None:
+    """Each sees what the other has received, read, typed, edited and erased."""
+    people = Person(site), Person(site)
+    people[0].direct(people[1])
+    asked: list[Request] = []
+    ada = tabs.sign_in(people[0], on_request=asked.append)
+    row(ada, people[1].name).click()
+    write(ada, "Are you there?")
+    expect(ada.locator(".msg").get_by_label("sent", exact=True)).to_be_visible()
+    ben = tabs.sign_in(people[1])
+    expect(ben.locator("#list .count")).to_have_text("1")
+    expect(ada.locator(".msg").get_by_label("delivered")).to_be_visible()
+    expect(ada.locator(".msg .read")).to_have_count(0)
+    row(ben, "Are you there?").click()
+    expect(ada.get_by_label(f"Read by {people[1].name}")).to_be_visible()
+    expect(ben.locator("#list .count")).to_have_count(0)
+    ben.fill("#text", "hm")
+    expect(ada.locator("#open-state")).to_have_text("typing")
+
+    texts = ["<img src=x onerror=alert(1)><b>bold</b>", "a" * 600, "שלום 🙂", "We meet at sevn."]
+    for text in texts:
+        write(ada, text)
+    write(ben, "Oops, wrong window")
+    expect(ada.locator("#list .avatar.here:not(.away)")).to_be_visible()
+    expect(ada.locator(".mine[data-seq]")).to_have_count(5)
+    ada.press("#text", "ArrowUp")
+    expect(ada.locator("#about")).to_contain_text("Editing a message")
+    write(ada, "We meet at seven.")
+    ben.locator(".mine[data-seq] .bubble").click(button="right")
+    press(ben, "Erase for everyone")
+    confirm(ben)
+    for page in (ada, ben):
+        expect(page.locator(".msg.gone")).to_be_visible()
+        expect(page.locator(".msg .body")).to_have_text(
+            ["Are you there?", *texts[:3], "We meet at seven."]
+        )
+        expect(page.locator(".msg", has_text="seven")).to_contain_text("edited")
+        assert page.locator("#entries").evaluate("box => box.scrollWidth <= box.clientWidth")
+        assert page.evaluate("document.documentElement.scrollWidth <= innerWidth")
+    assert all(request.url.startswith((site.url, "blob:", "data:")) for request in asked)
+
+
+def test_a_crash_in_mid_sentence_loses_and_doubles_nothing(
+    start_nodes: StartNodes, tabs: Tabs
+) -> None:
+    """Some messages have arrived, some are on their way, and some still wait."""
+    tabs.expected += ["WebSocket connection", "ERR_CONNECTION", "ERR_EMPTY", "status of 503"]
+    node = start_nodes(1).all[0]
+    people = Member(node.site), Member(node.site)
+    people[0].group(people[1], title="Garden")
+    ada, ben = (tabs.sign_in(person) for person in people)
+    for page in (ada, ben):
+        row(page, "Garden").click()
+    ben.fill("#text", "half a sen")
+    words = [f"word {number}" for number in range(30)]
+    with people[1].connect() as live:
+        ada.locator("#text").evaluate(
+            """(box, words) => {
+              for (box.value of words) box.form.requestSubmit();
+            }""",
+            words,
+        )
+        live.hears("entry")
+        node.kill()
+    expect(ada.locator("#banner")).to_contain_text("No connection")
+    write(ada, "into the dark")
+    expect(ada.locator(".msg.wait").last).to_contain_text("into the dark")
+    node.restart()
+    expect(ada.locator(".msg.wait")).to_have_count(0)
+    ben.type("#text", "tence")
+    ben.press("#text", "Enter")
+    for page in (ada, ben):
+        expect(page.locator("#banner")).to_be_hidden()
+        expect(page.locator(".msg[data-seq]").last).to_contain_text("half a sentence")
+        texts = scroll_until(page, words[0], up=True)
+        assert texts == [*words, "into the dark", "half a sentence"]
+
+
+def test_signing_out_ends_the_session_of_one_tab(site: Site, tabs: Tabs) -> None:
+    """Somebody else who is signed in in another tab of the browser goes on."""
+    ada, ben = Member(site), Member(site)
+    ada.group(ben, title="Garden")
+    first = tabs.open(site.url)
+    first.get_by_label("Stay signed in").uncheck()
+    enter(first, ada.name)
+    row(first, "Garden").click()
+    second = first.context.new_page()
+    second.goto(site.url)
+    enter(second, ben.name)
+    go_to(second, "Sign out")
+    confirm(second)
+    expect(second.locator("#auth")).to_be_visible()
+    second.reload()
+    expect(second.locator("#auth")).to_be_visible()
+    write(first, "Good night.")
+    expect(first.locator(".msg[data-seq]")).to_contain_text("Good night.")
+    enter(second, ben.name)
+    expect(second.locator("#list .count")).to_have_text("1")

@@ -170,7 +170,7 @@ def test_a_draft_follows_but_overwrites_no_typing(site: Site, tabs: Tabs) -> Non
     ada.change("PATCH", f"/v1/conversations/{room}/mine", {"draft": "Or swim", "pinned": True})
     expect(there.locator("#text")).to_have_value("Or swim")
     here.context.set_offline(False)
-    expect(here.get_by_label("pinned")).to_be_visible()
+    expect(row(here, "Plans").get_by_label("pinned")).to_be_visible()
     for page in (here, there):
         expect(page.locator("#text")).to_have_value("We could walk")
     here.click("#send")
@@ -245,5 +245,5 @@ def test_the_organisations_sign_in(serve: Serve, tabs: Tabs) -> None:
             expect(page.locator(outcome)).to_be_visible()
             assert page.url == f"{url}/"
         go_to(page, "Settings")
-        pages = ["Profile", "Privacy", "Devices", "Delete account"]
+        pages = ["Profile", "Notifications", "Looks", "Devices", "Privacy", "Delete account"]
         expect(page.locator("#pages nav a")).to_have_text(pages)

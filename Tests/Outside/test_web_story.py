@@ -44,6 +44,7 @@ def test_a_club_on_phones(closed: Service, tabs: Tabs) -> None:
     first, second, _ = closed.sites
     link = Caller(first, closed.operator_token).change("POST", "/admin/first-account")["url"]
     olga = sign_up(tabs, link, "olga", "Olga Brandt")
+    sees(olga, "Conversations appear here")
 
     go_to(olga, "Server", "Invitations", "Invite people")
     olga.get_by_label("For how many people").fill("2")
@@ -51,6 +52,9 @@ def test_a_club_on_phones(closed: Service, tabs: Tabs) -> None:
     link = handed_out(olga)
     ben = sign_up(tabs, link.replace(first.url, second.url), "ben", "Ben Okri")
     eve = sign_up(tabs, link, "eve", "Ève Marsh")
+    for newcomer in (ben, eve):
+        expect(newcomer.locator("#open-title")).to_have_text("Olga Brandt")
+        press(newcomer, "Back to the list")
     gus = tabs.open(link, phone=True)
     sees(gus, "This invitation no longer works")
     sees(gus, "You need a link that invites you")
@@ -69,7 +73,7 @@ def sign_up(tabs: Tabs, link: str, name: str, shown: str) -> Page:
     page = tabs.open(link, phone=True)
     page.get_by_label("Your name").fill(shown)
     enter(page, name)
-    sees(page, "Conversations appear here")
+    expect(page.locator("#chat")).to_be_visible()
     return page
 
 
@@ -88,7 +92,7 @@ def a_guest_visits(olga: Page, gus: Page) -> None:
     olga.get_by_label("Name of the group").fill("Choir")
     for typed, name in (("okr", "Ben Okri"), ("marsh", "Ève Marsh")):
         olga.get_by_label("Name or user name").fill(typed)
-        press(olga, name)
+        olga.get_by_role("checkbox", name=name).click()
     confirm(olga)
     press(olga, "Choir", "Invite a guest", "Make link")
     gus.goto(handed_out(olga))
@@ -100,7 +104,7 @@ def a_guest_visits(olga: Page, gus: Page) -> None:
     press(olga, "Back")
     sees(olga, "May I listen?")
     go_to(gus)
-    expect(gus.get_by_role("menuitem")).to_have_text(["Settings", "Sign out"])
+    expect(gus.get_by_role("menuitem")).to_have_text(["Settings", "NotificationsOff", "Sign out"])
     expect(gus.locator("#new-direct")).to_be_hidden()
     gus.keyboard.press("Escape")
     row(gus, "Choir").click()
@@ -126,7 +130,7 @@ def a_password_is_forgotten(olga: Page, ben: Page) -> None:
 
 def somebody_blocks(ben: Page, eve: Page) -> None:
     """Ben reports a message by a long press, and gets no more from its author."""
-    press(eve, "New conversation", "Ben Okri")
+    press(eve, "New conversation", "Ben Okri", "Write")
     write(eve, "Buy my tickets")
     row(ben, "Buy my tickets").click()
     box = ben.locator(".bubble").bounding_box()
@@ -179,4 +183,5 @@ def people_leave(olga: Page, ben: Page, eve: Page, gus: Page) -> None:
     expect(olga.locator("#pages li b")).to_have_text(["Ève Marsh", "Olga Brandt"])
     press(olga, "Back", "Back")
     row(olga, "Choir").click()
-    expect(olga.locator(".msg .body")).to_have_text(["This message was erased", "Farewell"])
+    expect(olga.locator(".msg .text")).to_contain_text(["This message was erased", "Farewell"])
+    expect(olga.locator(".msg .body")).to_have_text(["Farewell"])

@@ -1,23 +1,38 @@
-// Beginning conversations.
+// Beginning conversations: with one person, or with several as a group.
 import { actionList, field } from "../parts/controls.js";
 import { ask } from "../parts/dialog.js";
-import { Finder, Picker } from "../people/finder.js";
+import { $ } from "../parts/dom.js";
+import { listed, t } from "../parts/words.js";
 import { showGroups } from "../people/groups.js";
 import { invite } from "../people/invitations.js";
-import { writeTo } from "../people/person.js";
+import { enter, writeTo } from "../people/person.js";
+import { Picker } from "../people/picker.js";
 
-export function beginDirect(store) {
-  const finder = new Finder(store, (user) => writeTo(store, user));
-  ask("New conversation", [finder.node, actionList([
-    { icon: "people", label: "New group", run: () => beginGroup(store) },
-    { icon: "search", label: "Open groups", run: () => showGroups(store) },
-    { icon: "keep", label: "Notes to yourself", run: () => writeTo(store, store.me) },
-    store.mayInviteNewcomers && { icon: "link", label: "Invite somebody who is not here yet", run: () => invite(store) },
-  ])], async () => writeTo(store, await finder.named(finder.query)), "Open");
-}
-
-export function beginGroup(store) {
-  const title = field("Name of the group", { required: true, maxLength: 80 }), picker = new Picker(store);
-  ask("New group", [title, picker.node],
-    async () => store.enter(await store.api.group(title.control.value.trim(), await picker.ids())), "Make group");
+// With a `name`, even an empty one, it is a group whoever is chosen.
+export function begin(store, name) {
+  const title = field(t("nameOfTheGroup"), { value: name, maxLength: 80 }), isGroup = (count) => name !== undefined || count > 1;
+  const firstNames = (ids) => listed([store.me.id, ...ids].slice(0, 3).map((id) => store.name(id).split(" ")[0]));
+  const others = name === undefined && actionList([
+    { icon: "people", label: t("newGroup"), run: () => begin(store, "") },
+    { icon: "search", label: t("openGroups"), run: () => showGroups(store) },
+    { icon: "keep", label: t("notesToYourself"), run: () => writeTo(store, store.me) },
+    store.mayInviteNewcomers && { icon: "link", label: t("inviteNewcomer"), run: () => invite(store) },
+  ]);
+  const paint = () => {
+    const count = picker.chosen.size;
+    title.hidden = !isGroup(count);
+    title.control.placeholder = count ? firstNames([...picker.chosen.keys()]) : "";
+    if (others) others.hidden = count > 0;
+    $("dialog-ok").textContent = count > 1 ? t("makeGroupOf", { count: count + 1 }) : isGroup(count) ? t("makeGroup") : t("write");
+  };
+  const picker = new Picker(store, [], paint);
+  title.hidden = !isGroup(0);
+  ask(isGroup(0) ? t("newGroup") : t("newConversation"), isGroup(0) ? [title, picker.node] : [picker.node, title, others], async () => {
+    if (!isGroup(0) && !picker.chosen.size && picker.listing.query.toLowerCase() === store.me.username) return writeTo(store, store.me);
+    const ids = await picker.ids();
+    if (isGroup(ids.length)) return enter(store, await store.api.group(title.control.value.trim() || firstNames(ids), ids));
+    if (!ids.length) throw new Error(t("chooseSomebody"));
+    return writeTo(store, store.user(ids[0]));
+  }, "");
+  paint();
 }

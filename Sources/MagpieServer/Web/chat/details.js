@@ -1,57 +1,81 @@
-// The panel beside the open conversation: own settings, and the other person or the group.
-import { actionButton, actionList, avatar, handleOf } from "../parts/controls.js";
-import { $, counted, el, refill, showColumn } from "../parts/dom.js";
-import { momentOf } from "../parts/times.js";
+// The details of a conversation: own settings, what was shared, and the other person or the group.
+import { go } from "../parts/address.js";
+import { actionButton, actionList, avatar, button, handleOf, head, row } from "../parts/controls.js";
+import { arrange, el, icon, refill } from "../parts/dom.js";
+import { below, showMenu } from "../parts/menu.js";
+import { capital, momentOf } from "../parts/times.js";
+import { t } from "../parts/words.js";
 import { personActions, standingOf } from "../people/person.js";
-import { groupSections } from "./group.js";
+import { linkCard } from "../people/invitations.js";
+import { editGroup, groupSections } from "./group.js";
 import { ownActions } from "./mine.js";
+import { presenceText } from "./pane.js";
+import { Shared, tilesPart } from "./shared.js";
 
-export class Details {
-  constructor(store, current, closeConversation) {
-    Object.assign(this, { store, current, closeConversation });
-    for (const id of ["open-head", "people", "details-back", "details-close"]) $(id).onclick = () => this.toggle();
+const TILES = 4, GROUPS = 10;
+
+// A part that keeps the focus when it is made anew.
+const section = (key, look, make) => ({ key, look, make: () => el("div", { class: "parts" }), fill: (node) => refill(node, look, make) });
+
+function face(store, c) {
+  const { peer } = c, user = store.faceOf(c), state = store.stateOf(peer), { guestUntilMs } = store.account;
+  const notes = [
+    peer && [handleOf(user), capital(presenceText(store, peer))].filter(Boolean).join(". "), peer && standingOf(store, peer),
+    c.isGroup && (c.left ? store.whyReadOnly(c) : c.description),
+    guestUntilMs && t("guestUntil", { when: momentOf(guestUntilMs) }),
+  ].filter(Boolean);
+  return section("face", [user, state, notes, c.isAdmin], () => [el("div", { class: "face" }, avatar(user, state), el("h3", { dir: "auto" }, store.titleOf(c)),
+    ...notes.map((note) => el("p", { class: "soft text", dir: "auto" }, note)),
+    c.isAdmin && button({ class: "plain" }, () => editGroup(store, c), t("editGroup")))]);
+}
+
+function does(store, pane, c) {
+  const [mute] = c.left ? [] : ownActions(store, c);
+  const more = mute && actionButton({ icon: "more", label: t("more"), run: () => showMenu(below(more), ownActions(store, c).slice(1)) });
+  return section("does", [c.left, c.isMuted], () => [el("div", { class: "does" }, mute && actionButton(mute),
+    actionButton({ icon: "search", label: t("search"), run: () => store.emit("search", c) }),
+    actionButton({ icon: "pin", label: t("pinned"), run: () => pane.panel.show("pinned") }), more)]);
+}
+
+function shared(pane, { pictures, count }) {
+  const title = () => button({ class: "title" }, () => pane.panel.show("files"), el("h3", {}, t("picturesAndFiles")), count, icon("next"));
+  const parts = [{ key: "title", look: count, make: title }, tilesPart(pictures.slice(0, TILES))];
+  return count && { key: "shared", look: parts, make: () => el("section", { class: "group" }), fill: (node) => arrange(node, parts) };
+}
+
+function person(store, c) {
+  const groups = store.sorted().filter((one) => one.isGroup && !one.left && one.members.some(({ user }) => user === c.peer));
+  const groupRow = (one) => row(head(avatar(store.faceOf(one)), store.titleOf(one), t("members", { count: one.memberCount }), () => go(one.id)));
+  return section("person", [store.user(c.peer), standingOf(store, c.peer), groups.map((one) => [store.faceOf(one), one.memberCount])], () => [
+    groups.length > 0 && el("section", { class: "group" }, el("div", { class: "title" }, el("h3", {}, t("groupsYouShare")), String(groups.length)),
+      el("ul", { class: "people" }, ...groups.slice(0, GROUPS).map(groupRow))),
+    actionList(personActions(store, store.user(c.peer)), "group"),
+  ]);
+}
+
+function group(store, c, invited) {
+  const look = [
+    c.role, c.open, c.openHistory, c.adminsOnly, c.memberCount, store.account.mayInvite, store.mayInviteNewcomers,
+    c.members.map(({ user, role }) => [store.user(user), presenceText(store, user), role]),
+  ];
+  return section("group", look, () => groupSections(store, c, invited));
+}
+
+export function details({ store, pane, c }) {
+  const found = new Shared(store, c);
+  let invitation;
+  async function findInvitation() {
+    const all = await store.api.all("v1/invites", "invites");
+    invitation = all.find(({ conversation, guestUntilMs }) => conversation === c.id && !guestUntilMs);
+    store.changed();
   }
-
-  get isOpen() { return Boolean($("details").offsetParent); }
-
-  toggle() {
-    if (this.isOpen) {
-      this.hide();
-      showColumn("talk");
-      return $("people").focus();
-    }
-    $("details").hidden = false;
-    $("people").ariaPressed = "true";
-    showColumn("details");
-    this.paint();
-    ($("details-back").offsetParent ? $("details-back") : $("details-close")).focus();
-    this.store.loadAccount();
-  }
-
-  hide() {
-    $("details").hidden = true;
-    $("people").ariaPressed = "false";
-    refill($("details-body"), null, () => []);
-  }
-
-  paint() {
-    if ($("details").hidden) return;
-    const { store } = this, c = this.current(), face = store.faceOf(c), peer = store.peer(c), isGroup = c.kind === "GROUP";
-    const { pinned, archived, markedUnread } = c.mine, { guestUntilMs, mayInvite } = store.account;
-    const notes = [
-      ...(peer ? [handleOf(face), standingOf(store, peer)] : []),
-      isGroup && (c.left ? store.whyReadOnly(c) : counted(c.memberCount, "member")),
-      guestUntilMs && `You are a guest until ${momentOf(guestUntilMs)}.`,
-    ].filter(Boolean);
-    const look = [
-      face, notes, c.isMuted, pinned, archived, markedUnread, c.role, c.open, c.openHistory, c.adminsOnly, mayInvite, store.mayInviteNewcomers,
-      c.members.map(({ user, role }) => [store.user(user), store.stateOf(user), role]),
-    ];
-    refill($("details-body"), look, () => [
-      el("div", { class: "face" }, avatar(face, store.stateOf(peer)), el("h3", { dir: "auto" }, store.titleOf(c)), ...notes.map((note) => el("p", { class: "soft" }, note))),
-      !c.left && el("div", { class: "does" }, ...ownActions(store, c, this.closeConversation).map((action) => actionButton(action))),
-      peer && actionList(personActions(store, face), "group"),
-      ...(isGroup && !c.left ? groupSections(store, c) : []),
-    ]);
-  }
+  const invited = () => findInvitation().catch(() => {});
+  store.loadAccount().then(() => c.isAdmin && store.account.mayInvite && store.link.isReady && invited());
+  return {
+    title: t("details"),
+    paint: (node) => arrange(node, [
+      face(store, c), does(store, pane, c), c.isAdmin && invitation && { key: "link", look: invitation.url, make: () => linkCard(invitation) },
+      shared(pane, found), c.peer && person(store, c), c.isGroup && !c.left && group(store, c, invited),
+    ]),
+  };
 }

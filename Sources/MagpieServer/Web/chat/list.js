@@ -1,134 +1,141 @@
 // The list of conversations: rows, their previews, moving through them with the keyboard.
+import { lastLine, messageLine } from "../message/summary.js";
+import { go } from "../parts/address.js";
 import { avatar } from "../parts/controls.js";
-import { tell } from "../parts/dialog.js";
-import { $, classes, counted, el, icon, plain } from "../parts/dom.js";
-import { onHold, showMenu } from "../parts/menu.js";
+import { attempt } from "../parts/dialog.js";
+import { $, arrange, classes, dots, el, icon, say } from "../parts/dom.js";
+import { below, onHold, showMenu } from "../parts/menu.js";
 import { whenOf } from "../parts/times.js";
-import { ownActions } from "./mine.js";
-import { preview } from "./summary.js";
+import { t } from "../parts/words.js";
+import { typingText } from "./pane.js";
+
+const WINDOW = 40; // rows that are painted; space stands for the others
 
 const isOnTop = (c) => Boolean(c.mine.pinned) && !c.left;
 
 export class List {
-  constructor(store, open, close) {
-    this.store = store;
-    this.open = open;
-    this.close = close;
-    this.showsArchive = false; // instead of the others
-    this.selected = null; // the open conversation
-    this.active = null; // where the arrow keys stand
-    this.showsLeft = false; // groups that one left, too
-    this.rows = new Map(); // id → {node, look}
-    $("list").replaceChildren();
-    for (const id of ["requests", "list-empty", "list-invite", "list-archived", "list-left"]) $(id).hidden = true; // of the account before
-    $("filter").value = "";
-    $("filter").oninput = () => { this.active = null; this.paint(); };
+  constructor(store) {
+    Object.assign(this, {
+      store, box: $("list").parentNode, shown: [], first: 0, rowPixels: 60,
+      showsArchive: false, // instead of the others
+      showsLeft: false, // groups that one left, too
+      selected: null, // the id of the open conversation
+      active: null, // where the arrow keys stand
+    });
     $("list").onkeydown = (event) => this.key(event);
-    $("filter").onkeydown = (event) => this.key(event);
-    $("list-left").onclick = () => this.toggleLeft();
+    $("list").onclick = ({ target }) => { const row = target.closest(".row"); if (row) go(row.key); };
+    onHold($("list"), ".row:not(.left)", (row, place) => this.showMenu(store.at(row.key), place));
+    $("list-left").onclick = () => attempt(() => this.toggleLeft());
     $("list-archived").onclick = () => { this.showsArchive = !this.showsArchive; this.paint(); };
-    $("list").onclick = (event) => {
-      const row = event.target.closest("li");
-      if (row) this.open(store.at(row.dataset.id));
+    this.box.onscroll = () => {
+      this.rowPixels = $("list").querySelector(".row")?.offsetHeight || this.rowPixels;
+      this.paintFrom(Math.floor(this.box.scrollTop / this.rowPixels));
     };
   }
 
-  shown() {
-    const wanted = plain($("filter").value.trim());
-    const all = this.store.sorted().filter((c) => !c.left || this.showsLeft || c.id === this.selected);
-    const isShown = (c) => (wanted ? plain(this.store.titleOf(c)).includes(wanted) : this.showsArchive === Boolean(c.mine.archived && !c.left));
-    return all.filter(isShown).sort((a, b) => isOnTop(b) - isOnTop(a));
+  paintFrom(index) {
+    const first = Math.max(0, 8 * Math.floor(index / 8) - 8);
+    if (first === this.first) return;
+    this.first = first;
+    this.paint();
+  }
+
+  showMenu(c, place) {
+    attempt(async () => showMenu(place, [this.store.titleOf(c), ...(await import("./mine.js")).ownActions(this.store, c)]));
   }
 
   async toggleLeft() {
+    if (!this.showsLeft) await this.store.loadList(true);
     this.showsLeft = !this.showsLeft;
-    if (this.showsLeft) await this.store.loadList(true).catch((error) => tell("The groups that you left cannot be shown", error.message));
     this.paint();
-    $("list").querySelector(".left")?.scrollIntoView({ block: "nearest" });
   }
 
-  // A row is made again only when it looks different; hundreds of rows stay cheap.
   paint(selected = this.selected) {
-    this.selected = selected;
-    const all = this.store.sorted(), archived = all.filter((c) => c.mine.archived && !c.left);
+    const { store } = this, all = store.sorted(), isArchived = (c) => Boolean(c.mine.archived) && !c.left, archived = all.filter(isArchived);
     if (!archived.length) this.showsArchive = false;
-    const shown = this.shown(), list = $("list"), kept = new Map();
-    for (const c of shown) kept.set(c.id, this.row(c));
-    for (const [id, { node }] of this.rows) if (kept.get(id)?.node !== node) node.remove();
-    this.rows = kept;
-    let index = 0;
-    for (const { node } of kept.values()) {
-      if (list.children[index] !== node) list.insertBefore(node, list.children[index] || null);
-      index += 1;
-    }
-    const active = this.active ?? this.selected;
-    if (kept.has(active)) list.setAttribute("aria-activedescendant", `c-${active}`);
-    else list.removeAttribute("aria-activedescendant");
-    $("list-empty").hidden = shown.length > 0;
-    $("list-empty").textContent = $("filter").value ? "Nothing of that name."
-      : this.store.isListed ? "Conversations appear here." : "";
-    const asking = this.store.relations.inState("ASKING").length, hasLeft = all.some((c) => c.left);
-    $("list-invite").hidden = all.length > 0 || !this.store.isListed || !this.store.mayInviteNewcomers;
+    this.selected = selected;
+    this.shown = all.filter((c) => (!c.left || this.showsLeft || c.id === selected) && isArchived(c) === this.showsArchive).sort((a, b) => isOnTop(b) - isOnTop(a));
+    const { shown } = this, first = Math.min(this.first, Math.max(0, shown.length - WINDOW)), rows = shown.slice(first, first + WINDOW);
+    $("list").style.paddingBlock = `${first * this.rowPixels}px ${(shown.length - first - rows.length) * this.rowPixels}px`;
+    arrange($("list"), rows.flatMap((c, i) => [
+      i > 0 && isOnTop(rows[i - 1]) && !isOnTop(c) && { key: "line", make: () => el("li", { role: "presentation" }, el("hr")) }, this.row(c),
+    ]));
+    const active = this.active ?? selected;
+    if (rows.some((c) => c.id === active)) $("list").setAttribute("aria-activedescendant", `c-${active}`);
+    else $("list").removeAttribute("aria-activedescendant");
+    this.paintLinks(all, archived);
+  }
+
+  paintLinks(all, archived) {
+    const { store } = this, asking = store.relations.inState("ASKING").length, news = archived.filter((c) => c.unread && !c.isMuted).length;
+    say($("list-empty"), !this.shown.length && store.isListed && t("conversationsAppearHere"));
+    $("list-invite").hidden = all.length > 0 || !store.isListed || !store.mayInviteNewcomers;
     $("requests").hidden = !asking;
-    $("requests").lastChild.textContent = counted(asking, "friend request");
-    $("list-archived").hidden = !archived.length;
-    const news = archived.filter((c) => c.unread && !c.isMuted).length;
-    $("list-archived").textContent = this.showsArchive ? "Leave the archive" : `Archive (${archived.length}${news ? `, ${news} unread` : ""})`;
-    $("list-left").hidden = this.showsArchive || Boolean(this.store.me.guest);
-    $("list-left").textContent = !this.showsLeft ? "Groups you left" : hasLeft ? "Hide the groups you left" : "You have left no group";
-    const unread = all.reduce((sum, c) => sum + (c.isMuted ? 0 : c.unread), 0);
-    document.title = unread ? `(${unread}) Magpie` : "Magpie";
+    say($("requests").lastChild, t("friendRequests", { count: asking }));
+    const archive = news ? t("archiveWithNews", { count: archived.length, news }) : t("archiveOf", { count: archived.length });
+    say($("list-archived"), archived.length && (this.showsArchive ? t("leaveTheArchive") : archive));
+    const left = !this.showsLeft ? t("groupsYouLeft") : all.some((c) => c.left) ? t("hideTheGroupsYouLeft") : t("youHaveLeftNoGroup");
+    say($("list-left"), store.isListed && !this.showsArchive && !store.me.guest && left);
+  }
+
+  // [class, label, text]: typing, or what was not sent, or the draft, or the last message.
+  preview(c) {
+    const { store } = this, waiting = store.outbox.of(c), item = waiting.find(({ error }) => error) || waiting.at(-1);
+    const itemLine = item && messageLine(store, { ...item.body, media: [...(item.body.media || []), ...store.outbox.uploadsOf(item)] });
+    if (c.typing.size && store.link.isReady) return ["typing", "", typingText(store, c)];
+    if (item?.error) return ["bad", t("notSent"), itemLine];
+    if (c.id !== this.selected && !c.left && c.draft.text.trim()) return ["draft", t("draft"), c.draft.text.trim().slice(0, 200)];
+    const { from, text } = item ? { from: store.me.id, text: itemLine } : lastLine(store, c);
+    return ["", from === store.me.id ? !c.isNotes && t("you") : from && c.isGroup && store.name(from).split(" ")[0], text];
   }
 
   row(c) {
-    const store = this.store, title = store.titleOf(c);
-    const face = store.faceOf(c), state = store.stateOf(face.id), when = whenOf(c.lastAtMs);
-    const isSelected = c.id === this.selected, isActive = c.id === this.active, isNew = c.unread || c.mine.markedUnread;
-    const writer = c.typing.size && c.kind === "GROUP" ? `${store.name([...c.typing.keys()][0])} is ` : "";
-    const draft = !isSelected && !c.typing.size && !c.left && c.draft.text.trim();
-    const text = c.typing.size ? `${writer}typing…` : draft || preview(store, c);
-    const look = JSON.stringify([face, state, text, draft, c.typing.size, isNew, when, c.left, c.isMuted, isOnTop(c), isSelected, isActive]);
-    const known = this.rows.get(c.id);
-    if (known?.look === look) return known;
-    const count = c.unread > 99 ? "99+" : String(c.unread || "");
-    const node = el("li", {
-      role: "option", id: `c-${c.id}`, class: classes("row", isActive && "active", c.left && "left", isNew && !c.isMuted && "new"),
-      "aria-selected": String(isSelected), "aria-current": String(isSelected), data: { id: c.id },
-    }, avatar(face, state),
-    el("span", {}, el("b", { class: "name cut", dir: "auto" }, title), el("time", {}, when)),
-    el("span", {},
-      el("span", { class: classes("last cut", c.typing.size && "typing"), dir: "auto" }, draft && el("b", { class: "draft" }, "Draft: "), text),
-      c.isMuted && icon("mute", "muted"), isOnTop(c) && icon("pin", "pinned"),
-      isNew && el("span", { class: classes("count", c.isMuted && "quiet"), role: "img", "aria-label": `${c.unread || "marked"} unread` }, count)));
-    if (!c.left) onHold(node, (place) => showMenu(place, ownActions(store, c, () => isSelected && this.close()), title));
-    return { look, node };
+    const { store } = this, face = store.faceOf(c), state = store.stateOf(face.id), when = whenOf(c.lastAtMs), [kind, label, text] = this.preview(c);
+    const isSelected = c.id === this.selected, isActive = c.id === this.active, isNew = c.unread || c.mine.markedUnread, { calls, isMuted } = c;
+    const look = [face, state, when, kind, label, text, isNew, calls, c.left, isMuted, isOnTop(c), isSelected, isActive];
+    const badge = (more, ariaLabel, ...content) => el("span", { class: classes("count", more), role: "img", ariaLabel }, ...content);
+    const fill = (node) => {
+      Object.assign(node, {
+        className: classes("row", isActive && "active", c.left && "left", isNew && !isMuted && "new"), ariaSelected: String(isSelected), ariaCurrent: String(isSelected),
+      });
+      arrange(node, [
+        { key: "face", look: [face, state], make: () => avatar(face, state) },
+        { key: "top", look: [face.displayName, when], make: () => el("span", {}, el("b", { class: "name cut", dir: "auto" }, store.titleOf(c)), el("time", {}, when)) },
+        {
+          key: "bottom", look: look.slice(3, -2),
+          make: () => el("span", {},
+            el("span", { class: classes("last cut", kind === "typing" && kind), dir: "auto" }, kind === "typing" && dots(), label && el("b", { class: kind }, el("bdi", {}, label), ":"), " ", text),
+            kind === "bad" && el("span", { class: "bad" }, icon("alert")), isMuted && icon("mute", t("muted")), isOnTop(c) && icon("pin", t("pinnedTag")),
+            calls > 0 && badge("at", t("mentionCount", { count: calls }), calls > 1 ? `@${calls}` : icon("at")),
+            isNew && badge(isMuted && "quiet", c.unread ? t("unreadCount", { count: c.unread }) : t("markedUnread"), c.unread > 99 ? "99+" : String(c.unread || ""))),
+        },
+      ]);
+    };
+    return { key: c.id, look, fill, make: () => el("li", { role: "option", id: `c-${c.id}`, data: { id: c.id } }) };
   }
 
   // ---- keys: arrows choose, Enter opens ----
 
   key(event) {
-    const shown = this.shown(), at = shown.findIndex((c) => c.id === (this.active ?? this.selected));
-    const isInFilter = event.target === $("filter");
-    let next;
-    if (event.key === "ArrowDown") next = at + 1;
-    else if (event.key === "ArrowUp") next = Math.max(0, at - 1);
-    else if (event.key === "Home" && !isInFilter) next = 0;
-    else if (event.key === "End" && !isInFilter) next = shown.length - 1;
-    else if (event.key === "Enter" || (event.key === " " && !isInFilter)) {
-      const chosen = shown[at] || (isInFilter ? shown[0] : null);
-      if (chosen) { this.active = null; this.open(chosen); }
-      event.preventDefault();
-      return;
+    const { shown } = this, at = shown.findIndex((c) => c.id === (this.active ?? this.selected));
+    const next = !event.altKey && { ArrowDown: at + 1, ArrowUp: Math.max(0, at - 1), Home: 0, End: shown.length - 1 }[event.key];
+    if (shown[at] && (event.key === "Enter" || event.key === " ")) {
+      this.active = null;
+      go(shown[at].id);
+    } else if (shown[at] && (event.key === "ContextMenu" || (event.key === "F10" && event.shiftKey))) {
+      this.showMenu(shown[at], below($(`c-${shown[at].id}`) || $("list")));
+    } else if (shown[next]) {
+      this.active = shown[next].id;
+      if (!$(`c-${this.active}`)) this.paintFrom(next);
+      this.paint();
+      $(`c-${this.active}`).scrollIntoView({ block: "nearest" });
     } else return;
     event.preventDefault();
-    this.active = shown[Math.min(next, shown.length - 1)]?.id ?? null;
-    this.paint();
-    this.rows.get(this.active)?.node.scrollIntoView({ block: "nearest" });
   }
 
-  // The neighbour of the open conversation.
-  neighbour(by) {
-    const shown = this.shown(), at = shown.findIndex((c) => c.id === this.selected);
-    return shown[Math.min(shown.length - 1, Math.max(0, at + by))];
+  // Opens a neighbour of the open conversation.
+  step(by) {
+    const next = this.shown[this.shown.findIndex((c) => c.id === this.selected) + by];
+    if (next) go(next.id);
   }
 }

@@ -1,23 +1,24 @@
 // What the user sets for a conversation, for themselves and on all their devices.
+import { goToList, place } from "../parts/address.js";
 import { choice } from "../parts/controls.js";
 import { ask } from "../parts/dialog.js";
-import { DAY_MS, HOUR_MS } from "../parts/times.js";
+import { DAY_MS, HOUR_MS, spanOf } from "../parts/times.js";
+import { t } from "../parts/words.js";
 
-const MUTES = [[HOUR_MS, "1 hour"], [8 * HOUR_MS, "8 hours"], [7 * DAY_MS, "1 week"], [36_500 * DAY_MS, "Until I unmute it"]];
-
-// `close` closes the conversation, if it is open.
-export function ownActions(store, c, close) {
-  const set = (change) => store.setMine(c, change), { pinned, archived, markedUnread } = c.mine;
-  const putAway = async (change) => { await set(change); close(); };
+export function ownActions(store, c) {
+  const set = (change) => store.setMine(c, change), { pinned, archived, markedUnread } = c.mine, isNew = markedUnread || c.unread > 0;
+  const putAway = async (change) => { await set(change); if (place().conversation === c.id) goToList(); };
+  const markRead = () => { store.marks.read(c, c.head); return markedUnread && set({ markedUnread: false }); };
   const mute = () => {
-    const time = choice("For how long", MUTES, MUTES.at(-1)[0]);
-    ask(`Mute “${store.titleOf(c)}”?`, ["New messages arrive, but do not call for your attention.", time],
-      () => set({ mutedUntilMs: Date.now() + Number(time.control.value) }), "Mute");
+    const times = [[HOUR_MS, spanOf(1, "hour")], [8 * HOUR_MS, spanOf(8, "hour")], [7 * DAY_MS, spanOf(1, "week")], [36_500 * DAY_MS, t("untilIUnmuteIt")]];
+    const time = choice(t("forHowLong"), times, times.at(-1)[0]);
+    ask(t("muteQuestion", { name: store.titleOf(c) }), [t("muteEffect"), time],
+      () => set({ mutedUntilMs: Date.now() + Number(time.control.value) }), t("mute"));
   };
   return [
-    c.isMuted ? { icon: "bell", label: "Unmute", run: () => set({ mutedUntilMs: 0 }) } : { icon: "mute", label: "Mute", run: mute },
-    { icon: "pin", label: pinned ? "Unpin" : "Pin", run: () => set({ pinned: !pinned }) },
-    { icon: "box", label: archived ? "Unarchive" : "Archive", run: () => (archived ? set : putAway)({ archived: !archived }) },
-    { icon: "unread", label: markedUnread ? "Mark read" : "Mark unread", run: () => (markedUnread ? set : putAway)({ markedUnread: !markedUnread }) },
+    c.isMuted ? { icon: "bell", label: t("unmute"), run: () => set({ mutedUntilMs: 0 }) } : { icon: "mute", label: t("mute"), run: mute },
+    { icon: "pin", label: pinned ? t("unpin") : t("pin"), run: () => set({ pinned: !pinned }) },
+    { icon: "box", label: archived ? t("unarchive") : t("archive"), run: () => (archived ? set : putAway)({ archived: !archived }) },
+    isNew ? { icon: "check", label: t("markRead"), run: markRead } : { icon: "unread", label: t("markUnread"), run: () => putAway({ markedUnread: true }) },
   ];
 }

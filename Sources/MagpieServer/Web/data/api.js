@@ -1,10 +1,12 @@
 // HTTP calls of the client protocol. Every call answers the parsed body or throws a Problem. All addresses are
 // relative to the page, which a proxy may have put below a path of its own.
+import { capital } from "../parts/times.js";
+import { language, t } from "../parts/words.js";
 
 const PATIENCE_MS = 10_000; // for a cluster that elects a leader
 
 // The server's words as a sentence.
-export const sentence = (text) => text.replace(/^./, (first) => first.toUpperCase()).replace(/[^.?!]$/, "$&.");
+export const sentence = (text) => capital(text).replace(/[^.?!]$/, "$&.");
 
 // A path with those of the fields that have a value.
 export function withQuery(path, fields) {
@@ -12,14 +14,36 @@ export function withQuery(path, fields) {
   return query ? `${path}?${query}` : path;
 }
 
+const REASONS = {
+  invalid_argument: t("refusedInvalid"),
+  unauthenticated: t("pleaseSignInAgain"),
+  permission_denied: t("refusedDenied"),
+  not_found: t("refusedMissing"),
+  conflict: t("refusedConflict"),
+  gone: t("thisMessageWasErased"),
+  too_large: t("refusedLarge"),
+  read_only: t("refusedFull"),
+  rate_limited: t("refusedFast"),
+  quota_exceeded: t("refusedQuota"),
+  unavailable: t("unreachable"),
+  internal: t("refusedFailed"),
+};
+
+// The server explains in English. In other languages its explanation follows the reason.
 export class Problem extends Error {
+  // Without a body, the answer is a proxy's.
   constructor(status, body) {
-    super(sentence(body?.detail || body?.title || `the server answered ${status}`));
-    this.status = status;
-    this.code = body?.code || "internal";
-    this.retryAfterMs = Number(body?.retryAfterMs || 0);
+    const code = body?.code || (status === 413 ? "too_large" : status > 501 ? "unavailable" : "internal");
+    const reason = REASONS[code] || REASONS.unavailable, detail = body?.detail && sentence(body.detail);
+    super(!detail ? reason : language === "en" ? detail : `${reason} (${detail})`);
+    Object.assign(this, { status, code, retryAfterMs: Number(body?.retryAfterMs || 0) });
   }
 }
+
+export const unreachable = () => new Problem(0, { code: "unavailable" });
+
+// Whether the same request may succeed later.
+export const isPassing = ({ code }) => ["offline", "unavailable", "no_quorum", "rate_limited"].includes(code);
 
 // One pattern for ids on plain http too, where crypto.randomUUID is missing.
 export function uuid() {
@@ -47,14 +71,13 @@ export class Api {
 
   // After a 503 nothing was done, so the call is repeated. `options` are those of fetch.
   async call(method, path, body, options) {
-    const endMs = performance.now() + PATIENCE_MS, { token } = this;
+    const endMs = performance.now() + PATIENCE_MS;
     for (;;) {
       try {
         return await this.callOnce(method, path, body, options);
       } catch (problem) {
         if (problem.status !== 503 || !problem.retryAfterMs || performance.now() + problem.retryAfterMs > endMs) throw problem;
         await new Promise((resolve) => setTimeout(resolve, problem.retryAfterMs));
-        if (token !== this.token) throw problem; // never in the name of somebody else
       }
     }
   }
@@ -71,7 +94,7 @@ export class Api {
     try {
       response = await fetch(path, init);
     } catch {
-      throw new Problem(0, { code: "unavailable", detail: "The server cannot be reached." });
+      throw unreachable();
     }
     const type = response.headers.get("Content-Type") || "";
     const parsed = type.includes("json") ? await response.json().catch(() => null) : null;

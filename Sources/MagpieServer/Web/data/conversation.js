@@ -1,30 +1,41 @@
 // One conversation as the client knows it.
 import { Draft } from "./draft.js";
+import { entryOf, number } from "./entry.js";
+import { History } from "./history.js";
 
-export const number = (value) => Number(value || 0);
+const TYPING_MS = 6000;
+const SETTINGS = { title: "", description: "", avatar: "", avatarUrl: "", openHistory: false, open: false, adminsOnly: false };
 
 export class Conversation {
-  constructor(id, saveDraft) {
+  constructor(store, id) {
+    Object.assign(this, SETTINGS, { store, id, kind: "", members: [], memberCount: 0, role: "", left: false, beganAtMs: 0 });
+    Object.assign(this, { typing: new Map(), writers: new Set(), draft: new Draft(store, this), tray: [], edit: null });
+    this.reset();
+  }
+
+  // Forgets all that counts by seq.
+  reset() {
     Object.assign(this, {
-      id, kind: "", title: "", members: [], memberCount: 0, role: "", openHistory: false, head: 0, m: 0, unread: 0,
-      delivered: 0, read: 0, told: { delivered: 0, read: 0 }, marks: new Map(), last: null, beganAtMs: 0,
-      entries: [], moreBefore: false, isLoaded: false, isPulling: false, isPullingOlder: false, isPullingNewer: false,
-      context: null, // {entries, moreBefore}: older entries that are shown instead, with a hole up to `entries`
-      pending: [], isFlushing: false, typing: new Map(), left: false, open: false, adminsOnly: false,
-      mine: {}, draft: new Draft(saveDraft), writers: new Set(),
+      head: 0, m: 0, unread: 0, delivered: 0, read: 0, told: { delivered: 0, read: 0 }, marks: new Map(), last: null, pins: [], mine: {},
+      counted: 0, // `unread` has missed nothing up to this seq
+      announced: 0, // messages up to this seq are no news
+      history: new History(this.store, this),
     });
   }
 
-  // The contiguous end of what is loaded; 0 when nothing is.
-  get have() { return this.entries.length ? this.entries.at(-1).seq : 0; }
-
   get lastAtMs() { return this.last ? this.last.atMs : this.beganAtMs; }
-
-  get isAdmin() { return this.kind === "GROUP" && !this.left && this.role !== "MEMBER"; }
+  get isGroup() { return this.kind === "GROUP"; }
+  get isAdmin() { return this.isGroup && !this.left && this.role !== "MEMBER"; }
   get isMuted() { return number(this.mine.mutedUntilMs) > Date.now(); }
 
-  // What is shown: the newest entries, or those around an older one.
-  get view() { return this.context || this; }
+  // The other one of a direct conversation; null in groups and in notes to oneself.
+  get peer() { return (this.kind === "DIRECT" && this.members.find((m) => m.user !== this.store.me.id)?.user) || null; }
+  get isNotes() { return this.kind === "DIRECT" && !this.peer; }
+
+  isUnread(entry) { return Boolean(entry.message) && !entry.message.erased && entry.seq > this.read && entry.from !== this.store.me.id; }
+
+  // How many of the unread messages that are loaded mention the user.
+  get calls() { return this.unread ? this.history.unread().filter((entry) => this.store.callsMe(entry)).length : 0; }
 
   // What the server says. It may be older than what was pushed meanwhile, so nothing goes back,
   // and `told` says which marks the server has from us.
@@ -33,6 +44,7 @@ export class Conversation {
     this.told = { delivered: number(changed.delivered), read };
     if (head >= this.head) {
       this.m = number(changed.m);
+      this.counted = head;
       if (read >= this.read) this.unread = number(changed.unread);
     }
     this.head = Math.max(this.head, head);
@@ -45,59 +57,61 @@ export class Conversation {
     if (changed.mine) this.takeMine(changed.mine);
   }
 
+  describe(view) {
+    for (const [key, absent] of Object.entries(SETTINGS)) this[key] = view[key] ?? absent;
+    Object.assign(this, { kind: view.kind, role: view.role, members: view.members || [], memberCount: number(view.memberCount) });
+    this.beganAtMs = number(view.lastAtMs);
+    if (number(view.head) >= this.head) this.pins = (view.pins || []).map(number);
+    this.apply(view);
+  }
+
+  // What `describe` takes.
+  get view() {
+    const fields = [...Object.keys(SETTINGS), ..."id kind role members memberCount left head m unread delivered read last lastAtMs pins mine".split(" ")];
+    return { ...Object.fromEntries(fields.map((key) => [key, this[key]])), marks: [...this.marks.values()] };
+  }
+
+  // An entry beyond the head. A send moves our own marks on the server too, but only if they stood at the head there;
+  // a mark of a moment ago may still wait, so they are told again.
+  advance(entry) {
+    if (this.isUnread(entry)) this.unread += 1;
+    else if (entry.message && this.unread === 0 && entry.seq === this.counted + 1) this.read = this.delivered = entry.seq;
+    if (entry.seq === this.counted + 1) this.counted = entry.seq;
+    this.head = entry.seq;
+    this.m = Math.max(this.m, entry.m);
+    this.setLast(entry);
+    for (const key of Object.keys(SETTINGS)) this[key] = entry.settings?.[key] ?? this[key];
+    const target = number((entry.pin || entry.erase)?.target);
+    if (target) this.pins = this.pins.filter((seq) => seq !== target);
+    if (entry.pin && !entry.pin.remove) this.pins = [...this.pins, target].sort((a, b) => a - b);
+  }
+
   takeMine(mine) {
     if (number(mine.revision) <= number(this.mine.revision)) return;
     this.mine = mine;
     this.draft.take(mine.draft || "");
   }
 
-  describe(view) {
-    this.kind = view.kind;
-    this.title = view.title || "";
-    this.memberCount = number(view.memberCount);
-    this.members = view.members || [];
-    this.role = view.role;
-    this.openHistory = Boolean(view.openHistory);
-    this.open = Boolean(view.open);
-    this.adminsOnly = Boolean(view.adminsOnly);
-    this.beganAtMs = number(view.lastAtMs);
-    this.apply(view);
-  }
-
   mark({ user, delivered, read }) {
     const old = this.marks.get(user) || { delivered: 0, read: 0 };
-    this.marks.set(user, {
-      delivered: Math.max(old.delivered, number(delivered)), read: Math.max(old.read, number(read)),
-    });
+    this.marks.set(user, { user, delivered: Math.max(old.delivered, number(delivered)), read: Math.max(old.read, number(read)) });
   }
 
   // The server's clock can be set back. What it had dated later than the last entry was said before that.
   setLast(entry) {
     if (this.last && this.last.seq > entry.seq) return;
-    if (entry.atMs < this.lastAtMs) for (const e of this.entries) e.atMs = Math.min(e.atMs, entry.atMs);
+    if (entry.atMs < this.lastAtMs) for (const e of this.history.entries) e.atMs = Math.min(e.atMs, entry.atMs);
     this.last = entry;
   }
 
-  isTyping(user, forMs, done) {
-    this.stopsTyping(user);
-    this.typing.set(user, setTimeout(() => { this.typing.delete(user); done(); }, forMs));
+  startsTyping(user) {
+    clearTimeout(this.typing.get(user));
+    this.typing.set(user, setTimeout(() => this.stopsTyping(user), TYPING_MS));
+    this.store.changed();
   }
 
   stopsTyping(user) {
     clearTimeout(this.typing.get(user));
-    this.typing.delete(user);
+    if (this.typing.delete(user)) this.store.changed();
   }
-
-  forgetEntries() {
-    Object.assign(this, { entries: [], context: null, isLoaded: false, head: 0, m: 0, read: 0, delivered: 0, last: null, marks: new Map(), mine: {} });
-  }
-}
-
-// An entry with numbers for its 64-bit fields.
-export function entryOf(raw) {
-  const entry = { ...raw, seq: number(raw.seq), m: number(raw.m), atMs: number(raw.atMs) };
-  if (entry.message) {
-    entry.message = { ...entry.message, revision: number(entry.message.revision), editedAtMs: number(entry.message.editedAtMs) };
-  }
-  return entry;
 }

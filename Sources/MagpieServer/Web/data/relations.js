@@ -17,7 +17,7 @@ export class Relations extends EventTarget {
     if (frames !== this.frames) return this.load(); // the lists may be older than that frame
     this.states = new Map(friends.map(({ user, state }) => [user, state]));
     this.blocked = new Set(blocked.map((user) => user.id));
-    for (const user of blocked) users.set(user.id, user);
+    for (const user of blocked) users.take(user);
     await this.changed();
   }
 
@@ -34,9 +34,9 @@ export class Relations extends EventTarget {
   set(list, user, isIn) { return this.store.api.call(isIn ? "PUT" : "DELETE", `v1/${list}/${user}`); }
 
   async changed() {
-    await this.store.learnNames([...this.states.keys(), ...this.blocked]).catch(() => {});
+    await this.store.users.learn([...this.states.keys(), ...this.blocked]).catch(() => {});
     this.dispatchEvent(new CustomEvent("change"));
-    this.store.dispatchEvent(new CustomEvent("people"));
+    this.store.emit("people");
     this.store.changed();
   }
 }

@@ -1,29 +1,34 @@
 // Each tab has its own session; "stay signed in" also keeps it on the device.
+import { t } from "../parts/words.js";
 import { homeOf } from "./api.js";
+import { Shelf } from "./shelf.js";
 
 const KEY = "magpie.session";
 const read = (storage) => JSON.parse(storage.getItem(KEY) || "null");
 
 // What this tab has goes first, also when that is "nobody".
 export function saved() {
-  const own = read(sessionStorage);
-  return own ? own.token && own : read(localStorage);
+  const own = read(sessionStorage), kept = onDevice();
+  // Another tab may have renewed the token. Sessions of earlier releases name no device.
+  const isSame = !own || (own.device ? own.device === kept?.device : own.token === kept?.token);
+  return isSame && kept ? { ...kept, stays: true } : own?.token && { ...own, stays: false };
 }
 
 export function keep(answer, stays) {
-  const { token, user, expiresAtMs } = answer;
-  const session = { token, user, expiresAtMs: Number(expiresAtMs), keptAtMs: Date.now(), home: homeOf(answer) };
+  const { token, user, device, expiresAtMs } = answer;
+  const session = { token, user, device, expiresAtMs: Number(expiresAtMs), keptAtMs: Date.now(), home: homeOf(answer) };
   sessionStorage.setItem(KEY, JSON.stringify(session));
+  if (stays && onDevice() && onDevice().user.id !== user.id) new Shelf(onDevice().user.id).close({ keepsWritten: true });
   if (stays) localStorage.setItem(KEY, JSON.stringify(session));
-  return session;
+  return { ...session, stays };
 }
 
-export const isOnDevice = (token) => read(localStorage)?.token === token;
+export const onDevice = () => read(localStorage);
 export function forgetInTab() { sessionStorage.setItem(KEY, "{}"); }
 
-export function forget(token) {
+export function forget() {
+  if (saved()?.stays) localStorage.removeItem(KEY);
   forgetInTab();
-  if (isOnDevice(token)) localStorage.removeItem(KEY);
 }
 
 // What the list of devices calls this one, as "Firefox on Android".
@@ -31,5 +36,5 @@ export function deviceName() {
   const first = (names) => Object.entries(names).find(([, sign]) => sign.test(navigator.userAgent))?.[0];
   const browser = first({ Edge: /Edg/, Firefox: /Firefox|FxiOS/, Chrome: /Chrome|CriOS/, Safari: /Safari/ }) || "Browser";
   const system = first({ iPhone: /iPhone/, iPad: /iPad/, Android: /Android/, Windows: /Windows/, Mac: /Mac/, ChromeOS: /CrOS/, Linux: /Linux/ });
-  return system ? `${browser} on ${system}` : browser;
+  return system ? t("browserOnSystem", { browser, system }) : browser;
 }

@@ -2,16 +2,19 @@
 // Emits "ready"; "frame" for everything that is no answer; "pong"; "offline" when the connection is lost, with
 // whether it was refused before the server had said a word;
 // "denied" when the token is no longer good; "stopped" when coming back by itself would not help.
+import { t } from "../parts/words.js";
+import { Problem } from "./api.js";
+import { bytesOf } from "./draft.js";
 
-const FIRST_WAIT = 500, LONGEST_WAIT = 30000, ANSWER_WAIT = 20000, READY_WAIT = 15000;
-const offline = (message) => Object.assign(new Error(message), { code: "offline" });
+const FIRST_WAIT = 500, LONGEST_WAIT = 15000, ANSWER_WAIT = 20000, READY_WAIT = 15000;
+export const offline = () => Object.assign(new Error(t("noConnectionNow")), { code: "offline" });
 
 export class Socket extends EventTarget {
   // `home` is another node's address, tried in turn with that of the page's own server; or null.
   // `resume` answers {epoch, feed, have, usersMs} or null; it is told the server's time.
-  constructor(token, home, resume) {
+  constructor(api, home, resume) {
     super();
-    this.token = token;
+    this.api = api;
     const own = new URL("v1/ws", location.href);
     own.protocol = own.protocol.replace("http", "ws");
     this.addresses = home ? [home, own.href] : [own.href];
@@ -47,27 +50,24 @@ export class Socket extends EventTarget {
     if (!waiting) return this.emit("frame", frame);
     this.answers.delete(frame.id);
     clearTimeout(waiting.timer);
-    if (frame.error) {
-      waiting.reject(Object.assign(new Error(frame.error.detail || frame.error.code), frame.error));
-    } else {
-      waiting.resolve(frame);
-    }
+    if (frame.error) waiting.reject(new Problem(0, frame.error));
+    else waiting.resolve(frame);
   }
 
   async authenticate(hello) {
     this.isGreeted = true;
     this.heartbeat = Number(hello.heartbeatSeconds || 45) * 1000;
-    this.limits = hello.limits || {};
+    this.limits = hello.limits;
     const resume = this.resume(Number(hello.serverTimeMs));
     try {
-      const { ready } = await this.request({ auth: { token: this.token, ...(resume && { resume }) } }, true);
+      const { ready } = await this.request({ auth: { token: this.api.token, ...(resume && { resume }) } }, true);
       clearTimeout(this.readyTimer);
       this.isReady = true;
       this.failures = 0;
-      this.emit("ready", ready);
+      this.emit("ready", { ...ready, limits: hello.limits, serverTimeMs: hello.serverTimeMs });
       this.beat();
     } catch (error) {
-      if (error.code === "unauthenticated") this.deny("Please sign in again.");
+      if (error.code === "unauthenticated") this.deny(t("pleaseSignInAgain"));
       else if (error.code !== "offline") this.drop();
     }
   }
@@ -75,11 +75,13 @@ export class Socket extends EventTarget {
   // Sends a frame and answers with the frame that repeats its id.
   request(frame, isAuth = false) {
     return new Promise((resolve, reject) => {
-      if (!isAuth && !this.isReady) return reject(offline("There is no connection at the moment."));
-      const id = String(this.nextId++);
+      if (!isAuth && !this.isReady) return reject(offline());
+      const id = String(this.nextId++), text = JSON.stringify({ id, ...frame });
+      // The server would close the socket, and again after each return.
+      if (bytesOf(text) > this.limits.frameBytes) return reject(new Problem(0, { code: "too_large" }));
       const timer = setTimeout(() => this.drop(), ANSWER_WAIT);
       this.answers.set(id, { resolve, reject, timer });
-      this.ws.send(JSON.stringify({ id, ...frame }));
+      this.ws.send(text);
     });
   }
 
@@ -99,10 +101,10 @@ export class Socket extends EventTarget {
   }
 
   // Gives the connection up at once; a dead peer would never finish a close handshake.
-  drop() {
+  drop(code) {
     const ws = this.ws;
     this.ws = null;
-    ws?.close();
+    ws?.close(code);
     this.lost(1006);
   }
 
@@ -114,15 +116,15 @@ export class Socket extends EventTarget {
     this.answers.clear();
     for (const { reject, timer } of answers) {
       clearTimeout(timer);
-      reject(offline("The connection was lost."));
+      reject(offline());
     }
     if (this.isClosed) return;
-    if (code === 4500) return this.deny("Please sign in again.");
-    if (code === 4501) return this.deny("This account was disabled or deleted. Whoever runs this server can tell you more.");
-    if (code === 4502) return this.deny("This device was signed out. Please sign in again.");
+    if (code === 4500) return this.deny(t("pleaseSignInAgain"));
+    if (code === 4501) return this.deny(t("accountIsDisabled"));
+    if (code === 4502) return this.deny(t("deviceWasSignedOut"));
     if (code > 4502) {
       this.close();
-      return this.emit("stopped", "The server and this page do not understand each other. Please load the page again.");
+      return this.emit("stopped", t("notUnderstood"));
     }
     const ceiling = Math.min(LONGEST_WAIT, FIRST_WAIT * 2 ** this.failures++);
     this.timer = setTimeout(() => this.connect(), (this.waitMs || 0) + Math.random() * ceiling);
@@ -140,8 +142,8 @@ export class Socket extends EventTarget {
     this.isClosed = true;
     removeEventListener("online", this.wake);
     removeEventListener("offline", this.unplugged);
-    for (const timer of [this.timer, this.beatTimer, this.readyTimer]) clearTimeout(timer);
-    this.ws?.close(1000);
+    clearTimeout(this.timer);
+    this.drop(1000);
   }
 
   emit(type, detail) { this.dispatchEvent(new CustomEvent(type, { detail })); }

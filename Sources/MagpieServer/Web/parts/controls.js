@@ -2,6 +2,7 @@
 import { here } from "../data/api.js";
 import { attempt, copy, onSubmit, stack } from "./dialog.js";
 import { classes, el, hueOf, icon } from "./dom.js";
+import { t } from "./words.js";
 
 // The picture of a user, or of anything with an id and a name; `state` is their presence.
 export function avatar({ id, displayName = "", avatarUrl, symbol }, state) {
@@ -25,7 +26,7 @@ export function button(props, run, ...children) {
 
 export const textButton = (label, run, kind) => button({ class: classes("btn", kind) }, run, label);
 export const iconButton = (action, kind) => button({ class: classes("icon", kind), title: action.label, ariaLabel: action.label }, action.run, icon(action.icon));
-export const actionButton = (action, kind) => button({ class: classes(kind, action.isBad && "bad") }, action.run, icon(action.icon), action.label);
+export const actionButton = (action, kind) => button({ class: classes(kind, action.isBad && "bad") }, action.run, icon(action.icon), el("span", {}, action.label));
 export const actionList = (actions, kind) => actions.some(Boolean) && el("div", { class: kind }, ...actions.filter(Boolean).map((action) => actionButton(action, "act")));
 
 // ---- rows ----
@@ -42,7 +43,7 @@ export function head(picture, title, note, run) {
   return run ? button({ class: "head" }, run, ...parts) : el("div", { class: "head" }, ...parts);
 }
 
-export const handleOf = (user) => (user.guest ? "Guest" : user.username && `@${user.username}`);
+export const handleOf = (user) => (user.guest ? t("guest") : user.username && `@${user.username}`);
 export const personHead = (user, run, state) => head(avatar(user, state), user.displayName, handleOf(user), run);
 
 // The switch moves once `set` has succeeded, unless that answers false.
@@ -52,6 +53,15 @@ export function switchRow(label, note, isOn, set) {
     if (await set(wanted) !== false) node.ariaChecked = String(wanted);
   });
   return row(caption(label, note), node);
+}
+
+// One of a few, side by side. `options` are pairs of a value and its words.
+export function pick(label, options, chosen, set) {
+  const buttons = options.map(([value, words]) => button({ ariaPressed: String(value === chosen) }, () => {
+    set(value);
+    buttons.forEach((one, index) => { one.ariaPressed = String(options[index][0] === value); });
+  }, words));
+  return el("div", { class: "pick", role: "group", ariaLabel: label }, ...buttons);
 }
 
 // ---- fields: each is a label, whose `control` has the value ----
@@ -78,6 +88,6 @@ export function handout(label, text) {
   const share = () => navigator.share({ text }).catch((problem) => problem.name === "AbortError" || copy(text));
   return stack([
     field(label, { value: text, readOnly: true, rows: Math.ceil(text.length / 32), onfocus: (event) => event.target.select() }, "textarea"),
-    el("div", { class: "chips" }, textButton("Copy", () => copy(text), "go"), navigator.share && textButton("Share", share)),
+    el("div", { class: "chips" }, textButton(t("copy"), () => copy(text), "go"), navigator.share && textButton(t("share"), share)),
   ]);
 }

@@ -1,5 +1,7 @@
 // Questions and notices, one at a time.
-import { $, el, hasKeyboard } from "./dom.js";
+import { cover } from "./address.js";
+import { $, el, hasKeyboard, icon, say } from "./dom.js";
+import { t } from "./words.js";
 
 const TOAST_MS = 4000;
 let toastTimer;
@@ -8,15 +10,17 @@ let toastTimer;
 export const stack = (parts, props = {}, tag = "div") => el(tag, { class: "form", ...props },
   ...parts.filter(Boolean).map((part) => (typeof part === "string" ? el("p", { class: "soft" }, part) : part)));
 
-// Shows a box above everything else. It leaves the page with the dialog: it may hold a password.
-export function showModal(dialog, box) {
+// Shows boxes above everything else. They leave the page with the dialog: they may hold a password.
+export function showModal(dialog, ...boxes) {
   dialog.close();
-  dialog.replaceChildren(box);
-  dialog.onclose = () => { if (!dialog.open) box.remove(); };
+  dialog.replaceChildren(...boxes);
+  dialog.onclose = () => { if (!dialog.open) dialog.replaceChildren(); };
   dialog.showModal();
+  cover();
 }
 
-export function closeDialogs() { for (const dialog of document.querySelectorAll("dialog")) dialog.close(); }
+export const openDialogs = () => [...document.querySelectorAll("dialog[open]")];
+export function closeDialogs() { for (const dialog of openDialogs()) dialog.close(); }
 
 // Runs `submit` for a form, once at a time, and shows in `error` what it throws.
 export function onSubmit(form, ok, error, submit) {
@@ -24,9 +28,7 @@ export function onSubmit(form, ok, error, submit) {
     event.preventDefault();
     if (ok.disabled) return;
     ok.disabled = error.hidden = true;
-    try { await submit(); } catch (problem) {
-      Object.assign(error, { textContent: problem.message, hidden: false });
-    } finally { ok.disabled = false; }
+    try { await submit(); } catch (problem) { say(error, problem.message); } finally { ok.disabled = false; }
   };
 }
 
@@ -34,7 +36,7 @@ export function onSubmit(form, ok, error, submit) {
 // function, runs when the dialog has closed: the place to move the focus or to ask the next question.
 export function ask(title, body, submit, okText, okClass = "go") {
   const dialog = $("dialog"), error = el("p", { id: "dialog-error", class: "bad", role: "alert", hidden: true });
-  const cancel = el("button", { type: "button", id: "dialog-cancel", class: "btn", onclick: () => dialog.close() }, submit ? "Cancel" : "Close");
+  const cancel = el("button", { type: "button", id: "dialog-cancel", class: "btn", onclick: () => dialog.close() }, submit ? t("cancel") : t("close"));
   const ok = el("button", { id: "dialog-ok", class: `btn ${okClass}`, disabled: !submit }, okText);
   const form = el("form", { class: "dialog small" }, el("h2", { id: "dialog-title", dir: "auto" }, title),
     stack(body, { id: "dialog-body" }), error, el("footer", {}, cancel, submit && ok));
@@ -43,7 +45,7 @@ export function ask(title, body, submit, okText, okClass = "go") {
     if (form.isConnected) dialog.close();
     if (typeof then === "function") then();
   });
-  const first = hasKeyboard && form.querySelector("input:read-write, textarea:read-write");
+  const first = hasKeyboard && form.querySelector(":not([hidden]) > :is(input, textarea):read-write");
   (first || (submit && okClass === "go" ? ok : cancel)).autofocus = true;
   showModal(dialog, form);
 }
@@ -55,27 +57,33 @@ export function tell(title, text) { ask(title, [text]); }
 
 // For what happens without a question.
 export async function attempt(run) {
-  try { await run(); } catch (problem) { tell("That did not work", problem.message); }
+  try { await run(); } catch (problem) {
+    const isCodeMissing = problem instanceof TypeError && /import/i.test(problem.message);
+    if (isCodeMissing) closeDialogs();
+    tell(t("thatDidNotWork"), isCodeMissing ? t("noConnectionNow") : problem.message);
+  }
 }
 
 export function toast(text) {
-  const node = $("toast");
+  const node = $("toast"), hideSoon = () => {
+    toastTimer = setTimeout(() => (node.matches(":hover") ? hideSoon() : node.hidePopover()), TOAST_MS);
+  };
   node.togglePopover(false); // shown anew, it lies above newer dialogs
   node.showPopover();
-  node.textContent = text;
+  node.replaceChildren(icon("check"), text);
   clearTimeout(toastTimer);
-  toastTimer = setTimeout(() => node.hidePopover(), TOAST_MS);
+  hideSoon();
 }
 
-export async function copy(text) {
+export async function copy(text, done = t("copied")) {
   if (navigator.clipboard) await navigator.clipboard.writeText(text);
   else { // plain http
     const box = el("textarea", { value: text, readOnly: true });
-    ([...document.querySelectorAll("dialog[open]")].at(-1) || document.body).append(box);
+    (openDialogs().at(-1) || document.body).append(box);
     box.select();
     const isCopied = document.execCommand("copy");
     box.remove();
-    if (!isCopied) throw new Error("This browser does not let the page copy.");
+    if (!isCopied) throw new Error(t("cannotCopy"));
   }
-  toast("Copied");
+  toast(done);
 }

@@ -2,6 +2,8 @@
 
 export const $ = (id) => document.getElementById(id);
 export const hasKeyboard = !matchMedia("(pointer: coarse)").matches;
+// Whether somebody can be reading the conversation.
+export const isLookedAt = () => !document.hidden && document.hasFocus() && !document.querySelector("#viewer[open], #pages[open], #search[open]");
 export const classes = (...names) => names.filter(Boolean).join(" ");
 
 // An element with properties and children; text is always text, never markup. Falsy children are left out.
@@ -18,22 +20,26 @@ export function el(tag, props = {}, ...children) {
   return node;
 }
 
-// One of the icons drawn in index.html.
-export function icon(name, label) {
-  const space = "http://www.w3.org/2000/svg";
-  const svg = document.createElementNS(space, "svg"), use = document.createElementNS(space, "use");
-  use.setAttribute("href", `#i-${name}`);
-  svg.classList.add("i");
-  Object.assign(svg, label ? { role: "img", ariaLabel: label } : { ariaHidden: "true" });
-  svg.append(use);
-  return svg;
+export function svg(tag, attributes = {}, ...children) {
+  const node = document.createElementNS("http://www.w3.org/2000/svg", tag);
+  for (const [key, value] of Object.entries(attributes)) node.setAttribute(key, value);
+  node.append(...children);
+  return node;
 }
 
-// Text with its web addresses as links.
-export function linked(text) {
-  const parts = text.split(/(https?:\/\/[^\s<>"]*[^\s<>".,:;!?)\]'])/);
-  return parts.filter(Boolean).map((part) => (/^https?:\/\/\S/.test(part)
-    ? el("a", { href: part, textContent: part, target: "_blank", rel: "noopener noreferrer" }) : part));
+const POINTING = ["back", "next", "reply", "forward", "leave", "out"];
+
+// One of the icons drawn in index.html.
+export const icon = (name, label) => svg("svg",
+  { class: classes("i", POINTING.includes(name) && "flip"), ...(label ? { role: "img", "aria-label": label } : { "aria-hidden": true }) },
+  svg("use", { href: `#i-${name}` }));
+
+export const dots = () => el("span", { class: "dots" }, el("i"), el("i"), el("i"));
+
+// Gives a node a text, and hides it if there is none. An equal text is left alone, so that screen readers say it once.
+export function say(node, text) {
+  if (node.textContent !== (text || "")) node.textContent = text || "";
+  node.hidden = !text;
 }
 
 // Text with stretches of it marked; these are in UTF-16 units, as strings are here.
@@ -49,11 +55,6 @@ export function marked(text, spans) {
   return [...parts, text.slice(at)].filter((part) => part !== "");
 }
 
-export const isPicture = (media) => (media.type || "").startsWith("image/");
-
-// A message of up to three emoji and nothing else is shown large.
-export const isEmojiOnly = (text) => /^(?:\p{Extended_Pictographic}(?:\uFE0F|\p{Emoji_Modifier}|\u200D\p{Extended_Pictographic})*\s*){1,3}$/u.test(text);
-
 // A text as people type it who leave out capitals and marks: "lodz" for "Łódź".
 export const plain = (text) => text.normalize("NFKD").replace(/\p{M}/gu, "").toLowerCase()
   .replace(/[łøđħıœæßþð]/g, (c) => ({ ł: "l", ø: "o", đ: "d", ħ: "h", ı: "i", œ: "oe", æ: "ae", ß: "ss", þ: "th", ð: "d" })[c]);
@@ -65,17 +66,36 @@ export function hueOf(id) {
   return ((hash >>> 0) % 18) * 20;
 }
 
-export const counted = (count, word) => `${count} ${word}${Number(count) === 1 ? "" : "s"}`;
-
 // Fills a node anew when `look` has changed. The focus stays on the button of the same name.
 export function refill(node, look, make) {
-  const text = JSON.stringify(look), nameOf = (button) => button.ariaLabel || button.textContent;
-  if (node.look === text) return;
-  node.look = text;
-  const focused = node.contains(document.activeElement) && nameOf(document.activeElement);
+  const text = JSON.stringify(look), nameOf = (button) => button.dataset.name || button.ariaLabel || button.textContent;
+  if (node.filled === text) return;
+  node.filled = text;
+  const focused = node !== document.activeElement && node.contains(document.activeElement) && nameOf(document.activeElement);
   node.replaceChildren(...make().filter(Boolean));
   if (focused) [...node.querySelectorAll("button")].find((button) => nameOf(button) === focused)?.focus({ preventScroll: true });
 }
 
+// Makes `parts` the children of a node, and touches only those that look different. A part is {key, look, make, fill?}.
+// When its look changes, `fill` mends its node; without `fill`, the node is made anew.
+export function arrange(parent, parts) {
+  const old = new Map([...parent.children].map((node) => [node.key, node]));
+  const nodes = parts.filter(Boolean).map(({ key, look, make, fill }) => {
+    const text = JSON.stringify(look ?? null), known = old.get(key);
+    if (known?.look === text) return known;
+    const node = Object.assign((fill && known) || make(), { key, look: text });
+    fill?.(node);
+    return node;
+  });
+  const kept = new Set(nodes);
+  for (const node of [...parent.children]) if (!kept.has(node)) node.remove();
+  let next = parent.firstElementChild;
+  for (const node of nodes) {
+    if (node === next) next = next.nextElementSibling;
+    else parent.insertBefore(node, next);
+  }
+}
+
 // What a narrow window shows: "side", "talk" or "details".
 export function showColumn(name) { $("chat").dataset.pane = name; }
+export const isNarrow = () => $("stage").clientWidth < 44 * Number.parseFloat(getComputedStyle(document.documentElement).fontSize);

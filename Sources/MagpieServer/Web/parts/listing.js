@@ -2,6 +2,7 @@
 import { rows, textButton } from "./controls.js";
 import { stack } from "./dialog.js";
 import { el, icon } from "./dom.js";
+import { t } from "./words.js";
 
 const PAUSE_MS = 150;
 
@@ -16,8 +17,8 @@ export class Listing {
       clearTimeout(this.timer);
       this.timer = setTimeout(() => this.load(), PAUSE_MS);
     };
-    this.note = el("p", { class: "note", role: "status" }, "Loading…");
-    this.more = Object.assign(textButton("Show more", () => this.load(this.cursor)), { hidden: true });
+    this.note = el("p", { class: "note", role: "status" }, t("loading"));
+    this.more = Object.assign(textButton(t("showMore"), () => this.load(this.cursor)), { hidden: true });
     this.node = stack([
       search && el("label", { class: "field" }, icon("search"), this.input),
       el("div", { class: "results" }, this.list, this.note, this.more),
@@ -37,7 +38,7 @@ export class Listing {
       this.list.append(...part.items.map((item) => this.row(item)));
       this.cursor = part.cursor;
       this.more.hidden = !part.cursor;
-      this.note.textContent = this.list.firstChild || part.cursor ? "" : query ? `Nothing found for “${query}”.` : this.empty;
+      this.note.textContent = this.list.firstChild || part.cursor ? "" : query ? t("nothingFoundFor", { query }) : this.empty;
     } catch (problem) {
       if (version === this.version) this.note.textContent = problem.message;
     }

@@ -2,18 +2,19 @@
 import { iconButton, textButton } from "./controls.js";
 import { showModal, stack } from "./dialog.js";
 import { $, el, icon } from "./dom.js";
+import { t } from "./words.js";
 
-// A page is {icon, label, make}. `make(again)` answers its parts; `again` makes the page anew.
+// A page is {icon, label, make, isFirst?}. `make(again)` answers its parts; `again` makes the page anew.
 export function showPages(title, offered) {
-  const dialog = $("pages"), pages = offered.filter(Boolean), isSingle = pages.length === 1;
-  const close = () => dialog.close(), back = (run) => iconButton({ icon: "back", label: "Back", run }, "leave");
+  const dialog = $("pages"), pages = offered.filter(Boolean), isSingle = pages.length === 1, first = pages.find((page) => page.isFirst);
+  const close = () => dialog.close(), back = (run) => iconButton({ icon: "back", label: t("back"), run }, "leave");
   const heading = el("h2", { tabIndex: -1, autofocus: true }), body = el("div");
   let current;
 
   async function paint(page) {
     const again = () => paint(page);
     let parts;
-    try { parts = await page.make(again); } catch (problem) { parts = [problem.message, textButton("Try again", again)]; }
+    try { parts = await page.make(again); } catch (problem) { parts = [problem.message, textButton(t("tryAgain"), again)]; }
     if (page === current) body.replaceChildren(stack(parts));
   }
 
@@ -31,13 +32,13 @@ export function showPages(title, offered) {
     if (page !== current) turnTo(page);
     heading.focus();
   } }, icon(page.icon), page.label));
-  const box = el("div", { class: `dialog settings ${isSingle ? "single" : "at-start"}` },
+  const box = el("div", { class: `dialog settings ${isSingle ? "single" : first ? "" : "at-start"}` },
     el("nav", {}, el("header", {}, back(close), el("h2", {}, title)), ...links),
     el("section", {},
-      el("header", {}, back(isSingle ? close : () => box.classList.add("at-start")), heading, iconButton({ icon: "x", label: "Close", run: close }, "close")),
+      el("header", {}, back(isSingle ? close : () => box.classList.add("at-start")), heading, iconButton({ icon: "x", label: t("close"), run: close }, "close")),
       body));
   dialog.ariaLabel = title;
-  turnTo(pages[0]);
+  turnTo(first || pages[0]);
   showModal(dialog, box);
 }
 

@@ -1,29 +1,46 @@
 // Times as people say them.
+import { language, locale, t } from "./words.js";
 
-export const HOUR_MS = 3_600_000, DAY_MS = 24 * HOUR_MS;
+export const MINUTE_MS = 60_000, HOUR_MS = 60 * MINUTE_MS, DAY_MS = 24 * HOUR_MS;
 
-const clock = new Intl.DateTimeFormat(undefined, { hour: "numeric", minute: "2-digit" });
-const day = new Intl.DateTimeFormat(undefined, { weekday: "short", day: "numeric", month: "short" });
-const dayAndYear = new Intl.DateTimeFormat(undefined, { day: "numeric", month: "short", year: "numeric" });
-const isSameDay = (ms, other) => new Date(ms).toDateString() === new Date(other).toDateString();
+const format = (options) => new Intl.DateTimeFormat(locale, options);
+const clock = format({ hour: "numeric", minute: "2-digit" }), weekday = format({ weekday: "short" });
+const date = format({ day: "numeric", month: "short" }), day = format({ weekday: "short", day: "numeric", month: "short" });
+const dayAndYear = format({ day: "numeric", month: "short", year: "numeric" });
+const relative = new Intl.RelativeTimeFormat(language, { numeric: "auto" });
+
+export const midnightOf = (ms) => new Date(ms).setHours(0, 0, 0, 0);
+const daysSince = (ms) => Math.round((midnightOf(Date.now()) - midnightOf(ms)) / DAY_MS);
+const isThisYear = (ms) => new Date(ms).getFullYear() === new Date().getFullYear();
+export const capital = (text) => text.replace(/^./, (first) => first.toUpperCase());
+
 export const timeOf = (ms) => clock.format(ms);
 
-export function dayOf(ms) {
-  const now = Date.now();
-  if (isSameDay(ms, now)) return "Today";
-  if (isSameDay(ms, now - DAY_MS)) return "Yesterday";
-  return (new Date(ms).getFullYear() === new Date(now).getFullYear() ? day : dayAndYear).format(ms);
+function dayInSentence(ms) {
+  const days = daysSince(ms);
+  return days === 0 || days === 1 ? relative.format(-days, "day") : (isThisYear(ms) ? day : dayAndYear).format(ms);
 }
 
-export const whenOf = (ms) => (!ms ? "" : isSameDay(ms, Date.now()) ? timeOf(ms) : dayOf(ms));
+export const dayOf = (ms) => capital(dayInSentence(ms));
+
+// As short as can be, for lists.
+export function whenOf(ms) {
+  const days = daysSince(ms);
+  if (!ms || days === 0) return ms ? timeOf(ms) : "";
+  if (days === 1) return dayOf(ms);
+  return (days > 1 && days < 7 ? weekday : isThisYear(ms) ? date : dayAndYear).format(ms);
+}
 
 // For the middle of a sentence: "today at 9:14".
-export const momentOf = (ms) => `${dayOf(Number(ms)).replace(/^(Today|Yesterday)$/, (word) => word.toLowerCase())} at ${timeOf(Number(ms))}`;
+export const momentOf = (ms) => t("dayAtTime", { day: dayInSentence(Number(ms)), time: timeOf(Number(ms)) });
 
-export function lastSeen(ms) {
-  if (!ms) return "offline";
-  const minutes = Math.max(0, Math.floor((Date.now() - ms) / 60000));
-  if (minutes < 1) return "last seen just now";
-  if (minutes < 60) return `last seen ${minutes} min ago`;
-  return `last seen ${momentOf(ms)}`;
+export function agoOf(ms) {
+  const minutes = Math.floor((Date.now() - ms) / MINUTE_MS);
+  return minutes < 1 ? t("justNow") : minutes < 60 ? relative.format(-minutes, "minute") : momentOf(ms);
 }
+
+// "1:05"
+export const lengthOf = (seconds) => `${Math.floor(seconds / 60)}:${String(Math.floor(seconds % 60)).padStart(2, "0")}`;
+
+// "8 hours"
+export const spanOf = (count, unit) => count.toLocaleString(language, { style: "unit", unit, unitDisplay: "long" });

@@ -1,49 +1,67 @@
 // Making, passing on and revoking invitations. Operators manage everybody's, under another path.
-import { choice, field, handout, head, row, textButton, tile } from "../parts/controls.js";
-import { ask, warn } from "../parts/dialog.js";
-import { counted } from "../parts/dom.js";
+import { caption, choice, field, handout, head, iconButton, row, textButton, tile } from "../parts/controls.js";
+import { ask, copy, warn } from "../parts/dialog.js";
+import { el } from "../parts/dom.js";
 import { Listing } from "../parts/listing.js";
-import { DAY_MS, HOUR_MS, momentOf } from "../parts/times.js";
+import { qrCode } from "../parts/qr.js";
+import { DAY_MS, HOUR_MS, momentOf, spanOf } from "../parts/times.js";
+import { t } from "../parts/words.js";
 
 const OWN = "v1/invites";
-const TIMES = [[HOUR_MS, "1 hour"], ...[1, 7, 30, 90, 365].map((days) => [days * DAY_MS, counted(days, "day")])];
+const TIMES = [[HOUR_MS, spanOf(1, "hour")], ...[1, 7, 30, 90, 365].map((days) => [days * DAY_MS, spanOf(days, "day")])];
 
-const titleOf = ({ conversation, title, guestUntilMs }) => (conversation ? `${guestUntilMs ? "Guests" : "Members"} for ${title || "a group"}` : "New accounts");
-const termsOf = ({ uses, used = 0, expiresMs }) => `${uses ? `${used} of ${uses} used` : `Used ${counted(used, "time")}`}, works until ${momentOf(expiresMs)}`;
+function titleOf({ conversation, title, guestUntilMs }) {
+  const group = { name: title || t("aGroup") };
+  return !conversation ? t("newAccounts") : guestUntilMs ? t("guestsFor", group) : t("membersFor", group);
+}
 
-function showLink(invitation) { ask("Pass this link on", [`${titleOf(invitation)}. ${termsOf(invitation)}.`, handout("Link", invitation.url)]); }
+export function termsOf({ uses, used = 0, expiresMs }) {
+  const terms = { count: used, uses, when: momentOf(expiresMs) };
+  return uses ? t("termsLimited", terms)
+    : t("termsOpen", terms);
+}
+
+function showLink(invitation) {
+  ask(t("passThisLinkOn"), [`${titleOf(invitation)}. ${termsOf(invitation)}.`, qrCode(invitation.url, t("qrOfLink")), handout(t("link"), invitation.url)]);
+}
+
+export const linkCard = (invitation) => el("section", { class: "group link" }, tile("link"), caption(t("inviteLink"), invitation.url.replace(/^\w+:\/\//, "")),
+  iconButton({ icon: "copy", label: t("copyLink"), run: () => copy(invitation.url, t("linkCopied")) }),
+  iconButton({ icon: "qr", label: t("qrOfLink"), run: () => showLink(invitation) }));
 
 function effectOf(store, group, isForGuests) {
-  if (isForGuests) return "Guests need no password and see only this group. Their visit ends when the time is up.";
-  if (!group) return "Whoever opens the link can make an account on this server.";
-  return `Whoever opens the link can join this group${store.mayInviteNewcomers ? ", with a new account if they have none" : " if they have an account here"}.`;
+  if (isForGuests) return t("inviteGuestEffect");
+  if (!group) return t("inviteEffect");
+  return store.mayInviteNewcomers ? t("inviteAnybodyEffect")
+    : t("inviteMemberEffect");
 }
 
 export function invite(store, { group, isForGuests, path = OWN, made } = {}) {
-  const uses = field("For how many people", { type: "number", inputMode: "numeric", min: 1, max: 10_000, value: 1, placeholder: "No limit" });
-  const time = choice("For how long", TIMES, (isForGuests ? 1 : 7) * DAY_MS);
-  ask(isForGuests ? "Invite a guest" : "Invite people", [effectOf(store, group, isForGuests), uses, time], async () => {
+  const uses = field(t("forHowManyPeople"), { type: "number", inputMode: "numeric", min: 1, max: 10_000, value: 1, placeholder: t("noLimit") });
+  const time = choice(t("forHowLong"), TIMES, (isForGuests ? 1 : 7) * DAY_MS);
+  ask(isForGuests ? t("inviteAGuest") : t("invitePeople"), [effectOf(store, group, isForGuests), uses, time], async () => {
     const expiresMs = time.control.value;
     const terms = { conversation: group?.id, uses: Number(uses.control.value), expiresMs, ...(isForGuests && { guestUntilMs: expiresMs }) };
     const invitation = await store.api.call("POST", path, terms);
     made?.();
     return () => showLink(invitation);
-  }, "Make link");
+  }, t("makeLink"));
 }
 
 export function invitationsPage(store, path = OWN) {
-  const revoke = ({ code }) => warn("Revoke this invitation?", ["The link stops working. Those who have used it stay."], async () => {
+  const revoke = ({ code }) => warn(t("revokeThisInvitation"), [t("revokeEffect")], async () => {
     await store.api.call("DELETE", `${path}/${code}`);
     await listing.load();
-  }, "Revoke");
-  const makerOf = ({ by }) => (by && by.id !== store.me.id ? `, by ${by.displayName}` : "");
+  }, t("revoke"));
+  const makerOf = ({ by }) => (by && by.id !== store.me.id ? `, ${t("byName", { name: by.displayName })}` : "");
+  const noteOf = (one) => `${termsOf(one)}${makerOf(one)}. ${t("linkEndsIn", { end: one.code.slice(-4) })}`;
   const listing = new Listing({
-    empty: "No invitation is open.", read: (fields) => store.api.part(path, "invites", fields),
-    row: (one) => row(head(tile("link"), titleOf(one), `${termsOf(one)}${makerOf(one)}. Link ends in ${one.code.slice(-4)}`, () => showLink(one)), textButton("Revoke", () => revoke(one))),
+    empty: t("noInvitationIsOpen"), read: (fields) => store.api.part(path, "invites", fields),
+    row: (one) => row(head(tile("link"), titleOf(one), noteOf(one), () => showLink(one)), textButton(t("revoke"), () => revoke(one))),
   });
   return [
-    "Links for a group and for its guests are made in the details of that group.",
-    store.mayInviteNewcomers && textButton("Invite people", () => invite(store, { path, made: () => listing.load() }), "go"),
+    t("groupLinksElsewhere"),
+    store.mayInviteNewcomers && textButton(t("invitePeople"), () => invite(store, { path, made: () => listing.load() }), "go"),
     listing.node,
   ];
 }

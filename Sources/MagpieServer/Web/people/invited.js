@@ -1,9 +1,9 @@
 // The invitation that the page was opened with, as …/#invite=CODE.
 import { actionList } from "../parts/controls.js";
 import { ask, tell } from "../parts/dialog.js";
+import { t } from "../parts/words.js";
 
 const KEY = "magpie.invite";
-const DEAD = "This invitation no longer works: it has expired, was used up or was revoked. Please ask for a new link.";
 
 // The code leaves the address bar, and stays in this tab until it is used.
 export function takeInvitation() {
@@ -23,26 +23,29 @@ export async function readInvitation(api) {
   try {
     return code ? { invitation: await api.invitation(code) } : {};
   } catch (problem) {
-    if (problem.status !== 404) return { objection: `${problem.message} Load the page again to use your invitation.` };
+    if (problem.status !== 404) return { objection: `${problem.message} ${t("loadAgainForInvitation")}` };
     forgetInvitation();
-    return { objection: DEAD };
+    return { objection: t("invitationIsDead") };
   }
 }
 
-export const headline = ({ by, conversation, title }) => `${by ? `${by.displayName} invites you` : "You are invited"} to ${conversation ? title || "a group" : "Magpie"}`;
+export function headline({ by, conversation, title }) {
+  const names = { by: by?.displayName, place: conversation ? title || t("aGroup") : "Magpie" };
+  return by ? t("invitesYou", names) : t("youAreInvited", names);
+}
 
 // For somebody who is signed in.
-export async function offerInvitation(store, switchAccount) {
-  const { invitation, objection } = await readInvitation(store.api), signedIn = `You are signed in as ${store.name(store.me.id)}.`;
-  if (objection) tell("The link cannot be used", `${objection} ${signedIn}`);
+export async function offerInvitation(store, exit) {
+  const { invitation, objection } = await readInvitation(store.api), signedIn = t("signedInAs", { name: store.name(store.me.id) });
+  if (objection) tell(t("theLinkCannotBeUsed"), `${objection} ${signedIn}`);
   if (!invitation) return;
   forgetInvitation();
-  const { code, conversation, guestUntilMs } = invitation, known = store.conversations.get(conversation), isIn = known?.kind && !known.left;
-  const asNewcomer = () => { sessionStorage.setItem(KEY, code); switchAccount(); };
-  const accept = async () => store.enter(await store.api.call("POST", `v1/invites/${code}/accept`));
+  const { code, conversation, guestUntilMs } = invitation, isIn = (await store.loadList().catch(() => new Set())).has(conversation);
+  const asNewcomer = () => { sessionStorage.setItem(KEY, code); exit.switchAccount(); };
+  const accept = async () => (await import("./person.js")).enter(store, await store.api.call("POST", `v1/invites/${code}/accept`));
   const mayAccept = conversation && (isIn || !(store.me.guest || guestUntilMs));
   ask(headline(invitation), [
-    mayAccept ? signedIn : `${signedIn} This link is for ${guestUntilMs ? "new guests" : "a new account"}.`,
-    actionList([{ icon: "person", label: "Use the link as somebody else in this tab", run: asNewcomer }]),
-  ], mayAccept && accept, isIn ? "Open" : "Join");
+    mayAccept ? signedIn : `${signedIn} ${guestUntilMs ? t("linkForGuests") : t("linkForAccount")}`,
+    actionList([{ icon: "person", label: t("useLinkAsOther"), run: asNewcomer }]),
+  ], mayAccept && accept, isIn ? t("openConversation") : t("join"));
 }

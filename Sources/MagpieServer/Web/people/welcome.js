@@ -1,24 +1,36 @@
 // The first page: signing in, making an account, or coming in as a guest.
-import { deviceName, keep } from "../data/session.js";
+import { Api } from "../data/api.js";
+import { deviceName, keep, onDevice } from "../data/session.js";
+import { addressOf } from "../parts/address.js";
+import { avatar } from "../parts/controls.js";
 import { onSubmit } from "../parts/dialog.js";
-import { $, hasKeyboard } from "../parts/dom.js";
+import { $, hasKeyboard, say } from "../parts/dom.js";
 import { momentOf } from "../parts/times.js";
-import { forgetInvitation, headline, readInvitation } from "./invited.js";
-import { goToProvider } from "./provider.js";
+import { t } from "../parts/words.js";
+import { forgetInvitation, headline, readInvitation, takeInvitation } from "./invited.js";
 
-const SIGN_IN = { path: "v1/sessions", fields: ["username", "password"], verb: "Sign in" };
-const SIGN_UP = { path: "v1/accounts", fields: ["displayName", "username", "password"], verb: "Make account" };
-const GUEST = { path: "v1/guests", fields: ["displayName"], verb: "Join as a guest" };
+const SIGN_IN = { path: "v1/sessions", fields: ["username", "password"], verb: t("signIn") };
+const SIGN_UP = { path: "v1/accounts", fields: ["displayName", "username", "password"], verb: t("makeAccount"), offer: t("offerAccount") };
+const GUEST = { path: "v1/guests", fields: ["displayName"], verb: t("joinAsAGuest"), offer: t("offerGuest") };
 
-function complain(message = "") { Object.assign($("auth-error"), { textContent: message, hidden: !message }); }
+const complain = (message) => say($("auth-error"), message);
 
 export class Welcome {
-  constructor(api, start) {
-    Object.assign(this, { api, start, form: $("auth"), registration: {} });
-    $("auth-home").textContent = `Magpie on ${location.host}`;
+  constructor(start) {
+    Object.assign(this, { api: new Api(), start, form: $("auth"), registration: {} });
+    $("auth-home").textContent = t("magpieOn", { host: location.host });
     $("auth-switch").onclick = () => { complain(); this.choose(this.way === SIGN_IN ? this.newcomersWay : SIGN_IN); };
-    $("auth-provider").onclick = () => goToProvider(this.form.stay.checked).catch((problem) => complain(problem.message));
+    $("auth-provider").onclick = () => import("./provider.js").then(({ goToProvider }) => goToProvider(this.form.stay.checked))
+      .catch((problem) => complain(problem.message));
+    this.form.stay.checked = !onDevice(); // that account is not pushed aside unasked
+    this.form.username.title = t("userNameRule");
     onSubmit(this.form, $("auth-submit"), $("auth-error"), () => this.submit());
+    addEventListener("hashchange", () => !$("welcome").hidden && takeInvitation() && this.show());
+  }
+
+  begin(message) {
+    if (!/^#oidc(-error)?=/.test(location.hash)) return this.show(message);
+    import("./provider.js").then(({ takeProviderAnswer }) => takeProviderAnswer(this.api)).then(this.start, (problem) => this.show(problem.message));
   }
 
   get newcomersWay() { return this.invitation?.guestUntilMs ? GUEST : SIGN_UP; }
@@ -27,6 +39,8 @@ export class Welcome {
     const registration = this.api.registration(), { invitation, objection } = await readInvitation(this.api);
     this.invitation = invitation;
     $("welcome").hidden = false;
+    $("auth-face").hidden = !invitation?.by;
+    if (invitation?.by) $("auth-face").replaceChildren(avatar(invitation.by));
     complain(objection || message);
     this.choose(invitation ? this.newcomersWay : SIGN_IN);
     this.registration = await registration;
@@ -35,42 +49,47 @@ export class Welcome {
 
   choose(way) {
     const { form } = this;
-    if (way === GUEST || this.way === GUEST) form.stay.checked = way === GUEST; // a guest has no other way back
     this.way = way;
     for (const name of SIGN_UP.fields) form[name].disabled = form[name].parentNode.hidden = !way.fields.includes(name);
     form.displayName.required = way === GUEST;
     form.password.autocomplete = way === SIGN_UP ? "new-password" : "current-password";
-    form.username.placeholder = way === SIGN_UP ? "For signing in, as in anna.berg" : "";
-    form.password.placeholder = way === SIGN_UP ? "At least 8 characters" : "";
+    form.username.placeholder = way === SIGN_UP ? t("userNameHint") : "";
+    form.password.placeholder = way === SIGN_UP ? t("atLeast8Characters") : "";
     this.paint();
     if (hasKeyboard) form[way.fields[0]].focus();
   }
 
   paint() {
     const { way, invitation } = this, { open, provider } = this.registration, isKnown = way === SIGN_IN;
-    const say = (id, text) => Object.assign($(id), { textContent: text || "", hidden: !text });
-    say("auth-title", invitation ? headline(invitation) : isKnown ? "Good to see you" : "Welcome to Magpie");
-    say("auth-lead", way === GUEST ? `As a guest you see this one conversation, until ${momentOf(invitation.guestUntilMs)}.`
-      : open === false && !invitation && !provider && "New here? You need a link that invites you.");
-    say("auth-provider", provider && way !== GUEST && `Sign in with ${provider}`);
-    say("auth-submit", way.verb);
-    say("auth-switch", !isKnown ? "I have an account" : (open || invitation) && `New here? ${this.newcomersWay === GUEST ? GUEST.verb : "Make an account"}`);
+    say($("auth-title"), invitation ? headline(invitation) : isKnown ? t("goodToSeeYou") : t("welcomeToMagpie"));
+    say($("auth-lead"), way === GUEST ? t("guestLead", { when: momentOf(invitation.guestUntilMs) })
+      : open === false && !invitation && !provider && t("needsInvitation"));
+    say($("auth-provider"), provider && way !== GUEST && t("signInWith", { name: provider }));
+    say($("auth-submit"), way.verb);
+    say($("auth-switch"), !isKnown ? t("iHaveAnAccount") : (open || invitation) && this.newcomersWay.offer);
     $("auth-forgotten").hidden = !isKnown;
   }
 
   async submit() {
-    const { form, way, invitation } = this, isNew = way !== SIGN_IN;
+    const { api, form, way, invitation } = this, isNew = way !== SIGN_IN;
     const body = Object.fromEntries(way.fields.map((name) => [name, name === "password" ? form[name].value : form[name].value.trim()]));
     body.username = body.username?.replace("@", "");
-    const answer = await this.api.call("POST", way.path, { ...body, device: deviceName(), ...(isNew && { invite: invitation?.code }) }).catch((problem) => {
-      const words = { unauthenticated: "User name and password do not match.", conflict: way === SIGN_UP && `The name “${body.username}” is taken.` };
+    const answer = await api.call("POST", way.path, { ...body, device: deviceName(), ...(isNew && { invite: invitation?.code }) }).catch((problem) => {
+      const words = {
+        unauthenticated: t("wrongPassword"),
+        conflict: way === SIGN_UP && t("nameIsTaken", { name: body.username }),
+      };
       throw new Error(words[problem.code] || problem.message);
     });
+    const session = keep(answer, form.stay.checked);
     // Somebody who had an account is asked next whether they want to join the group.
     if (isNew || !invitation?.conversation) forgetInvitation();
-    if (isNew && invitation?.conversation) history.replaceState(null, "", `#${invitation.conversation}`);
+    // A newcomer lands in the group, or with the one who invited them.
+    api.token = answer.token;
+    const first = isNew && (invitation?.conversation || (invitation?.by && (await api.direct(invitation.by.id).catch(() => ({}))).id));
+    if (first) history.replaceState(null, "", addressOf(first));
     form.password.value = form.displayName.value = "";
     $("welcome").hidden = true;
-    this.start(keep(answer, form.stay.checked));
+    this.start(session);
   }
 }

@@ -1,0 +1,75 @@
+// Tells of new messages while the page runs: a notification and a sound. With the page closed, push does.
+import { preferences } from "../data/preferences.js";
+import { messageLine } from "../message/summary.js";
+import { go, linkTo, place } from "../parts/address.js";
+import { $, isLookedAt } from "../parts/dom.js";
+
+const GATHER_MS = 150; // of a burst, the last message is shown
+const QUIET_MS = 2000; // between sounds
+
+export const mayNotify = () => globalThis.Notification?.permission === "granted" && preferences.notifies;
+
+export class Notifier {
+  constructor(store) {
+    Object.assign(this, { store, due: new Map(), soundedAt: -Infinity });
+    store.addEventListener("news", ({ detail: entry }) => {
+      if (!store.link.isHolder || !mayNotify() || !this.isWanted(entry)) return;
+      if (!this.due.size) setTimeout(() => this.notify(), GATHER_MS);
+      this.due.set(entry.conversation, entry);
+    });
+    store.addEventListener("erased", ({ detail }) => closeNotifications(({ tag, data }) => `${tag}-${data?.seq}` === detail));
+  }
+
+  isWanted(entry) {
+    const c = this.store.at(entry.conversation);
+    return this.store.callsMe(entry) || !(c.isMuted || (preferences.onlyMentions && c.isGroup));
+  }
+
+  async notify() {
+    const { store } = this, entries = [...this.due.values()];
+    this.due.clear();
+    for (const entry of entries) {
+      const c = await store.known(entry.conversation), isInFront = isLookedAt() && place().conversation === c.id && $("entries").offsetParent;
+      await store.users.learnFrom([entry]);
+      if (isInFront || !c.isUnread(entry) || !this.isWanted(entry)) continue;
+      const text = messageLine(store, entry.message), hasSounded = this.sound();
+      await show(store.titleOf(c), c.isGroup ? `${store.name(entry.from)}: ${text}` : text, entry, hasSounded || !preferences.sounds).catch(() => {});
+    }
+  }
+
+  // Browsers let a page make sounds only after a click or a key. Until then the notification has the system's.
+  sound() {
+    if (!preferences.sounds || navigator.userActivation?.hasBeenActive === false) return false;
+    if (performance.now() - this.soundedAt > QUIET_MS) {
+      this.soundedAt = performance.now();
+      chime();
+    }
+    return true;
+  }
+}
+
+// It has the tag of a push for the same conversation, so one replaces the other.
+export async function show(title, body, { conversation, seq }, silent) {
+  const options = { body, silent, tag: conversation, renotify: true, icon: "icon-192.png", data: { seq, address: linkTo(conversation, seq) } };
+  const registration = await navigator.serviceWorker?.getRegistration();
+  if (registration?.active) return registration.showNotification(title, options);
+  new Notification(title, options).onclick = () => { focus(); go(conversation, seq); };
+}
+
+// For text that must leave the device. No push is ever sent to withdraw one.
+export async function closeNotifications(isMeant = () => true) {
+  const registration = await navigator.serviceWorker?.getRegistration();
+  for (const shown of await registration?.getNotifications?.() || []) if (isMeant(shown)) shown.close();
+}
+
+export function chime() {
+  const context = new AudioContext();
+  [784, 1175].forEach((frequency, index) => {
+    const tone = new OscillatorNode(context, { frequency }), volume = new GainNode(context), start = context.currentTime + index * 0.09;
+    volume.gain.setValueAtTime(0.12, start).exponentialRampToValueAtTime(0.001, start + 0.4);
+    tone.connect(volume).connect(context.destination);
+    tone.start(start);
+    tone.stop(start + 0.4);
+  });
+  setTimeout(() => context.close(), 1000);
+}

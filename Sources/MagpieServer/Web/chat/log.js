@@ -1,0 +1,174 @@
+// The reader's place in the open conversation, and what counts as read.
+//
+// Only the entries around the screen are painted, however many are loaded. The place is the first entry in sight and
+// how far down it ends; or the end, which then holds whatever grows or shrinks.
+import { indexOf } from "../data/entry.js";
+import { isShown } from "../message/summary.js";
+import { $, arrange, isLookedAt, say } from "../parts/dom.js";
+import { logParts } from "./timeline.js";
+
+const AROUND = 16; // entries beyond each edge of the screen
+const LEAST_PIXELS = 30; // of an entry
+const END_PIXELS = 8, FOUND_MS = 1500;
+
+export class Log {
+  constructor(store, selection) {
+    Object.assign(this, { store, selection, box: $("entries"), c: null });
+    this.box.onscroll = () => this.scrolled();
+    this.box.addEventListener("keydown", (event) => this.walk(event));
+    new ResizeObserver(() => this.paint()).observe(this.box);
+  }
+
+  open(c) {
+    Object.assign(this, { c, place: null, top: null, fresh: c.unread ? c.read : null, caught: 0, wasRead: false, moving: null, have: 0 });
+    c.history.isBeingRead = true;
+  }
+
+  leave() {
+    const { history } = this.c;
+    Object.assign(history, { context: null, isBeingRead: false });
+    history.trim();
+    this.c = this.moving = null;
+    this.box.replaceChildren();
+  }
+
+  get isInSight() { return Boolean(this.c && this.box.offsetParent); }
+  get toBottom() { return this.box.scrollHeight - this.box.scrollTop - this.box.clientHeight; }
+  get nodes() { return [...this.box.querySelectorAll(":scope > [data-seq]")]; }
+  nodeFrom(seq) { return this.nodes.find((node) => Number(node.dataset.seq) >= seq); }
+
+  // ---- moving ----
+
+  toEnd() {
+    const { c } = this;
+    Object.assign(this, { place: null, top: null, moving: null });
+    c.history.context = null;
+    if (!c.history.isBehind) this.store.marks.read(c, c.history.have);
+    this.caught = c.head;
+    this.store.changed();
+  }
+
+  // Puts an entry `share` of the way down the screen. Answers the first node from there on, unless the reader has
+  // gone elsewhere meanwhile.
+  async moveTo(seq, share) {
+    const moving = (this.moving = {}), isWanted = () => this.moving === moving;
+    try {
+      await this.c.history.loadAround(seq, isWanted);
+      if (!isWanted()) return null;
+    } finally { if (isWanted()) this.moving = null; }
+    this.place = { seq, share };
+    this.top = null;
+    this.paint();
+    return this.nodeFrom(seq);
+  }
+
+  // Answers whether the message is there.
+  async show(seq) {
+    const node = await this.moveTo(seq, 0.4);
+    if (node === null || !this.isInSight) return true;
+    if (Number(node?.dataset.seq) !== seq) return false;
+    node.focus({ preventScroll: true });
+    node.classList.add("found");
+    setTimeout(() => node.classList.remove("found"), FOUND_MS);
+    return true;
+  }
+
+  // The end does not hold if that would push unread messages off the screen. Answers whether it has let go.
+  catchUnread() {
+    const { c, box } = this;
+    if (this.place || !c.unread || this.caught >= c.history.have || c.history.have <= c.read) return false;
+    const first = c.history.unread()[0], node = first && c.history.holdsAllAfter(c.read) && this.nodeFrom(first.seq);
+    if (node?.entry === first && node?.offsetTop >= box.scrollTop) return false;
+    this.caught = c.history.have;
+    if (node?.entry !== first || c.unread > 1) this.fresh = c.read;
+    this.moveTo(c.read + 1, 0.25).catch(() => this.seen());
+    return true;
+  }
+
+  // Takes the place from the screen, if the reader has scrolled since it was set.
+  noteScroll() {
+    const { box } = this;
+    if (this.top === null || Math.abs(box.scrollTop - this.top) < 1) return;
+    this.measure();
+  }
+
+  measure() {
+    const { box } = this, node = this.nodes.find((one) => one.offsetTop + one.offsetHeight > box.scrollTop);
+    const isAtEnd = this.reachesEnd && this.toBottom < END_PIXELS;
+    this.top = box.scrollTop;
+    this.place = isAtEnd || !node ? null : { seq: Number(node.dataset.seq), bottom: node.offsetTop + node.offsetHeight - box.scrollTop };
+  }
+
+  scrolled() {
+    if (!this.isInSight) return;
+    this.noteScroll();
+    const { box } = this, { nodes } = this, margin = AROUND >> 1;
+    const isNearTop = nodes[margin]?.offsetTop > box.scrollTop, isNearBottom = nodes.at(-margin)?.offsetTop < box.scrollTop + box.clientHeight;
+    if ((isNearTop && !this.reachesStart) || (isNearBottom && !this.reachesEnd)) this.paint();
+    else this.seen();
+  }
+
+  // ---- painting ----
+
+  // Up to `count` entries that show, from an index on in one direction.
+  collect(entries, from, step, count) {
+    const found = [];
+    for (let i = from; entries[i] && found.length < count; i += step) if (isShown(entries[i], this.c)) found.push(entries[i]);
+    return step < 0 ? found.reverse() : found;
+  }
+
+  paint() {
+    const { c, box, store } = this;
+    if (!this.isInSight) { this.top = null; return; } // behind another column, where nothing can be measured
+    this.noteScroll();
+    if (c.unread && !isLookedAt() && (this.wasRead || this.fresh === null)) this.fresh = c.read;
+    this.wasRead = !c.unread;
+    const { history } = c, { view, view: { entries } } = history, { place } = this, screen = Math.ceil(box.clientHeight / LEAST_PIXELS);
+    const at = place ? indexOf(entries, place.seq) : entries.length, after = this.collect(entries, at, 1, screen + AROUND);
+    const wanted = AROUND + Math.max(0, screen - after.length), before = this.collect(entries, at - 1, -1, wanted + 1);
+    const needsOlder = before.length <= wanted, needsNewer = after.length < screen + AROUND, previous = needsOlder ? null : before.shift();
+    this.have = history.have;
+    this.reachesStart = needsOlder && !view.moreBefore;
+    this.reachesEnd = needsNewer && !history.context;
+    const hadFocus = box.contains(document.activeElement);
+    arrange(box, logParts(store, c, [...before, ...after], { previous, reachesEnd: this.reachesEnd, fresh: this.fresh, chosen: this.selection.chosen }));
+    if (hadFocus && !box.contains(document.activeElement)) box.focus({ preventScroll: true });
+    this.restorePlace();
+    if (store.link.isReady && needsOlder && view.moreBefore) history.loadOlder().catch(() => {});
+    if (store.link.isReady && needsNewer && history.context && history.isLoaded) history.loadNewer().catch(() => {});
+    if (!this.moving && !this.catchUnread()) this.seen();
+  }
+
+  restorePlace() {
+    const { box, place } = this, node = place && this.nodeFrom(place.seq);
+    let top = box.scrollHeight;
+    if (node) top = node.offsetTop + ("share" in place ? -place.share * box.clientHeight : node.offsetHeight - place.bottom);
+    if (Math.abs(box.scrollTop - top) >= 1) box.scrollTop = top;
+    this.top = box.scrollTop;
+    if (place && ("share" in place || this.toBottom < END_PIXELS)) this.measure();
+  }
+
+  // Read is what was on the screen of a tab that is looked at.
+  seen() {
+    const { c, box } = this;
+    if (!this.isInSight) return;
+    $("newest").hidden = !this.place || (this.reachesEnd && !c.unread && this.toBottom < box.clientHeight);
+    say($("newest-count"), c.unread && String(c.unread));
+    if (this.moving || !this.have || !isLookedAt() || !c.history.isLoaded) return;
+    const { nodes } = this, last = nodes.findLast((node) => node.offsetTop + Math.min(node.offsetHeight, 2 * LEAST_PIXELS) <= box.scrollTop + box.clientHeight);
+    const seq = Math.min(this.have, this.reachesEnd && last === nodes.at(-1) ? Infinity : Number(last?.dataset.seq || 0));
+    this.store.marks.read(c, seq);
+  }
+
+  // Arrows walk from message to message; Tab then reaches what can be done with one.
+  walk(event) {
+    const messages = this.nodes.filter((node) => node.entry?.message), at = messages.indexOf(document.activeElement.closest(".msg"));
+    const lastInSight = messages.findLastIndex((node) => node.offsetTop < this.box.scrollTop + this.box.clientHeight);
+    const next = { ArrowUp: at < 0 ? lastInSight : Math.max(0, at - 1), ArrowDown: at < 0 ? Infinity : at + 1, End: Infinity }[event.key];
+    if (next === undefined || event.altKey || event.target.matches("pre, video")) return;
+    event.preventDefault();
+    if (messages[next]) return messages[next].focus();
+    if (event.key === "End") this.toEnd();
+    $("text").focus();
+  }
+}

@@ -1,0 +1,72 @@
+// The members of a group: their roles, adding and removing them, and how far they have read.
+import { avatar, head, personHead, row, tag } from "../parts/controls.js";
+import { ask, toast, warn } from "../parts/dialog.js";
+import { Listing } from "../parts/listing.js";
+import { capital } from "../parts/times.js";
+import { t } from "../parts/words.js";
+import { Picker } from "../people/picker.js";
+import { showPerson } from "../people/person.js";
+import { presenceText } from "./pane.js";
+
+const ROLES = { OWNER: t("owner"), ADMIN: t("admin") };
+
+export function memberRow(store, c, { user: id, role }) {
+  const user = store.user(id), isOwner = c.role === "OWNER", isPlain = role === "MEMBER", isMe = id === store.me.id;
+  const remove = () => warn(t("removeQuestion", { name: user.displayName }),
+    [t("removeEffect")], () => store.api.removeMember(c.id, id), t("remove"));
+  const show = () => showPerson(store, user, [
+    isOwner && !user.guest && {
+      icon: "key", label: isPlain ? t("makeAdmin") : t("makeOrdinaryMember"), run: () => store.api.putMember(c.id, id, isPlain ? "ADMIN" : "MEMBER"),
+    },
+    (isOwner || (c.isAdmin && isPlain)) && { icon: "leave", label: t("removeFromTheGroup"), isBad: true, run: remove },
+  ]);
+  const note = isMe ? t("you") : !user.guest && capital(presenceText(store, id));
+  return row(note ? head(avatar(user, store.stateOf(id)), user.displayName, note, !isMe && show) : personHead(user, show, store.stateOf(id)), tag(ROLES[role]));
+}
+
+// Whoever left an open group could join it again. Of a large group only the first members are known,
+// so this is also offered for its later ones, whom the same call removes.
+export function bar(store, c, { id, displayName: name }) {
+  warn(t("barQuestion", { name }), [t("barEffect")], async () => {
+    await store.api.removeMember(c.id, id);
+    return () => toast(t("isBarred", { name }));
+  }, t("bar"));
+}
+
+// A part of the members or of their marks, with their names.
+async function partOf(store, c, list, fields) {
+  const part = await store.api.part(`v1/conversations/${c.id}/${list}`, list, fields);
+  await store.users.learn(part.items.map(({ user }) => user));
+  return part;
+}
+
+export function showMembers(store, c) {
+  ask(t("membersTitle"), [new Listing({ read: (fields) => partOf(store, c, "members", fields), row: (member) => memberRow(store, c, member) }).node]);
+}
+
+export function showReaders(store, c, { seq, from }) {
+  const read = async (fields) => {
+    const { items, cursor } = await partOf(store, c, "marks", fields);
+    return { cursor, items: items.filter(({ user, delivered }) => user !== from && user !== store.me.id && delivered >= seq).sort((a, b) => b.read - a.read) };
+  };
+  const markRow = (mark) => row(personHead(store.user(mark.user)), tag(mark.read >= seq ? t("hasRead") : capital(t("delivered"))));
+  ask(t("whoHasReadIt"), [new Listing({ read, row: markRow, empty: t("nobodyHasIt") }).node]);
+}
+
+async function isMember(store, c, id) {
+  const part = await store.api.part(`v1/conversations/${c.id}/members`, "members", { cursor: id, limit: 1 });
+  return part.items[0]?.user === id;
+}
+
+export function addPeople(store, c) {
+  const picker = new Picker(store, c.members.map((member) => member.user));
+  ask(t("addPeople"), [picker.node], async () => {
+    for (const id of await picker.ids()) {
+      // The page knows only the first members, and adding an admin again would demote them.
+      if (await isMember(store, c, id)) continue;
+      await store.api.putMember(c.id, id).catch((problem) => {
+        throw new Error(`${t("wasNotAdded", { name: store.name(id) })} ${problem.message}`);
+      });
+    }
+  }, t("add"));
+}

@@ -1,0 +1,50 @@
+// The panel beside the open conversation. It shows one of the pages of pages.js, which are loaded when first wanted.
+import { cover } from "../parts/address.js";
+import { attempt } from "../parts/dialog.js";
+import { $, showColumn } from "../parts/dom.js";
+
+export class Panel {
+  constructor(store, pane) {
+    Object.assign(this, { store, pane, page: null });
+    for (const id of ["open-head", "crowd", "people"]) $(id).onclick = () => (this.isOpen && this.name === "details" ? this.close() : this.show("details"));
+    $("details-back").onclick = () => (this.from ? this.show(this.from) : this.close());
+    $("details-close").onclick = () => this.close();
+    store.addEventListener("replies", ({ detail }) => this.show("replies", detail));
+  }
+
+  get isOpen() { return Boolean($("details").offsetParent); }
+
+  // A page is {title, paint(node)}.
+  show(name, seq) {
+    const c = this.pane.current;
+    return attempt(async () => {
+      const { PAGES } = await import("./pages.js");
+      if (c !== this.pane.current) return;
+      const from = this.isOpen && this.name === "details" && name !== "details" && "details";
+      this.hide();
+      Object.assign(this, { name, from, page: PAGES[name]({ store: this.store, pane: this.pane, c, seq }) });
+      Object.assign($("details"), { hidden: false, ariaLabel: this.page.title }).classList.toggle("deep", Boolean(from));
+      $("details-title").textContent = this.page.title;
+      $("people").ariaPressed = String(name === "details");
+      showColumn("details");
+      cover();
+      this.paint();
+      ($("details-back").offsetParent ? $("details-back") : $("details-close")).focus();
+    });
+  }
+
+  close() {
+    this.hide();
+    showColumn("talk");
+    ($("people").offsetParent ? $("people") : $("open-head")).focus();
+  }
+
+  hide() {
+    this.page = null;
+    $("details").hidden = true;
+    $("people").ariaPressed = "false";
+    $("details-body").replaceChildren();
+  }
+
+  paint() { this.page?.paint($("details-body")); }
+}

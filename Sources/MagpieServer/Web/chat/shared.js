@@ -1,0 +1,58 @@
+// Messages of one conversation that the server finds for the panel, and the pictures and files in them.
+import { Attachment, fileNode, pictureNode } from "../message/files.js";
+import { textButton } from "../parts/controls.js";
+import { arrange, el } from "../parts/dom.js";
+import { t } from "../parts/words.js";
+
+export class Found {
+  constructor(store, fields) {
+    Object.assign(this, { store, fields, hits: [], cursor: null, note: t("loading") });
+    this.load();
+  }
+
+  get entries() { return this.hits.filter((entry) => !this.store.at(entry.conversation).history.find(entry.seq)?.message?.erased); }
+
+  async load() {
+    try {
+      const { hits, cursor } = await this.store.search({ ...this.fields, cursor: this.cursor });
+      Object.assign(this, { hits: [...this.hits, ...hits.map((hit) => hit.entry)], cursor, note: "" });
+    } catch (problem) { this.note = problem.message; }
+    this.store.changed();
+  }
+
+  morePart() { return this.cursor && { key: `more ${this.fields.has}`, make: () => textButton(t("showMore"), () => this.load()) }; }
+}
+
+export function tilesPart(pictures) {
+  const keyOf = ({ entry, index }) => `${entry.seq} ${index}`;
+  return pictures.length > 0 && {
+    key: "tiles", look: pictures.map(keyOf), make: () => el("div", { class: "tiles" }),
+    fill: (node) => {
+      node.pictures = pictures;
+      arrange(node, pictures.map((file) => ({ key: keyOf(file), make: () => pictureNode(file, () => node.pictures) })));
+    },
+  };
+}
+
+// The search tells pictures from other files, so it is asked twice.
+export class Shared {
+  constructor(store, c) {
+    this.found = ["image", "file"].map((kind) => new Found(store, { conversation: c.id, has: [kind], limit: 20 }));
+    this.filesOf = (index) => this.found[index].entries.flatMap((entry) => Attachment.all(store, entry));
+  }
+
+  get pictures() { return this.filesOf(0).filter(({ kind }) => kind === "picture"); }
+  get others() { return this.filesOf(1).filter(({ kind }) => kind !== "picture"); }
+  get note() { return this.found[0].note || this.found[1].note; }
+
+  // "" for none, "20+" if there are more than were asked for.
+  get count() { return `${this.pictures.length + this.others.length || ""}${this.found.some(({ cursor }) => cursor) ? "+" : ""}`; }
+
+  get parts() {
+    const { others } = this, make = () => el("section", { class: "group" }, ...others.map(fileNode));
+    return [
+      tilesPart(this.pictures), this.found[0].morePart(),
+      others.length > 0 && { key: "files", look: others.map(({ media }) => media.blob), make }, this.found[1].morePart(),
+    ];
+  }
+}

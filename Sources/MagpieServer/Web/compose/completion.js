@@ -1,0 +1,81 @@
+// What is offered above the composer after an @ or a colon: people and emoji.
+import { EVERYBODY, mayCallEverybody, tagOf } from "../message/mentions.js";
+import { avatar, caption, handleOf } from "../parts/controls.js";
+import { $, el, plain } from "../parts/dom.js";
+import { t } from "../parts/words.js";
+
+const OFFERED = 6;
+
+// An offer is {picture, title, note, text}.
+async function people(store, c, typed) {
+  const wanted = plain(typed), begins = (name) => plain(name).split(/[\s._-]+/).concat(plain(name)).some((word) => word.startsWith(wanted));
+  const beyond = typed && c.memberCount > c.members.length ? await store.api.usersLike(typed).catch(() => []) : [];
+  for (const user of beyond) store.users.take(user);
+  const users = [...new Set([...c.members.map(({ user }) => user), ...beyond.map(({ id }) => id)])].map((id) => store.user(id))
+    .filter((user) => user.id !== store.me.id && !user.deleted && tagOf(user) && (begins(user.displayName) || begins(tagOf(user))));
+  return [
+    ...users.slice(0, OFFERED).map((user) => ({ picture: avatar(user, store.stateOf(user.id)), title: user.displayName, note: handleOf(user), text: `@${tagOf(user)} ` })),
+    mayCallEverybody(c) && (begins(t("everybody")) || begins(EVERYBODY) || begins("all")) && {
+      picture: avatar({ symbol: "people" }), title: t("everybody"), note: t("callsAll", { count: c.memberCount }), text: `@${EVERYBODY} `,
+    },
+  ].filter(Boolean);
+}
+
+async function emoji(typed) {
+  const found = await (await import("./emoji.js")).findEmoji(typed);
+  return found.slice(0, OFFERED).map(({ sign, name }) => ({ picture: el("i", { class: "sign" }, sign), title: `:${name}:`, name, text: sign }));
+}
+
+export class Completion {
+  // `insert(text, from)` replaces what was typed.
+  constructor(store, insert) {
+    Object.assign(this, { store, insert, offers: [], at: 0 });
+    $("completion").onpointerdown = (event) => event.preventDefault(); // the composer keeps the focus
+  }
+
+  // `before` is the text up to the cursor.
+  async offer(c, before) {
+    const match = before.slice(-80).match(/(?:^|[\s(])(@([\p{L}\p{N}_.-]*)|:([a-z+][\w+-]+)(:?))$/iu), asked = (this.asked = {});
+    if (!match) return this.hide();
+    const [, typed, name, word, closed] = match, offers = await (word ? emoji(word.toLowerCase()).catch(() => []) : people(this.store, c, name));
+    if (asked !== this.asked) return;
+    Object.assign(this, { offers, at: 0, from: before.length - typed.length });
+    if (!closed) return this.paint();
+    const exact = offers.find((offer) => offer.name === word.toLowerCase());
+    if (exact) this.choose(exact);
+    else this.hide();
+  }
+
+  hide() {
+    Object.assign(this, { offers: [], asked: null });
+    this.paint();
+  }
+
+  choose({ text }) {
+    this.hide();
+    this.insert(text, this.from);
+  }
+
+  // Answers whether the key was meant for the offers.
+  takes({ key, shiftKey }) {
+    const { offers } = this, step = { ArrowDown: 1, ArrowUp: offers.length - 1 }[key];
+    if (!offers.length) return false;
+    if ((key === "Enter" || key === "Tab") && !shiftKey) this.choose(offers[this.at]);
+    else if (step !== undefined) {
+      this.at = (this.at + step) % offers.length;
+      this.paint();
+    } else {
+      if (/^(Escape|Arrow|Home|End)/.test(key)) this.hide();
+      return key === "Escape";
+    }
+    return true;
+  }
+
+  paint() {
+    $("completion").hidden = !this.offers.length;
+    $("offers").replaceChildren(...this.offers.map((offer, index) => el("li",
+      { role: "option", id: `offer-${index}`, ariaSelected: String(index === this.at), onclick: () => this.choose(offer) }, offer.picture, caption(offer.title, offer.note))));
+    if (this.offers.length) $("text").setAttribute("aria-activedescendant", `offer-${this.at}`);
+    else $("text").removeAttribute("aria-activedescendant");
+  }
+}

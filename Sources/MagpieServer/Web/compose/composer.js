@@ -1,0 +1,222 @@
+// Writing in the open conversation: new messages, replies and edits.
+import { bytesOf } from "../data/draft.js";
+import { mentionsIn } from "../message/mentions.js";
+import { who } from "../message/message.js";
+import { messageLine } from "../message/summary.js";
+import { button, iconButton } from "../parts/controls.js";
+import { attempt, tell } from "../parts/dialog.js";
+import { $, el, hasKeyboard, icon, refill, say } from "../parts/dom.js";
+import { sizeOf, t } from "../parts/words.js";
+import { Tray } from "./tray.js";
+
+const TYPING_MS = 3000;
+const NEAR = 0.9; // from this share of the limit on, it is shown
+
+// The first line keeps its indentation.
+const tidied = (text) => text.replace(/^\s*\n/, "").trimEnd();
+
+export class Composer {
+  constructor(store, sent) {
+    Object.assign(this, { store, sent, c: null, recording: null, typedAt: -Infinity, tray: new Tray(store), box: $("text") });
+    $("composer").onsubmit = (event) => { event.preventDefault(); this.submit(); };
+    this.box.onkeydown = (event) => this.key(event);
+    this.box.oninput = () => this.typed();
+    this.box.onblur = () => this.completion?.hide();
+    $("emoji").onclick = () => attempt(async () => (await import("./emoji.js")).toggleEmoji((emoji) => this.insert(emoji)));
+    $("record").onclick = () => attempt(() => this.record());
+    $("send").onpointerdown = (event) => event.preventDefault(); // a phone's keyboard stays
+  }
+
+  // An edit, {entry, text}, waits in its conversation while the user is elsewhere.
+  get editing() { return this.c.edit?.entry; }
+  get text() { return (this.c.edit || this.c.draft).text; }
+
+  open(c) {
+    this.c = c;
+    this.tray.c = c;
+    this.show(this.text);
+  }
+
+  leave() {
+    this.recording?.setAside();
+    this.c.draft.save();
+    this.completion?.hide();
+    $("emoji-box").replaceChildren();
+    this.c = this.tray.c = null;
+  }
+
+  // ---- painting ----
+
+  paint(isCovered = this.isCovered) {
+    const { store, c, box } = this, reason = store.whyReadOnly(c);
+    this.isCovered = isCovered;
+    $("composer").hidden = Boolean(reason) || isCovered;
+    say($("read-only"), reason);
+    if (box.value !== this.text) this.show(this.text);
+    const hasContent = Boolean(this.editing || box.value.trim() || c.tray.length);
+    $("record").hidden = hasContent || !navigator.mediaDevices || !globalThis.MediaRecorder;
+    $("send").hidden = !$("record").hidden;
+    $("attach").disabled = Boolean(this.editing);
+    box.ariaLabel = t("messageTo", { name: store.titleOf(c) });
+    this.tray.paint(Boolean(this.editing));
+    this.paintAbout();
+    this.paintLimit();
+  }
+
+  // What is answered or edited.
+  paintAbout() {
+    const { store, c, editing } = this, { replyTo } = c.draft, entry = editing || (replyTo > 0 && c.history.peek(replyTo));
+    const line = entry?.message ? messageLine(store, entry.message) : "…", author = entry && store.user(entry.from);
+    $("about").hidden = !editing && !replyTo;
+    refill($("about"), [Boolean(editing), replyTo, line, author], () => [
+      icon(editing ? "edit" : "reply"),
+      el("span", {}, editing ? el("b", { class: "who" }, t("editingAMessage")) : author && who(author), el("span", { class: "cut soft", dir: "auto" }, line)),
+      iconButton({ icon: "x", label: editing ? t("stopEditing") : t("stopReplying"), run: () => { this.stepBack(); this.box.focus(); } }),
+    ]);
+  }
+
+  // The server counts bytes, and a letter may have up to four.
+  paintLimit() {
+    const { value } = this.box, most = Number(this.store.link.limits.textBytes), used = value.length * 3 < most * NEAR ? 0 : bytesOf(tidied(value));
+    this.isTooLong = used > most;
+    $("limit").hidden = used < most * NEAR;
+    $("limit").classList.toggle("bad", this.isTooLong);
+    $("send").ariaDisabled = String(this.isTooLong);
+    const isExact = Math.abs(used - most) < 100, amounts = { used: sizeOf(used, isExact), most: sizeOf(most, isExact) };
+    refill($("limit"), [amounts, this.isTooLong, Boolean(this.editing)], () => [
+      this.isTooLong ? t("textTooLong", amounts) : t("textNearLimit", amounts),
+      this.isTooLong && !this.editing && button({ class: "plain" }, () => this.sendAsFile(), t("sendAsAFile")),
+    ]);
+  }
+
+  show(text) {
+    this.box.value = text;
+    this.grow();
+  }
+
+  // While the box is measured its row keeps its height, or the log would scroll.
+  grow() {
+    const { box } = this, { style } = box.parentNode;
+    if (!box.value) return box.style.removeProperty("height");
+    style.minHeight = `${box.parentNode.offsetHeight}px`;
+    box.style.height = "auto";
+    box.style.height = box.scrollHeight ? `${box.scrollHeight}px` : "";
+    style.minHeight = "";
+  }
+
+  // ---- typing ----
+
+  typed() {
+    const { c, box } = this, now = performance.now();
+    if (c.edit) c.edit.text = box.value;
+    else c.draft.type(box.value);
+    this.grow();
+    this.paint();
+    if (this.completion || /[@:]/.test(box.value)) this.complete().catch(() => {});
+    if (this.editing || !box.value || now - this.typedAt < TYPING_MS) return;
+    this.typedAt = now;
+    this.store.link.tell({ typing: { conversation: c.id } });
+  }
+
+  async complete() {
+    const { Completion } = await import("./completion.js"), { c, box } = this;
+    this.completion ??= new Completion(this.store, (text, from) => this.insert(text, from));
+    if (c) await this.completion.offer(c, box.value.slice(0, box.selectionStart));
+  }
+
+  // In place of the chosen text, or of what lies between `from` and the cursor.
+  insert(text, from = this.box.selectionStart) {
+    this.box.setRangeText(text, from, this.box.selectionEnd, "end");
+    if (hasKeyboard || !$("emoji-box").firstChild) this.box.focus();
+    this.typed();
+  }
+
+  key(event) {
+    const { key, shiftKey, altKey } = event;
+    if (this.completion?.takes(event) || (key === "Escape" && this.stepBack())) event.stopPropagation();
+    else if (key === "Enter" && !shiftKey && hasKeyboard) this.submit();
+    else if (key === "ArrowUp" && !this.box.value && !altKey && !shiftKey) this.editLast();
+    else return;
+    event.preventDefault();
+  }
+
+  // Answers whether there was something to leave.
+  stepBack() {
+    const { c } = this;
+    if ($("emoji-box").firstChild) $("emoji-box").replaceChildren();
+    else if (c.edit) c.edit = null;
+    else if (c.draft.replyTo) c.draft.answer(0);
+    else return false;
+    this.paint();
+    return true;
+  }
+
+  replyTo({ seq }) {
+    this.c.edit = null;
+    this.c.draft.answer(seq);
+    this.paint();
+    this.box.focus();
+  }
+
+  // ---- sending ----
+
+  submit() {
+    const { c, box } = this, text = tidied(box.value);
+    if (this.isTooLong) return;
+    if (this.editing) this.saveEdit(text);
+    else if (text || c.tray.length) this.send(text, c.tray.splice(0));
+  }
+
+  send(text, uploads) {
+    const { store, c } = this;
+    store.outbox.add(c, { text, replyTo: c.draft.replyTo || undefined, mentions: mentionsIn(store, c, text) }, uploads);
+    c.draft.clear();
+    this.typedAt = -Infinity;
+    this.show("");
+    this.completion?.hide();
+    $("emoji-box").replaceChildren();
+    this.sent();
+  }
+
+  async sendAsFile() {
+    const { c } = this, file = new File([this.box.value], `${t("message")}.txt`, { type: "text/plain" });
+    if (await this.tray.add([file]) && c === this.c) this.send("", c.tray.splice(0));
+    this.box.focus();
+  }
+
+  async record() {
+    const { c } = this, { Recording } = await import("./recording.js");
+    if (this.recording) return;
+    const recording = (this.recording = new Recording());
+    try {
+      const { file, preview, isToBeSent } = await recording.run();
+      if (file && await this.tray.add([file], c, preview) && isToBeSent && c === this.c && !c.edit) this.submit();
+    } finally { this.recording = null; }
+  }
+
+  // ---- editing ----
+
+  editLast() {
+    const mine = this.c.history.view.entries.findLast(({ message, from }) => message && !message.erased && from === this.store.me.id);
+    if (mine) this.startEditing(mine);
+    else $("entries").focus();
+  }
+
+  startEditing(entry) {
+    this.c.edit = { entry, text: entry.message.text || "" };
+    this.paint();
+    this.box.focus();
+  }
+
+  async saveEdit(text) {
+    const { store, c, editing } = this, { seq, message } = editing;
+    if (this.isSaving || (!text && !message.media?.length)) return;
+    this.isSaving = true;
+    try {
+      if (text !== (message.text || "")) await store.write(c, "edit", { target: seq, text, mentions: mentionsIn(store, c, text) });
+      if (c.edit?.entry === editing) c.edit = null;
+      store.changed();
+    } catch (problem) { tell(t("theChangeWasNotKept"), problem.message); }
+    this.isSaving = false;
+  }
+}

@@ -1,0 +1,100 @@
+// The files that wait in the composer. They are chosen, pasted or dropped, and begin to upload at once.
+import { isPassing } from "../data/api.js";
+import { button, tile } from "../parts/controls.js";
+import { attempt, openDialogs, tell } from "../parts/dialog.js";
+import { $, arrange, classes, el, hasKeyboard, icon, refill, say, svg } from "../parts/dom.js";
+import { sizeOf, t } from "../parts/words.js";
+
+// A file with a ring while it uploads. A tap on the ring, or on the cross after it, cancels.
+export function thingPart(upload, cancel) {
+  const { id, name, size = 0, smallUrl, percent } = upload, isDone = Boolean(upload.media);
+  const fill = (node) => {
+    node.className = classes("thing", !smallUrl && "doc");
+    refill(node, [smallUrl, isDone], () => [
+      ...(smallUrl ? [el("img", { src: smallUrl, alt: name })]
+        : [tile("file"), el("span", {}, el("b", { class: "cut", dir: "auto" }, name), el("small", {}, el("bdi", {}, sizeOf(size))))]),
+      isDone ? button({ class: "x", ariaLabel: t("removeName", { name }) }, cancel, icon("x"))
+        : button({ class: "ring" }, cancel, svg("svg", { viewBox: "0 0 36 36" }, ...[0, 1].map(() => svg("circle", { cx: 18, cy: 18, r: 15, pathLength: 100 }))), icon("x")),
+    ]);
+    if (isDone) return;
+    node.lastChild.ariaLabel = t("cancelUpload", { name, percent });
+    node.querySelector("circle + circle").setAttribute("stroke-dasharray", `${percent} 100`);
+  };
+  return { key: id, look: [smallUrl, percent, isDone], make: () => el("div"), fill };
+}
+
+export class Tray {
+  constructor(store) {
+    Object.assign(this, { store, c: null });
+    $("attach").onclick = () => $("file").click();
+    $("file").onchange = () => { attempt(() => this.add([...$("file").files])); $("file").value = ""; };
+    addEventListener("paste", (event) => this.paste(event));
+    addEventListener("dragover", (event) => this.drag(event, true));
+    addEventListener("dragleave", (event) => event.relatedTarget || this.drag(event, false));
+    addEventListener("drop", (event) => { if (this.drag(event, false)) attempt(() => this.add([...event.dataTransfer.files])); });
+    store.link.addEventListener("ready", () => { for (const c of store.conversations.values()) for (const upload of c.tray) this.start(c, upload); });
+  }
+
+  get isOpen() { return Boolean(this.c) && !this.store.whyReadOnly(this.c) && !openDialogs().length; }
+
+  // Spreadsheets and word processors add a picture of the text that was copied. File managers add the file's name.
+  paste(event) {
+    const files = [...event.clipboardData.files], text = event.clipboardData.getData("text/plain").trim();
+    const isOnlyNames = !text || /^(file|https?):\S+$/.test(text) || files.some(({ name }) => text.includes(name));
+    if (!files.length || !isOnlyNames || !this.isOpen) return;
+    event.preventDefault();
+    attempt(() => this.add(files));
+  }
+
+  // The browser would leave the page for a dropped file, so that is prevented even when it can't be sent.
+  drag(event, isOver) {
+    if (!event.dataTransfer.types.includes("Files")) return false;
+    event.preventDefault();
+    event.dataTransfer.dropEffect = this.isOpen ? "copy" : "none";
+    $("drop").hidden = !isOver || !this.isOpen;
+    if (this.c) say($("drop-where"), t("dropWhere", { name: this.store.titleOf(this.c) }));
+    return this.isOpen;
+  }
+
+  // Answers whether all were taken. `preview` is for sound.
+  async add(files, c = this.c, preview = undefined) {
+    const { Upload } = await import("../data/upload.js");
+    const { store } = this, { mediaBytes, mediaPerMessage } = store.link.limits, refusals = new Set();
+    for (const file of files) {
+      if (file.size > mediaBytes) refusals.add(t("fileTooLarge", { name: file.name, most: sizeOf(Number(mediaBytes)) }));
+      else if (c.tray.length >= mediaPerMessage) refusals.add(t("tooManyFiles", { count: Number(mediaPerMessage) }));
+      else {
+        c.tray.push(new Upload(store, { file, preview }));
+        this.start(c, c.tray.at(-1));
+      }
+    }
+    store.changed();
+    if (refusals.size) tell(t("notEverythingWasAdded"), [...refusals].join(" "));
+    else if (hasKeyboard) $("text").focus();
+    return !refusals.size;
+  }
+
+  // What fails for now goes on with the next connection, or once it is sent.
+  start(c, upload) {
+    upload.finish().catch((problem) => {
+      if (isPassing(problem) || !c.tray.includes(upload)) return;
+      this.remove(c, upload);
+      tell(t("cannotBeSent", { name: upload.name }), problem.message);
+    });
+  }
+
+  remove(c, upload) {
+    c.tray = c.tray.filter((one) => one !== upload);
+    upload.cancel();
+    this.store.changed();
+  }
+
+  paint(isHidden) {
+    const { c } = this;
+    $("tray").hidden = isHidden || !c.tray.length;
+    arrange($("tray"), [
+      ...c.tray.map((upload) => thingPart(upload, () => this.remove(c, upload))),
+      { key: "more", make: () => button({ class: "thing more", ariaLabel: t("addMore") }, () => $("file").click(), icon("plus")) },
+    ]);
+  }
+}

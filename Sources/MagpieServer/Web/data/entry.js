@@ -1,0 +1,43 @@
+// Entries, and what later entries do to a message.
+
+export const number = (value) => Number(value || 0);
+
+// An entry with numbers for its 64-bit fields.
+export function entryOf(raw) {
+  const entry = { ...raw, seq: number(raw.seq), m: number(raw.m), atMs: number(raw.atMs) }, { message } = raw;
+  if (message) {
+    entry.message = { ...message, revision: number(message.revision), editedAtMs: number(message.editedAtMs), replyTo: number(message.replyTo) };
+  }
+  return entry;
+}
+
+// Where `seq` is, or would be, among ascending entries.
+export function indexOf(entries, seq) {
+  let low = 0, high = entries.length;
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (entries[middle].seq < seq) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+// The seq of the message that an entry changes, or 0.
+export const targetOf = (entry) => number((entry.reaction || entry.erase || entry.edit)?.target);
+
+// The message after a change. `me` is the reader.
+export function changed(message, entry, me) {
+  const { seq: revision, reaction, edit } = entry;
+  if (message.revision >= revision) return message;
+  if (entry.erase) return { erased: true, revision };
+  if (!reaction) {
+    const { text, mentions, media = message.media } = edit;
+    return { ...message, erased: false, text, mentions, media, editedAtMs: entry.atMs, revision };
+  }
+  const all = message.reactions || [], old = all.find(({ emoji }) => emoji === reaction.emoji);
+  const now = {
+    emoji: reaction.emoji, count: number(old?.count) + (reaction.remove ? -1 : 1), mine: entry.from === me ? !reaction.remove : old?.mine,
+  };
+  const reactions = old ? all.map((one) => (one === old ? now : one)) : [...all, now];
+  return { ...message, reactions: reactions.filter(({ count }) => count > 0), revision };
+}

@@ -1,0 +1,194 @@
+// The entries of a conversation that the client has. `entries` are the newest ones, without a hole.
+import { isPassing } from "./api.js";
+import { changed, entryOf, indexOf, targetOf } from "./entry.js";
+
+const PAGE = 60;
+const KEPT = 1000; // on the shelf, and in memory while nobody reads further up
+const LOOSE = 500;
+const RETRY_MS = 2000;
+
+export class History {
+  constructor(store, conversation) {
+    Object.assign(this, {
+      store, conversation, entries: [], moreBefore: false, isLoaded: false,
+      shelved: 0, // the last seq of the copy on the shelf
+      context: null, // {entries, moreBefore}: older entries that are shown instead, with a hole up to `entries`
+      ahead: [], // what came early, after a hole
+      loose: new Map(), // single messages that are quoted or pinned; null for those that the user cannot read
+      replies: new Map(), // seq → the seqs of its known replies
+      running: {},
+    });
+  }
+
+  get have() { return this.entries.at(-1)?.seq || 0; }
+  get view() { return this.context || this; }
+  get isBehind() { return this.have < this.conversation.head; }
+
+  // Every copy of an entry.
+  copies(seq) {
+    const within = [this.entries, this.context?.entries || [], this.ahead].map((entries) => entries[indexOf(entries, seq)]);
+    return [...within, this.loose.get(seq)].filter((entry) => entry?.seq === seq);
+  }
+
+  find(seq) { return this.copies(seq)[0]; }
+  unread() { return this.entries.slice(indexOf(this.entries, this.conversation.read + 1)).filter((entry) => this.conversation.isUnread(entry)); }
+
+  // Whether nothing is missing after `seq`.
+  holdsAllAfter(seq) { return this.isLoaded && !this.isBehind && (!this.moreBefore || this.entries[0]?.seq <= seq + 1); }
+
+  // ---- what arrives ----
+
+  take(entry) {
+    if (this.isLoaded && entry.seq === this.have + 1) return this.append(entry);
+    if (entry.seq <= this.have) return;
+    if (!this.ahead.some(({ seq }) => seq === entry.seq)) this.ahead = [...this.ahead, entry].sort((a, b) => a.seq - b.seq).slice(-PAGE);
+    if (entry.erase) this.apply(entry);
+  }
+
+  append(entry) {
+    this.entries.push(entry);
+    this.ahead = this.ahead.filter(({ seq }) => seq > entry.seq);
+    this.apply(entry);
+    this.note(entry);
+    if (!this.isBeingRead && this.entries.length > 2 * KEPT) this.trim();
+  }
+
+  apply(entry) {
+    for (const edit of entry.erase ? this.entries.filter((one) => one.edit && targetOf(one) === targetOf(entry)) : []) edit.edit = {};
+    for (const target of this.copies(targetOf(entry))) {
+      if (!target.message) continue;
+      if (entry.erase) this.replies.get(target.message.replyTo)?.delete(target.seq);
+      target.message = changed(target.message, entry, this.store.me.id);
+    }
+  }
+
+  note(entry) {
+    const { replyTo } = entry.message || {};
+    if (replyTo) this.replies.set(replyTo, (this.replies.get(replyTo) || new Set()).add(entry.seq));
+    this.store.noteEntry(this.conversation, entry);
+  }
+
+  replace({ entries, moreBefore }) {
+    Object.assign(this, { entries, moreBefore, isLoaded: true, replies: new Map() });
+    this.ahead = this.ahead.filter(({ seq }) => seq > this.have);
+    for (const entry of entries) this.note(entry);
+    this.store.changed();
+  }
+
+  // The newest entries, as the shelf keeps them.
+  get tail() { return { entries: this.entries.slice(-KEPT), moreBefore: this.moreBefore || this.entries.length > KEPT }; }
+  trim() { if (this.entries.length > KEPT) this.replace(this.tail); }
+
+  // ---- loading: each kind of request runs once at a time, and throws without a connection ----
+
+  // Painting asks again for what is missing, so a refusal stands for a while.
+  once(name, run) {
+    const end = () => { delete this.running[name]; this.store.changed(); };
+    this.running[name] ??= run().then((result) => { end(); return result; }, (error) => {
+      if (error.code === "offline") end();
+      else setTimeout(end, Math.max(error.retryAfterMs || 0, RETRY_MS));
+      throw error;
+    });
+    return this.running[name];
+  }
+
+  async pull(anchor) {
+    const { page } = await this.store.link.request({ pull: { conversation: this.conversation.id, limit: PAGE, ...anchor } });
+    const entries = (page.entries || []).map(entryOf);
+    this.store.users.learnFrom(entries);
+    return { entries, moreBefore: Boolean(page.moreBefore) };
+  }
+
+  async restore() {
+    this.restored ??= this.store.shelf.get("histories", this.conversation.id).then((copy) => {
+      if (copy && copy.epoch === this.store.epoch && !this.isLoaded) this.replace(copy);
+    });
+    await this.restored;
+  }
+
+  // Brings the newest entries up to the head; again while new ones arrive meanwhile.
+  load() {
+    return this.once("load", async () => {
+      await this.restore();
+      if (!this.isLoaded || this.conversation.head - this.have > KEPT) await this.loadNewest();
+      while (this.isBehind) {
+        const before = this.have, fresh = (await this.pull({ after: before, limit: 200 })).entries.filter(({ seq }) => seq > this.have);
+        if (!fresh.length && this.have === before) break;
+        // After a hole we were no member, and have missed what was edited or erased then.
+        if (fresh.at(-1)?.seq > this.have + fresh.length) await this.loadNewest();
+        else for (const entry of fresh) this.append(entry);
+        this.store.changed();
+      }
+      if (this.have) this.conversation.setLast(this.entries.at(-1));
+      this.store.marks.recount(this.conversation);
+    });
+  }
+
+  // Older copies would miss the changes in between.
+  async loadNewest() {
+    const page = await this.pull({});
+    if (this.isLoaded) this.context = null;
+    this.loose.clear();
+    this.replace(page);
+    this.join();
+  }
+
+  loadOlder() {
+    return this.once("older", async () => {
+      const { view } = this, first = view.entries[0]?.seq, page = await this.pull({ before: first });
+      if (view.entries[0]?.seq !== first) return;
+      Object.assign(view, { entries: [...page.entries, ...view.entries], moreBefore: page.moreBefore && page.entries.length > 0 });
+      for (const entry of page.entries) this.note(entry);
+    });
+  }
+
+  // Makes an old entry part of the view, among those around it.
+  async loadAround(seq, isWanted) {
+    const isIn = ({ entries, moreBefore }) => (!moreBefore || entries[0]?.seq <= seq) && entries.at(-1)?.seq >= seq;
+    if (isIn(this.view)) return;
+    const page = isIn(this) ? null : await this.pull({ around: seq });
+    if (!isWanted()) return;
+    this.context = page?.entries.length ? page : null;
+    this.join();
+  }
+
+  // More below an old entry, until the newest ones follow.
+  loadNewer() {
+    return this.once("newer", async () => {
+      const { context } = this, page = await this.pull({ after: context.entries.at(-1).seq });
+      if (this.context !== context) return;
+      if (page.entries.length) context.entries = [...context.entries, ...page.entries];
+      else this.context = null;
+      this.join();
+    });
+  }
+
+  // Once there is no hole any more, both stretches are one.
+  join() {
+    const { context, entries } = this, first = entries[0]?.seq;
+    if (!context || !this.isLoaded || context.entries.at(-1).seq + 1 < first) return;
+    this.context = null;
+    if (context.entries[0].seq >= first) return;
+    this.replace({ entries: [...context.entries.filter(({ seq }) => seq < first), ...entries], moreBefore: context.moreBefore });
+  }
+
+  // Reads one entry as it is now, with new addresses for its files. Answers null if the user cannot read it.
+  fetch(seq) {
+    return this.once(seq, async () => {
+      const entry = (await this.pull({ around: seq, limit: 1 })).entries.find((one) => one.seq === seq) || null;
+      for (const { message } of this.copies(seq)) if (message?.media && entry?.message?.media) message.media = entry.message.media;
+      if (this.loose.size >= LOOSE) this.loose.delete(this.loose.keys().next().value);
+      this.loose.set(seq, entry);
+      return entry;
+    });
+  }
+
+  // An entry for painting: null if the user cannot read it, undefined while it is on its way.
+  peek(seq) {
+    const entry = this.find(seq) || this.loose.get(seq);
+    if (entry === undefined && this.store.link.isReady && !this.running[seq]) {
+      this.fetch(seq).catch((error) => isPassing(error) || this.loose.set(seq, null));
+    }
+    return entry;
+  }
+}

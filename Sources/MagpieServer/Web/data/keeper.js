@@ -1,0 +1,71 @@
+// Keeps a copy of the store on the shelf, so that the page opens at once and without a connection.
+//
+// Any tab writes whole records. Each is true as of some seq, so an older one that wins does no harm: the entries after
+// it bring every change.
+
+const PAUSE_MS = 1000;
+const CONVERSATIONS = 500;
+
+export class Keeper {
+  // Unless the session `stays`, only what the user wrote is kept: the device may be somebody else's.
+  constructor(store, stays) {
+    Object.assign(this, { store, shelf: store.shelf, stays, looks: new Map(), users: new WeakSet() });
+    this.shelf.addEventListener("draft", ({ detail }) => { store.at(detail.id).draft.restore(detail); store.changed(); });
+    if (!stays) return;
+    store.addEventListener("change", () => { this.timer ??= setTimeout(() => this.save(), PAUSE_MS); });
+    document.addEventListener("visibilitychange", () => document.hidden && this.save());
+  }
+
+  async restore() {
+    const { store, shelf } = this;
+    const [drafts = [], views = [], extents = [], users = []] = await Promise.all(
+      ["drafts", "conversations", "extents", "users"].map((name) => shelf.all(name)));
+    for (const user of users) { store.users.take(user); this.users.add(user); }
+    store.epoch = views[0]?.epoch ?? null;
+    for (const view of views) if (view.epoch === store.epoch) store.at(view.id).describe(view);
+    for (const { id, have } of extents) store.at(id).history.shelved = have;
+    for (const draft of drafts) {
+      const c = store.at(draft.id);
+      c.draft.restore(draft.isUnsaved ? draft : { ...draft, text: c.draft.text });
+    }
+    await this.takePushed();
+  }
+
+  // What the service worker was brought while the page was closed or without a connection.
+  async takePushed() {
+    const pushed = (await this.shelf.all("pushed") || []).filter(({ entry }) => entry).sort((a, b) => a.entry.seq - b.entry.seq);
+    if (this.store.link.isReady) return this.shelf.delete("pushed", ...pushed.map(({ id }) => id));
+    for (const { entry, title } of pushed) {
+      const c = this.store.at(entry.conversation);
+      if (!c.kind) c.describe({ kind: "GROUP", role: "MEMBER", title }); // until the server tells
+      c.announced = Math.max(c.announced, entry.seq);
+      this.store.takeEntry(entry);
+    }
+  }
+
+  save() {
+    const { store, shelf } = this, { epoch } = store, views = [];
+    clearTimeout(this.timer);
+    this.timer = null;
+    if (!store.isListed) return;
+    for (const c of store.sorted().slice(0, CONVERSATIONS)) {
+      const { id, history } = c;
+      if (this.differs(id, [c.head, c.read, c.unread, c.left, c.role, c.title, c.memberCount, c.mine.revision])) views.push({ ...c.view, epoch });
+      // Erasures no longer reach those who have left.
+      if (c.left && this.differs(`${id} history`, "left")) for (const name of ["histories", "extents"]) shelf.delete(name, id);
+      if (c.left || !history.isLoaded || !this.differs(`${id} history`, [history.have, history.entries[0]?.seq])) continue;
+      shelf.put("histories", { id, epoch, ...history.tail });
+      shelf.put("extents", { id, have: history.have });
+    }
+    const users = [...store.users.known.values()].filter((user) => !this.users.has(user));
+    for (const user of users) this.users.add(user);
+    if (views.length) shelf.put("conversations", ...views);
+    if (users.length) shelf.put("users", ...users);
+  }
+
+  differs(key, look) {
+    const text = `${this.store.epoch} ${look}`, isNew = this.looks.get(key) !== text;
+    this.looks.set(key, text);
+    return isNew;
+  }
+}

@@ -1,0 +1,183 @@
+// Messages that the server does not have yet. They lie on the shelf until it does, and all tabs show them.
+//
+// The tab that holds the socket sends them in the order in which they were written. A retry repeats the item's id as
+// its cid. An item is {id, conversation, order, body, files, error?, triedAt?, isCancelled?}; `triedAt` is the head at its first try.
+import { isPassing, uuid } from "./api.js";
+import { number } from "./entry.js";
+
+const RETRY_MS = 500, LONGEST_RETRY_MS = 30_000;
+
+export class Outbox {
+  constructor(store) {
+    Object.assign(this, {
+      store, shelf: store.shelf, items: new Map(), uploads: new Map(), flushing: new Set(), unshelved: new Set(), writes: Promise.resolve(),
+      retries: new Map(), // conversation → {failures, timer}
+    });
+    this.shelf.addEventListener("outbox", () => this.restore());
+  }
+
+  of(c) { return [...this.items.values()].filter((item) => item.conversation === c.id && !item.isCancelled); }
+  uploadsOf(item) { return item.files.map((id) => this.uploads.get(id)).filter(Boolean); }
+  get count() { return [...this.items.values()].filter((item) => !item.isCancelled).length; }
+
+  // Whether closing the tab would lose something.
+  get isAtRisk() { return this.unshelved.size > 0 || [...this.uploads.values()].some((upload) => upload.isAtRisk); }
+
+  // ---- the shelf: one access after the other, so that none overtakes ----
+
+  queue(access) {
+    this.writes = this.writes.then(access);
+    return this.writes;
+  }
+
+  write(access) {
+    this.version = {};
+    this.store.changed();
+    return this.queue(async () => { await access(); this.shelf.tellTabs("outbox"); });
+  }
+
+  async restore() {
+    const { version } = this, shelved = await this.queue(() => this.shelf.all("outbox")) || [...this.items.values()];
+    for (const id of shelved.flatMap((item) => item.files)) {
+      const { Upload } = await import("./upload.js"), record = this.uploads.has(id) || await this.shelf.get("files", id);
+      if (!this.uploads.has(id)) this.uploads.set(id, new Upload(this.store, { id, ...record }));
+    }
+    if (version !== this.version) return this.restore(); // this tab has changed something meanwhile
+    const items = [...shelved, ...[...this.unshelved].map((id) => this.items.get(id))].sort((a, b) => a.order - b.order);
+    this.items = new Map(items.map((item) => [item.id, item]));
+    const wanted = new Set(items.flatMap((item) => (item.isCancelled ? [] : item.files)));
+    for (const id of this.uploads.keys()) if (!wanted.has(id)) this.dropUpload(id);
+    this.store.changed();
+    for (const id of new Set(items.map((item) => item.conversation))) this.flush(id);
+  }
+
+  // Earlier releases kept the outbox in the tab.
+  async adoptFormer() {
+    const key = `magpie.outbox.${this.store.me.id}`;
+    for (const { cid, conversation, text, media } of JSON.parse(sessionStorage.getItem(key)) || []) {
+      await this.add(this.store.at(conversation), { text, media }, [], cid);
+    }
+    sessionStorage.removeItem(key);
+  }
+
+  // ---- what the user does ----
+
+  // `body` has the fields of a send; the files of `uploads` are added to its media.
+  async add(c, body, uploads = [], id = uuid()) {
+    const order = [...this.items.values()].reduce((most, item) => Math.max(most, item.order + 1), Date.now());
+    const item = { id, conversation: c.id, order, body, files: uploads.map((upload) => upload.id) };
+    for (const upload of uploads) this.uploads.set(upload.id, upload);
+    this.items.set(id, item);
+    this.unshelved.add(id);
+    await this.write(async () => {
+      await Promise.all(uploads.map((upload) => upload.shelve()));
+      if (await this.shelf.put("outbox", item)) this.unshelved.delete(id);
+    });
+    this.flush(c.id);
+  }
+
+  async retry(item) {
+    // An upload that no message shows is deleted after a day.
+    if (item.code === "not_found") await Promise.all(this.uploadsOf(item).map((upload) => upload.forget()));
+    await this.amend(item.id, { error: null });
+    this.flush(item.conversation);
+  }
+
+  async cancel(item) {
+    for (const id of item.files) this.dropUpload(id);
+    await this.amend(item.id, { isCancelled: true, error: null });
+    this.flush(item.conversation);
+  }
+
+  amend(id, change) {
+    Object.assign(this.items.get(id) || {}, change);
+    return this.write(() => this.shelf.amend("outbox", id, change));
+  }
+
+  remove({ id, files }) {
+    this.items.delete(id);
+    this.unshelved.delete(id);
+    for (const file of files) this.dropUpload(file);
+    this.write(() => Promise.all([this.shelf.delete("outbox", id), files.length && this.shelf.delete("files", ...files)]));
+  }
+
+  dropUpload(id) {
+    this.uploads.get(id)?.cancel();
+    this.uploads.delete(id);
+  }
+
+  // The server has this entry of the user's.
+  settle({ cid }) {
+    const item = this.items.get(cid);
+    if (item && !item.isCancelled) this.remove(item);
+  }
+
+  // ---- sending ----
+
+  async flush(conversation) {
+    const { link } = this.store;
+    // What is too large for the shelf can be uploaded only by the tab that has it.
+    for (const upload of link.isReady && !link.isHolder ? this.uploads.values() : []) if (upload.isAtRisk) upload.finish().catch(() => {});
+    if (this.flushing.has(conversation)) return;
+    this.flushing.add(conversation);
+    while (link.isReady && link.isHolder) {
+      const item = [...this.items.values()].find((one) => one.conversation === conversation && !one.error && !this.letsOthersPass(one));
+      if (!item || !await this.attempt(item, () => (item.isCancelled ? this.takeBack(item) : this.send(item)))) break;
+    }
+    this.flushing.delete(conversation);
+  }
+
+  // A large file does not hold up what is written after it.
+  letsOthersPass(item) {
+    const large = this.uploadsOf(item).find((upload) => upload.isLarge && !upload.media);
+    if (large && !large.isAwaited) {
+      large.isAwaited = true;
+      this.attempt(item, () => large.finish().finally(() => { large.isAwaited = false; })).then((goesOn) => goesOn && this.flush(item.conversation));
+    }
+    return Boolean(large);
+  }
+
+  // Answers whether the next item may go now.
+  async attempt(item, run) {
+    const isTakingBack = item.isCancelled;
+    try {
+      await run();
+      this.retries.delete(item.conversation);
+    } catch (error) {
+      if (isPassing(error) || (isTakingBack && error.code === "internal")) {
+        this.flushLater(item.conversation, error.retryAfterMs);
+        return false;
+      }
+      if (isTakingBack) this.remove(item);
+      else if (this.isWanted(item)) await this.amend(item.id, { error: error.message, code: error.code });
+    }
+    return true;
+  }
+
+  flushLater(conversation, afterMs) {
+    const { failures = 0, timer } = this.retries.get(conversation) || {}, waitMs = number(afterMs) || Math.min(LONGEST_RETRY_MS, RETRY_MS * 2 ** failures);
+    clearTimeout(timer);
+    this.retries.set(conversation, { failures: failures + 1, timer: setTimeout(() => this.flush(conversation), waitMs) });
+  }
+
+  isWanted({ id }) { return this.items.has(id) && !this.items.get(id).isCancelled; }
+
+  async send(item) {
+    const media = [...(item.body.media || []), ...await Promise.all(item.files.map((id) => this.uploads.get(id).finish()))];
+    if (item.triedAt === undefined) await this.amend(item.id, { triedAt: this.store.at(item.conversation).head });
+    if (!this.isWanted(item)) return;
+    await this.store.write(this.store.at(item.conversation), "send", { ...item.body, media }, item.id);
+    this.settle({ cid: item.id });
+  }
+
+  // A send that was tried may have arrived although its answer has not. Then the message is erased.
+  async takeBack(item) {
+    const c = this.store.at(item.conversation);
+    for (let after = item.triedAt; after !== undefined;) {
+      const { entries } = await c.history.pull({ after, limit: 200 }), entry = entries.find(({ cid }) => cid === item.id);
+      if (entry && !entry.message.erased) await this.store.write(c, "erase", { target: entry.seq, forAll: true });
+      after = entry ? undefined : entries.at(-1)?.seq;
+    }
+    this.remove(item);
+  }
+}

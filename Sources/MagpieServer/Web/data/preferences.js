@@ -1,0 +1,19 @@
+// What is set for this device, whoever is signed in.
+
+const KEY = "magpie.preferences";
+const read = () => JSON.parse(localStorage.getItem(KEY));
+
+export const preferences = {
+  theme: "system", language: "", notifies: true, sounds: true, onlyMentions: false, wasAsked: false, emoji: [], ...read(),
+};
+
+export function prefer(change) {
+  localStorage.setItem(KEY, JSON.stringify({ ...read(), ...change }));
+  adopt();
+}
+
+function adopt() {
+  Object.assign(preferences, read());
+  document.documentElement.dataset.theme = preferences.theme;
+}
+addEventListener("storage", adopt);

@@ -1,0 +1,148 @@
+// A file on its way to the server. Large ones go by tus, and continue where they broke off.
+import { t } from "../parts/words.js";
+import { Problem, unreachable, uuid } from "./api.js";
+import { lookOf } from "./look.js";
+
+const LARGE_BYTES = 8 << 20; // also the size of a piece
+const SHELVED_BYTES = 200 << 20; // a copy of more would take too long
+const SILENCE_MS = 60_000;
+
+// Browsers have six connections for a server, so files take turns: small ones in one lane, large ones in the other.
+const lanes = [Promise.resolve(), Promise.resolve()];
+
+export class Upload {
+  // `preview` is for sound. `path` and `media` tell how far an earlier attempt came.
+  constructor(store, { id = uuid(), file, name = file?.name, type = file?.type, size = file?.size, preview, path, media }) {
+    Object.assign(this, { store, id, file, name: name || t("file"), size, preview, path, media, sent: 0, cancelled: new AbortController() });
+    this.type = type?.split(";")[0] || "application/octet-stream";
+    if (file && this.type.startsWith("image/")) this.look();
+  }
+
+  get isLarge() { return this.size > LARGE_BYTES; }
+  get isAtRisk() { return Boolean(this.file) && !this.media && !this.isShelved; }
+  get percent() { return this.media ? 100 : Math.floor((100 * this.sent) / (this.size || 1)); }
+
+  look() {
+    this.looked ??= lookOf(this.file, this.type).then((look) => {
+      if (look.small && !this.cancelled.signal.aborted) this.smallUrl = URL.createObjectURL(look.small);
+      this.store.changed();
+      return look;
+    });
+    return this.looked;
+  }
+
+  async shelve() {
+    const { id, file, name, type, size, preview, path, media, store: { shelf } } = this, record = { id, name, type, size, preview, path, media };
+    this.isShelved = size <= SHELVED_BYTES && await shelf.put("files", { ...record, file });
+    if (!this.isShelved) {
+      navigator.locks?.request(`magpie-file-${id}`, () => new Promise((resolve) => { this.letGo = resolve; if (this.media) resolve(); }));
+      await shelf.put("files", record);
+    }
+    await this.note({ path: this.path, media: this.media });
+  }
+
+  note(change) {
+    Object.assign(this, change);
+    if (this.media) this.letGo?.();
+    this.store.changed();
+    return this.store.shelf.amend("files", this.id, change);
+  }
+
+  forget() { return this.file && this.note({ path: undefined, media: undefined }); }
+
+  cancel() {
+    this.cancelled.abort();
+    this.letGo?.();
+    URL.revokeObjectURL(this.smallUrl);
+    if (this.path && !this.media && this.store.link.isReady) this.request("DELETE", this.path).catch(() => {});
+  }
+
+  // Answers the item for a message's `media`. Only one tab works on a file, and the others take its result.
+  finish() {
+    const locked = (name, run) => (navigator.locks ? navigator.locks.request(`magpie-${name}-${this.id}`, run) : run());
+    // A tab without the file waits for the one that has it.
+    const alone = (run) => (this.file ? locked("upload", run) : locked("file", () => locked("upload", run)));
+    this.finishing ??= alone(async () => {
+      const shelved = await this.store.shelf.get("files", this.id);
+      this.path ||= shelved?.path;
+      this.media ||= shelved?.media;
+      if (!this.media) await this.note({ media: await this.inTurn(() => this.run()) });
+      return this.media;
+    }).finally(() => { this.finishing = null; });
+    return this.finishing;
+  }
+
+  inTurn(run) {
+    const lane = Number(this.isLarge), result = lanes[lane].then(run);
+    lanes[lane] = result.catch(() => {});
+    return result;
+  }
+
+  async run() {
+    // Browsers keep a reference to the file, which may have been moved or changed since.
+    const isReadable = await this.file?.slice(0, 1).arrayBuffer().then(() => true, () => false);
+    if (!isReadable) throw new Error(t("fileIsGone", { name: this.name }));
+    const { small, isSmallEnough, ...look } = await this.look();
+    const blob = await (this.isLarge ? this.inPieces() : this.whole(this.file, this.type, true));
+    const thumbnail = small && !isSmallEnough ? await this.whole(small, small.type) : undefined;
+    return { preview: this.preview, ...look, blob, thumbnail, name: this.name };
+  }
+
+  async whole(file, type, counts) {
+    return (await this.request("POST", "v1/media", { "Content-Type": type }, file, counts ? 0 : null)).response.blob;
+  }
+
+  async inPieces() {
+    let offset = this.path ? await this.offset() : null;
+    if (offset === null) {
+      const made = await this.request("POST", "v1/media/uploads", { "Upload-Length": this.size, "Upload-Metadata": `filetype ${btoa(this.type)}` });
+      await this.note({ path: `v1/media/uploads/${made.getResponseHeader("Location").split("/").at(-1)}` });
+      offset = 0;
+    }
+    while (offset < this.size) {
+      const headers = { "Upload-Offset": offset, "Content-Type": "application/offset+octet-stream" };
+      const answer = await this.request("PATCH", this.path, headers, this.file.slice(offset, offset + LARGE_BYTES), offset)
+        .catch((problem) => { throw problem.status === 409 ? unreachable() : problem; }); // the next attempt asks for the offset
+      offset = Number(answer.getResponseHeader("Upload-Offset"));
+    }
+    return this.path.split("/").at(-1);
+  }
+
+  // Null if the upload has expired, or is on another node.
+  offset() {
+    return this.request("HEAD", this.path).then((answer) => Number(answer.getResponseHeader("Upload-Offset")), (problem) => {
+      if (problem.status === 404 || problem.status === 410) return null;
+      throw problem;
+    });
+  }
+
+  // Unlike fetch, XMLHttpRequest tells how much has left. `offset` is where the body lies in the file.
+  request(method, path, headers = {}, body = null, offset = null) {
+    const { signal } = method === "DELETE" ? new AbortController() : this.cancelled, request = new XMLHttpRequest();
+    signal.throwIfAborted();
+    if (!navigator.onLine && !this.store.link.isReady) throw unreachable();
+    return new Promise((resolve, reject) => {
+      const abort = () => request.abort();
+      let timer = setTimeout(abort, SILENCE_MS);
+      request.upload.onprogress = ({ loaded }) => {
+        clearTimeout(timer);
+        timer = setTimeout(abort, SILENCE_MS);
+        if (offset !== null) this.sent = offset + loaded;
+        this.store.changed();
+      };
+      request.onloadend = () => {
+        clearTimeout(timer);
+        signal.removeEventListener("abort", abort);
+        if (signal.aborted) reject(signal.reason);
+        else if (request.status >= 200 && request.status < 300) resolve(request);
+        else reject(request.status ? new Problem(request.status, request.response) : unreachable());
+      };
+      signal.addEventListener("abort", abort);
+      request.open(method, path);
+      request.responseType = "json";
+      const all = { Authorization: `Bearer ${this.store.api.token}`, "Tus-Resumable": "1.0.0", ...headers };
+      for (const [name, value] of Object.entries(all)) request.setRequestHeader(name, value);
+      request.send(body);
+    });
+  }
+}

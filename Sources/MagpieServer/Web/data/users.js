@@ -1,0 +1,51 @@
+// The people whom the client has heard of: their names, pictures and presence.
+import { t } from "../parts/words.js";
+
+const PICTURES_MS = 50 * 60_000; // their addresses last an hour at least
+const PART = 50;
+
+export class Users {
+  constructor(store) {
+    Object.assign(this, { store, known: new Map(), presence: new Map(), renewedMs: 0 });
+  }
+
+  has(id) { return this.known.has(id); }
+  get(id) { return this.known.get(id) || (id === this.store.me.id ? this.store.me : { id, displayName: "…" }); }
+
+  take(user) {
+    this.known.set(user.id, user);
+    this.store.changed();
+  }
+
+  takePresence(presence) {
+    this.presence.set(presence.user, presence);
+    this.store.emit("presence", presence);
+    this.store.changed();
+  }
+
+  // Reads those who are not known yet.
+  learn(ids) { return this.read([...new Set(ids)].filter((id) => id && !this.has(id))); }
+
+  // Whoever these entries name. Offline, they stay without a name.
+  learnFrom(entries) {
+    return this.learn(entries.flatMap((e) => [e.from, e.membership?.user, ...(e.message?.mentions || []).slice(0, PART)])).catch(() => {});
+  }
+
+  // What is known stays in sight until the answer replaces it.
+  renew(ids) { this.read([...new Set(ids)].filter((id) => this.has(id))).catch(() => {}); }
+
+  // All of them the first time, since they may come from the shelf; later those with a picture.
+  renewOld() {
+    if (Math.abs(Date.now() - this.renewedMs) < PICTURES_MS) return;
+    this.renew([...this.known.values()].filter((user) => !this.renewedMs || user.avatarUrl).map((user) => user.id));
+    this.renewedMs = Date.now();
+  }
+
+  async read(wanted) {
+    for (let i = 0; i < wanted.length; i += PART) {
+      const ids = wanted.slice(i, i + PART);
+      for (const user of await this.store.api.users(ids)) this.take(user);
+      for (const id of ids) if (!this.has(id)) this.take({ id, username: "", displayName: t("somebody") });
+    }
+  }
+}

@@ -1,0 +1,152 @@
+// One box for people, conversations, messages and things to do. Arrows choose, Enter takes, Tab changes the kind.
+import { attempt } from "../parts/dialog.js";
+import { $, arrange, classes, el, plain, refill, say } from "../parts/dom.js";
+import { t } from "../parts/words.js";
+import { commandHits, conversationHits, messageHit, personHit } from "./hits.js";
+import { Query } from "./query.js";
+
+const KINDS = { all: t("all"), people: t("people"), messages: t("messages"), image: t("pictures"), file: t("files"), link: t("links"), mention: t("mentions") };
+// Operators with examples; a made-up one would find nothing, so it is asked only once it is written over.
+const OPERATORS = [
+  ["from:", "name", true], ["in:", "group", true], ["on:", "today"], ["on:", "18.12.2026"], ["before:", "2026-12"], ["during:", "december"],
+  ["has:", "photo"], ["\"", "exact words\"", true], ["-", "without", true],
+];
+const PAUSE_MS = 150;
+
+export class Box {
+  constructor(store, commands) {
+    Object.assign(this, { store, commands, kind: "all", where: null, sort: "newest", hits: [], active: null, people: [], query: new Query(store) });
+    $("search-close").onclick = () => $("search").close();
+    $("search").onclick = ({ target }) => target === $("search") && $("search").close();
+    $("query").oninput = () => this.changed(PAUSE_MS);
+    $("query").onkeydown = (event) => this.key(event);
+    $("search-in").onclick = () => { this.where = null; this.changed(); };
+    for (const choice of $("order").children) choice.onclick = () => { this.sort = choice.dataset.sort; this.changed(); };
+    $("hits").onclick = ({ target }) => this.take(target.closest(".hit")?.key);
+    $("found").onscroll = ({ target: box }) => { if (box.scrollHeight - box.scrollTop - box.clientHeight < 300) this.query.more(); };
+    $("search-more").onclick = () => this.query.more();
+    $("search-again").onclick = () => this.query.again();
+    $("search-help").append(t("also"), ...OPERATORS.map((operator) => this.operator(...operator)));
+  }
+
+  // `where` is the conversation to search in, or null.
+  open(where) {
+    if (where !== this.where || (where && this.kind === "people") || !$("query").value) this.kind = "all";
+    this.where = where;
+    this.changed(); // what was found before may have been changed or erased
+  }
+
+  get text() { return $("query").value.trim(); }
+  get kinds() { return Object.keys(KINDS).filter((kind) => !this.where || (kind !== "people" && kind !== "messages")); }
+  get wantsPeople() { return !this.where && (this.kind === "all" || this.kind === "people"); }
+
+  changed(afterMs = 0) {
+    const { text, kind } = this, has = ["all", "people", "messages"].includes(kind) ? [] : [kind];
+    Object.assign(this, { active: null, isEnterDue: false });
+    this.query.ask(kind !== "people" && (text || has.length > 0) && { q: text, has, sort: this.sort, conversation: this.where?.id }, afterMs);
+    clearTimeout(this.timer);
+    this.people = this.people.filter((user) => text && plain(`${user.displayName} ${user.username}`).includes(plain(text)));
+    if (text && this.wantsPeople && !this.store.me.guest) this.timer = setTimeout(() => this.findPeople(text), afterMs);
+    $("found").scrollTop = 0;
+    $("query").focus();
+    this.paint();
+  }
+
+  async findPeople(text) {
+    const people = this.store.link.isReady ? await this.store.api.usersLike(text.replace(/^@/, "").slice(0, 100)).catch(() => []) : [];
+    if (text !== this.text) return;
+    this.people = people;
+    this.paint();
+  }
+
+  // Writes the operator behind what is there, its value chosen so that typing replaces it.
+  operator(sign, value, isMadeUp) {
+    return el("button", { type: "button", class: "chip", dir: "ltr", textContent: sign + value, onclick: () => {
+      const box = $("query"), start = this.text ? `${this.text} ${sign}` : sign;
+      box.value = start + value;
+      box.focus();
+      box.setSelectionRange(start.length, box.value.length);
+      if (!isMadeUp) this.changed();
+    } });
+  }
+
+  // [heading, hits]. A hit is {key, look, nodes, run, kind?}.
+  sections() {
+    const { store, text, kind } = this, most = kind === "people" ? 50 : text ? 5 : 8;
+    const peers = new Set([store.me.id, ...store.sorted().map((c) => c.peer)]), strangers = this.people.filter(({ id }) => !peers.has(id)).slice(0, most);
+    return [
+      [text ? t("peopleAndConversations") : t("recent"), this.wantsPeople ? [...conversationHits(store, text, most), ...strangers.map((user) => personHit(store, user))] : []],
+      [t("messages"), this.query.hits.map((hit) => messageHit(store, hit))],
+      [t("do"), kind === "all" && !this.where ? commandHits(this.commands, text) : []],
+    ].filter(([, hits]) => hits.length);
+  }
+
+  paint() {
+    if (!$("search").open) return;
+    const { query } = this, sections = this.sections();
+    this.hits = sections.flatMap(([, hits]) => hits);
+    const active = this.chosen?.key;
+    arrange($("hits"), sections.flatMap(([heading, hits]) => [
+      { key: heading, make: () => el("h3", { role: "presentation" }, heading) },
+      ...hits.map(({ key, look, nodes, kind }) => ({
+        key, look: [look, key === active, query.isStale], make: () => el("div", { role: "option", id: `hit-${key}` }),
+        fill: (node) => {
+          Object.assign(node, { className: classes("hit", kind, kind === "message" && query.isStale && "old"), ariaSelected: String(key === active) });
+          refill(node, look, nodes);
+        },
+      })),
+    ]));
+    $("query").ariaExpanded = String(this.hits.length > 0);
+    if (active) $("query").setAttribute("aria-activedescendant", `hit-${active}`);
+    else $("query").removeAttribute("aria-activedescendant");
+    this.paintAround();
+    if (this.isEnterDue && !query.isStale) this.enter();
+  }
+
+  paintAround() {
+    const { query, kinds } = this;
+    say($("search-in"), this.where && t("inName", { name: this.store.titleOf(this.where) }));
+    refill($("kinds"), [kinds, this.kind], () => kinds.map((kind) => el("button",
+      { type: "button", class: "chip", ariaPressed: String(kind === this.kind), onclick: () => { this.kind = kind; this.changed(); } }, KINDS[kind])));
+    for (const choice of $("order").children) choice.ariaPressed = String(choice.dataset.sort === this.sort);
+    $("order").hidden = query.hits.length < 2;
+    say($("search-state"), query.state);
+    say($("search-notes"), !query.isStale && query.notes.join("\n"));
+    say($("search-error"), query.error);
+    $("search-failed").hidden = !query.error;
+    $("search-more").hidden = !query.cursor || Boolean(query.error) || query.isStale;
+    $("search-help").hidden = Boolean(query.fields) || this.kind === "people";
+  }
+
+  get chosen() { return this.hits.find(({ key }) => key === this.active) || this.hits[0]; }
+
+  key(event) {
+    const { hits, kinds } = this, step = !event.altKey && { ArrowDown: 1, ArrowUp: -1, PageDown: 5, PageUp: -5 }[event.key];
+    if (event.key === "Enter") this.enter();
+    else if (event.key === "Tab" && !event.shiftKey) { // Shift+Tab reaches the buttons
+      this.kind = kinds[(kinds.indexOf(this.kind) + 1) % kinds.length];
+      this.changed();
+    } else if (step && hits.length) {
+      const at = Math.max(0, Math.min(hits.length - 1, hits.indexOf(this.chosen) + step));
+      this.active = hits[at].key;
+      if (hits[at + 1]?.kind !== "message" && hits[at].kind === "message") this.query.more();
+      this.paint();
+      $(`hit-${this.active}`).scrollIntoView({ block: "nearest" });
+    } else return;
+    event.preventDefault();
+  }
+
+  // If a message may become the first hit, Enter waits for it.
+  enter() {
+    this.isEnterDue = this.query.isStale && !this.active && this.chosen?.kind !== "place";
+    if (!this.isEnterDue) this.take(this.chosen?.key);
+  }
+
+  take(key) {
+    const hit = this.hits.find((one) => one.key === key);
+    if (!hit) return;
+    if (hit.kind !== "message") $("query").value = "";
+    $("search").close();
+    attempt(hit.run);
+  }
+}

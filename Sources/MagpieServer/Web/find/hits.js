@@ -1,0 +1,64 @@
+// The rows of the box.
+import { ownActions } from "../chat/mine.js";
+import { prefer } from "../data/preferences.js";
+import { kindOf } from "../message/files.js";
+import { go } from "../parts/address.js";
+import { avatar, handleOf } from "../parts/controls.js";
+import { el, icon, marked, plain } from "../parts/dom.js";
+import { whenOf } from "../parts/times.js";
+import { t } from "../parts/words.js";
+
+function titled(title, note, text = "") {
+  const start = text ? title.toLowerCase().indexOf(text.toLowerCase()) : -1;
+  return [el("b", {}, el("bdi", {}, ...marked(title, start < 0 ? [] : [{ start, length: text.length }]))), note && el("small", {}, el("bdi", {}, note))];
+}
+
+// Those whose name begins so come first.
+export function conversationHits(store, text, most) {
+  const wanted = plain(text), nameOf = (c) => plain(`${store.titleOf(c)} ${c.peer ? handleOf(store.user(c.peer)) : ""}`);
+  const found = store.sorted().filter((c) => !text || nameOf(c).includes(wanted)), begins = (c) => !text || nameOf(c).startsWith(wanted);
+  return [...found.filter(begins), ...found.filter((c) => !begins(c))].slice(0, most).map((c) => {
+    const face = store.faceOf(c), note = c.left ? t("youLeft") : c.isGroup ? t("members", { count: c.memberCount }) : c.peer && handleOf(face);
+    return {
+      key: c.id, kind: "place", look: [face, note, text], run: () => go(c.id),
+      nodes: () => [avatar(face, store.stateOf(c.peer)), el("span", { class: "cut" }, ...titled(store.titleOf(c), note, text))],
+    };
+  });
+}
+
+export const personHit = (store, user) => ({
+  key: user.id, kind: "place", look: user, run: async () => (await import("../people/person.js")).writeTo(store, user),
+  nodes: () => [avatar(user), el("span", { class: "cut" }, ...titled(user.displayName, handleOf(user)))],
+});
+
+export function messageHit(store, { key, entry, snippet, highlights }) {
+  const c = store.at(entry.conversation), author = store.user(entry.from), isMine = entry.from === store.me.id, when = whenOf(entry.atMs);
+  const where = c.kind && (isMine || !c.peer) && t("inPlace", { name: store.titleOf(c) });
+  const media = entry.message?.media || [], file = media.find(({ name }) => name === snippet) || (!snippet && media[0]);
+  return {
+    key, kind: "message", look: [author, where, when, snippet, highlights], run: () => go(c.id, entry.seq),
+    nodes: () => [avatar(author), el("span", {}, ...titled(isMine ? t("you") : author.displayName, where),
+      el("span", { class: "found" }, file && icon(kindOf(file) === "picture" ? "picture" : "file"),
+        el("bdi", {}, ...(snippet ? marked(snippet, highlights) : [file?.name || t("file")])))), el("time", {}, when)],
+  };
+}
+
+function actionsOf(commands, text) {
+  const { store } = commands, c = commands.app.pane.current, isMember = !store.me.guest;
+  const theme = (name, label) => text && { icon: "half", label: `${t("looks")}: ${label}`, run: () => prefer({ theme: name }) };
+  return [
+    isMember && { icon: "new", label: t("newConversation"), run: () => commands.begin() },
+    store.mayInviteNewcomers && { icon: "link", label: t("invitePeople"), run: () => commands.invite() },
+    isMember && { icon: "keep", label: t("notesToYourself"), run: () => commands.notes() },
+    ...(c && !c.left ? ownActions(store, c).map((action) => ({ ...action, label: `${action.label}: ${store.titleOf(c)}` })) : []),
+    ...commands.places, theme("dark", t("dark")), theme("light", t("light")), theme("system", t("system")),
+    isMember && text && { icon: "people", label: t("newGroupNamed", { name: text }), run: () => commands.begin(text) },
+  ];
+}
+
+export function commandHits(commands, text) {
+  const words = plain(text).split(/\s+/);
+  return actionsOf(commands, text).filter((action) => action && words.every((word) => plain(action.label).includes(word))).slice(0, 6).map((action, index) => ({
+    key: `do-${index}`, kind: "act", look: action.label, run: action.run, nodes: () => [icon(action.icon), el("span", { class: "cut" }, action.label)],
+  }));
+}

@@ -1,0 +1,79 @@
+// The search for messages. One question at a time; while one is under way, only what was asked last waits.
+import { t } from "../parts/words.js";
+
+const PART = 20;
+const DAYS = t("hintDays");
+const HINTS = {
+  before: DAYS, after: DAYS, on: DAYS, during: DAYS,
+  from: t("hintFrom"),
+  in: t("hintIn"),
+  has: t("hintHas"),
+};
+
+// What is said of operators that were searched for as words, and how they are written.
+function misunderstood(parts) {
+  const hints = new Set(parts.map((part) => HINTS[part.split(/[:\uFF1A]/)[0].toLowerCase()]));
+  const fields = { count: parts.length, parts: parts.map((part) => `“${part}”`).join(", ") };
+  return parts.length ? [t("misunderstood", fields), ...hints] : [];
+}
+
+export class Query {
+  constructor(store) {
+    Object.assign(this, { store, fields: null, answered: null, isAsking: false, timer: null });
+    this.forget();
+    store.addEventListener("erased", ({ detail }) => { this.hits = this.hits.filter(({ key }) => key !== detail); });
+    store.link.addEventListener("ready", () => this.error && this.again());
+  }
+
+  forget() { Object.assign(this, { hits: [], cursor: null, atLeast: 0, notes: [], error: "" }); }
+
+  // What is shown answers an older question.
+  get isStale() { return this.answered !== this.fields; }
+
+  get state() {
+    if (!this.fields || this.error) return "";
+    if (this.isStale) return t("searching");
+    if (!this.hits.length) return this.cursor ? t("nothingFoundYet") : t("noMessageFound");
+    return this.cursor ? t("manyMessages", { count: this.atLeast }) : t("messageCount", { count: this.hits.length });
+  }
+
+  // Without fields, nothing is asked.
+  ask(fields, afterMs) {
+    this.fields = fields || null;
+    clearTimeout(this.timer);
+    this.timer = fields && setTimeout(() => { this.timer = null; this.run(); }, afterMs);
+    if (fields) return;
+    this.answered = null;
+    this.forget();
+  }
+
+  more() { if (this.cursor && !this.error && !this.isStale) this.run(this.cursor); }
+  again() { this.run(this.cursor); }
+
+  // The first part of what is asked now, or with `cursor` the next part.
+  async run(cursor) {
+    const { fields } = this;
+    if (this.isAsking || !fields) return;
+    this.isAsking = true;
+    const results = await this.store.search({ ...fields, cursor, limit: PART, utcOffsetMinutes: -new Date().getTimezoneOffset() }).catch((problem) => ({ problem }));
+    this.isAsking = false;
+    if (fields !== this.fields) return this.timer || this.run();
+    this.answered = fields;
+    if (!cursor) this.forget();
+    this.error = results.problem?.message || "";
+    if (!this.error) this.take(results);
+    this.store.changed();
+  }
+
+  take(results) {
+    const known = new Set(this.hits.map((hit) => hit.key));
+    this.hits = [...this.hits, ...results.hits.filter((hit) => !known.has(hit.key))];
+    this.cursor = results.cursor;
+    this.atLeast = Math.max(results.atLeast, this.hits.length);
+    this.notes = [
+      ...misunderstood(results.notUnderstood || []),
+      results.indexing && t("searchIndexing"),
+      results.partial && t("searchPartial"),
+    ].filter(Boolean);
+  }
+}

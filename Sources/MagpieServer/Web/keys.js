@@ -1,0 +1,33 @@
+// The keys of the page as a whole. people/shortcuts.js lists them all.
+import { goToList } from "./parts/address.js";
+import { attempt, openDialogs } from "./parts/dialog.js";
+import { $ } from "./parts/dom.js";
+
+// Enter and Escape belong to an input method while it composes, in every field. Safari ends the composition before it
+// sends the key, and marks it only with the code 229.
+addEventListener("keydown", (event) => {
+  if (!event.isComposing && event.keyCode !== 229) return;
+  event.stopImmediatePropagation();
+  if (event.key === "Enter" || event.key === "Escape") event.preventDefault();
+}, { capture: true });
+
+export function listenToKeys({ pane, list, commands }) {
+  function stepBack() {
+    if (pane.selection.isOn) pane.selection.clear();
+    else if (pane.composer.stepBack()) $("text").focus();
+    else if (pane.panel.isOpen) pane.panel.close();
+    else goToList();
+  }
+
+  addEventListener("keydown", (event) => {
+    const { key, altKey, shiftKey } = event, isCommand = event.ctrlKey || event.metaKey;
+    const isPlain = !isCommand && !altKey && !event.target.closest("input, textarea"), step = altKey && { ArrowDown: 1, ArrowUp: -1 }[key];
+    if (event.defaultPrevented || openDialogs().length) return;
+    if (step && !event.target.value) list.step(step); // in a text, a Mac moves the cursor with these
+    else if ((isCommand && !altKey && !shiftKey && key.toLowerCase() === "k") || (isPlain && key === "/")) commands.find();
+    else if (isPlain && key === "?") attempt(() => commands.keys());
+    else if (key === "Escape" && pane.current) stepBack();
+    else return;
+    event.preventDefault();
+  });
+}

@@ -1,0 +1,111 @@
+// What can be done with a message: from its tools, its menu, and with keys.
+import { linkTo } from "../parts/address.js";
+import { button, iconButton } from "../parts/controls.js";
+import { attempt, copy, warn } from "../parts/dialog.js";
+import { $, el, isNarrow } from "../parts/dom.js";
+import { below, LINE, onHold, showBox, showMenu } from "../parts/menu.js";
+import { timeOf } from "../parts/times.js";
+import { t } from "../parts/words.js";
+import { Attachment } from "./files.js";
+import { messageNode, quoted } from "./message.js";
+
+const QUICK = ["❤️", "👍", "😂", "😮", "😢", "🙏"];
+
+export class Actions {
+  // `pane` has the composer, the panel and the selection of the open conversation.
+  constructor(store, pane) {
+    Object.assign(this, { store, pane });
+    const log = $("entries"), messageAt = ({ target }) => target.closest(".msg[data-seq]");
+    onHold(log, ".msg[data-seq] > .bubble", (bubble, place) => this.showMenu(bubble.parentNode, place));
+    log.onpointerover = (event) => this.offerTools(messageAt(event));
+    log.addEventListener("focusin", (event) => this.offerTools(messageAt(event)));
+    log.onclick = (event) => {
+      const emoji = event.target.closest(".react")?.dataset.name;
+      if (emoji) attempt(() => this.react(messageAt(event).entry, emoji));
+    };
+    log.addEventListener("keydown", (event) => this.key(event));
+  }
+
+  key(event) {
+    const { target: node, key } = event;
+    if (!node.matches(".msg[data-seq]") || event.ctrlKey || event.metaKey || event.altKey) return;
+    const action = this.of(node.entry).find((one) => one?.key === key.toUpperCase());
+    if (key === "Enter" || key === "ContextMenu") this.showMenu(node, below(node.querySelector(".bubble")));
+    else if (action) attempt(action.run);
+    else return;
+    event.preventDefault();
+  }
+
+  // The tools are made when they are first wanted.
+  offerTools(node) {
+    const tools = node?.querySelector(".tools:empty"), c = this.pane.current;
+    if (!tools || node.entry.message.erased) return;
+    const tool = (icon, label, run) => { const made = iconButton({ icon, label, run: () => run(below(made)) }); return made; };
+    tools.append(...[
+      !c.left && tool("react", t("react"), (place) => showBox(place, el("div", { class: "menu slim" }, this.quick(node.entry, place)))),
+      !this.store.whyReadOnly(c) && tool("reply", t("reply"), () => this.pane.composer.replyTo(node.entry)),
+      tool("more", t("more"), (place) => this.showMenu(node, place)),
+      el("time", {}, timeOf(node.entry.atMs)),
+    ].filter(Boolean));
+  }
+
+  showMenu({ entry }, place) {
+    const { store } = this, c = this.pane.current, actions = this.of(entry).filter(Boolean);
+    const quick = !c.left && !entry.message.erased && this.quick(entry, place);
+    if (actions.at(-1) === LINE) actions.pop();
+    if (!actions.length) return;
+    if (!isNarrow()) return showMenu(place, [quick, ...actions]);
+    const shown = messageNode(store, entry, { isFirst: true, isNamed: c.isGroup && entry.from !== store.me.id, original: c.history.find(entry.message.replyTo) });
+    shown.inert = true;
+    showMenu(place, actions, el("div", { class: c.isGroup ? "lifted" : "lifted two" }, quick, shown));
+  }
+
+  quick(entry, place) {
+    const another = async () => {
+      const { emojiPicker } = await import("../compose/emoji.js");
+      const picker = await emojiPicker((emoji) => { $("menu").close(); attempt(() => this.react(entry, emoji)); });
+      picker.classList.replace("pop", "menu");
+      showBox(place, picker);
+    };
+    return el("div", { class: "quick", role: "group", ariaLabel: t("react") }, ...QUICK.map((emoji) => button({}, () => this.react(entry, emoji), emoji)),
+      iconButton({ icon: "plus", label: t("anotherEmoji"), run: another }));
+  }
+
+  // Puts the emoji there, or takes the user's own away.
+  react({ conversation, seq, message }, emoji) {
+    const remove = Boolean(message.reactions?.some((one) => one.emoji === emoji && one.mine));
+    return this.store.write(this.store.at(conversation), "react", { target: seq, emoji, remove });
+  }
+
+  erase(c, entry) {
+    warn(t("eraseQuestion"), [
+      t("eraseEffect"), quoted(this.store, entry),
+    ], () => this.store.write(c, "erase", { target: entry.seq, forAll: true }), t("erase"));
+  }
+
+  of(entry) {
+    const { store, pane } = this, { composer, current: c } = pane, { seq, message } = entry, { text, erased, replyTo } = message;
+    const author = store.user(entry.from), isMine = entry.from === store.me.id, mayWrite = !store.whyReadOnly(c), isPinned = c.pins.includes(seq);
+    const mayBar = c.open && c.isAdmin && !isMine && !author.deleted && !c.members.some(({ user }) => user === author.id);
+    const barring = mayBar && { icon: "leave", label: t("barFromTheGroup"), isBad: true, run: async () => (await import("../chat/members.js")).bar(store, c, author) };
+    if (erased) return [barring];
+    const root = c.history.replies.get(seq)?.size || !replyTo ? seq : replyTo, files = Attachment.all(store, entry);
+    const hasReplies = root !== seq || c.history.replies.get(seq)?.size > 0 || !c.history.holdsAllAfter(seq);
+    return [
+      mayWrite && { icon: "reply", label: t("reply"), key: "R", run: () => composer.replyTo(entry) },
+      hasReplies && { icon: "thread", label: t("allReplies"), run: () => store.emit("replies", root) },
+      { icon: "forward", label: t("forward"), key: "F", run: async () => (await import("./forward.js")).forward(store, [message]) },
+      text && { icon: "copy", label: t("copyText"), key: "C", run: () => copy(text) },
+      files.length === 1 && { icon: "load", label: t("download"), run: () => files[0].download() },
+      { icon: "link", label: t("copyLink"), run: () => copy(linkTo(c.id, seq), t("linkCopied")) },
+      (c.isGroup ? c.isAdmin : mayWrite) && { icon: "pin", label: isPinned ? t("unpin") : t("pin"), run: () => store.write(c, "pin", { target: seq, remove: isPinned }) },
+      { icon: "check", label: t("select"), run: () => pane.selection.toggle(entry) },
+      c.isGroup && !c.left && { icon: "twice", label: t("whoHasReadIt"), run: async () => (await import("../chat/members.js")).showReaders(store, c, entry) },
+      LINE,
+      isMine && mayWrite && { icon: "edit", label: t("edit"), key: "E", run: () => composer.startEditing(entry) },
+      isMine && !c.left && { icon: "bin", label: t("eraseForEveryone"), isBad: true, run: () => this.erase(c, entry) },
+      !isMine && { icon: "alert", label: t("report"), isBad: true, run: async () => (await import("../people/person.js")).report(store, author, entry) },
+      barring,
+    ];
+  }
+}

@@ -1,0 +1,128 @@
+// The files of a message: pictures, videos, sound, and links to all others.
+import { here } from "../data/api.js";
+import { tile } from "../parts/controls.js";
+import { attempt } from "../parts/dialog.js";
+import { classes, el } from "../parts/dom.js";
+import { sizeOf, t } from "../parts/words.js";
+import { soundNode } from "./sound.js";
+
+export const PIXELS_MAX = 64_000_000; // a browser takes 4 bytes for each
+const TILES = 5, PREVIEW_SIDE = 4;
+const SLACK_MS = 5 * 60_000;
+
+export function kindOf({ type = "", thumbnail, width, height }) {
+  if (type.startsWith("audio/")) return "sound";
+  if (type.startsWith("video/")) return "video";
+  const pixels = width * height, isSafe = /^image\/(png|jpeg|gif|webp|avif|bmp)/.test(type) && pixels !== 0 && !(pixels > PIXELS_MAX);
+  return isSafe || (type.startsWith("image/") && thumbnail) ? "picture" : "file";
+}
+
+const hasRunOut = (url) => Number(url.match(/[?&]e=(\d+)/)?.[1]) < Date.now() + SLACK_MS;
+export const smallOf = (media) => media.thumbnailUrl || media.url;
+
+// One file of a message. Its addresses run out after an hour or two; reading the entry again brings new ones.
+export class Attachment {
+  constructor(store, entry, index) { Object.assign(this, { store, entry, index, media: entry.message.media[index] }); }
+
+  static all(store, entry) { return (entry.message?.media || []).map((_, index) => new Attachment(store, entry, index)); }
+
+  get kind() { return kindOf(this.media); }
+
+  async renew() {
+    const entry = await this.store.at(this.entry.conversation).history.fetch(this.entry.seq).catch(() => null);
+    this.media = entry?.message?.media?.[this.index] || this.media;
+  }
+
+  async address(of = (media) => media.url) {
+    if (hasRunOut(this.media.url)) await this.renew();
+    return here(of(this.media));
+  }
+
+  // Has an <img> load it. `fail` is for a file that the server has, and the browser can't show.
+  load(img, of = smallOf, fail = () => {}) {
+    const { link } = this.store;
+    let isRenewed = false;
+    const show = async () => {
+      if (hasRunOut(this.media.url) && !link.isReady) return link.addEventListener("ready", show, { once: true });
+      img.src = await this.address(of);
+    };
+    img.onerror = async () => {
+      img.removeAttribute("src");
+      if (!link.isReady) return link.addEventListener("ready", show, { once: true });
+      if (isRenewed) return fail();
+      isRenewed = true; // this device's clock may be wrong
+      await this.renew();
+      show();
+    };
+    show();
+    return img;
+  }
+
+  async download() { el("a", { href: await this.address(), download: this.media.name || "" }).click(); }
+}
+
+export function fileNode(file) {
+  const { name, size = 0, url } = file.media, ending = name?.match(/\.([a-z\d]{1,5})$/i)?.[1].toUpperCase();
+  const onclick = (event) => { event.preventDefault(); attempt(() => file.download()); };
+  return el("a", { class: "file", href: here(url), download: name || "", onclick }, tile("file"),
+    el("span", {}, el("b", { dir: "auto" }, name || t("file")), el("span", { class: "foot" }, el("bdi", {}, [ending, sizeOf(Number(size))].filter(Boolean).join(", ")))));
+}
+
+// The colours as an address for CSS, which blurs them when it stretches them: a bitmap file, written by hand.
+function previewUrl(preview) {
+  const colours = atob(preview), header = [54 + colours.length, 0, 54, 40, PREVIEW_SIDE, -PREVIEW_SIDE, 1 + (24 << 16), 0, 0, 0, 0, 0, 0];
+  const pixels = colours.replace(/(.)(.)(.)/gs, "$3$2$1");
+  return `data:image/bmp;base64,${btoa(`BM${String.fromCharCode(...new Uint8Array(new Int32Array(header).buffer))}${pixels}`)}`;
+}
+
+// It has its colours before it has loaded. `others` answers the pictures that the viewer offers beside it.
+export function pictureNode(file, others, fail) {
+  const { name, url, preview } = file.media, img = el("img", { loading: "lazy", decoding: "async", alt: name || t("pictureCount", { count: 1 }) });
+  const link = el("a", { href: here(url), title: t("showLarger") }, file.load(img, smallOf, fail));
+  link.onclick = (event) => {
+    event.preventDefault();
+    attempt(async () => (await import("./viewer.js")).showViewer(file, others()));
+  };
+  if (preview) {
+    link.style.background = `url(${previewUrl(preview)}) center / 100% 100%`;
+    img.addEventListener("load", () => link.removeAttribute("style"));
+  }
+  return link;
+}
+
+const shapeOf = ({ width, height }) => Math.min(2, Math.max(0.75, width / height || 1.5));
+
+// They have their size before they have loaded, so that nothing moves.
+function picturesNode(files) {
+  const [{ store, entry, media }] = files, rest = files.length - TILES;
+  const others = () => store.at(entry.conversation).history.view.entries.flatMap((one) => Attachment.all(store, one)).filter(({ kind }) => kind === "picture");
+  const node = el("div", { class: classes("pics", files.length === 1 && "one"), data: { count: files.length } },
+    ...files.slice(0, TILES).map((file) => pictureNode(file, others, () => files.length === 1 && node.replaceChildren(fileNode(file)))));
+  node.style.setProperty("--shape", shapeOf(media));
+  if (files.length === 1 && media.height) node.style.setProperty("--tall", `${media.height}px`);
+  if (rest > 0) node.lastChild.append(el("span", { class: "rest", dir: "ltr" }, `+${rest}`));
+  return node;
+}
+
+function videoNode(file) {
+  const { media } = file, video = el("video", { controls: true, playsInline: true, preload: "none", ariaLabel: media.name, src: here(media.url) });
+  const node = el("div", { class: "movie" }, video);
+  video.style.aspectRatio = shapeOf(media);
+  if (media.thumbnail) file.address(smallOf).then((poster) => { video.poster = poster; });
+  video.onerror = async () => {
+    if (!hasRunOut(video.src)) return node.replaceChildren(fileNode(file));
+    const { currentTime } = video, src = await file.address();
+    if (hasRunOut(src)) return node.replaceChildren(fileNode(file));
+    Object.assign(video, { src, currentTime }).play().catch(() => {});
+  };
+  return node;
+}
+
+export function filesNodes(store, entry) {
+  const files = Attachment.all(store, entry), pictures = files.filter(({ kind }) => kind === "picture");
+  return [pictures.length > 0 && picturesNode(pictures), ...files.filter(({ kind }) => kind !== "picture").map((file) => {
+    if (file.kind !== "sound") return file.kind === "video" ? videoNode(file) : fileNode(file);
+    const node = soundNode(file.media, () => file.address(), () => node.replaceWith(fileNode(file)));
+    return node;
+  })];
+}

@@ -1,0 +1,46 @@
+// A text names people as @username; the message lists their ids beside it, and shows their names.
+import { t } from "../parts/words.js";
+import { parse } from "./markup.js";
+
+export const EVERYBODY = "everybody";
+let table;
+
+// Guests have no user name.
+export const tagOf = (user) => (user.username || user.displayName.replace(/[^\p{L}\p{N}]/gu, "")).toLowerCase();
+
+// The readings of "@anna.": user names may end in a full stop, and so may sentences.
+function tagsIn(name) {
+  const tag = name.slice(1, 64).toLowerCase();
+  return [tag, tag.replace(/[_.-]+$/, "")];
+}
+
+const names = (parts) => parts.flatMap((part) => (part.kind === "name" ? [part.text] : names(part.parts || [])));
+
+export const mayCallEverybody = (c) => c.isGroup && c.memberCount <= c.members.length;
+
+// The ids of those whom a text names. Of a large group, anybody known may be a member.
+export function mentionsIn(store, c, text) {
+  const tags = new Set(names(parse(text)).flatMap(tagsIn));
+  if (!tags.size) return [];
+  const isAll = tags.has(EVERYBODY) && mayCallEverybody(c);
+  const people = c.memberCount > c.members.length ? [...store.users.known.values()] : c.members.map(({ user }) => store.user(user));
+  return people.filter((user) => isAll || tags.has(tagOf(user))).map((user) => user.id).slice(0, 256);
+}
+
+// A text may have thousands of names, so the table lasts for the task that paints it.
+function namesByTag(store, mentions) {
+  if (table?.mentions !== mentions) {
+    table = { mentions, names: new Map(mentions.map((id) => [tagOf(store.user(id)), store.name(id)])) };
+    queueMicrotask(() => { table = null; });
+  }
+  return table.names;
+}
+
+// How a message shows "@anna.": {shown: "@Anna Berg", rest: "."}. Null if it mentions nobody of that name.
+export function mentioned(store, { mentions }, name) {
+  for (const tag of mentions?.length ? tagsIn(name) : []) {
+    const shown = namesByTag(store, mentions).get(tag) || (tag === EVERYBODY && t("everybody"));
+    if (shown) return { shown: `@${shown}`, rest: name.slice(1 + tag.length) };
+  }
+  return null;
+}

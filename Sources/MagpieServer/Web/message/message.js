@@ -1,0 +1,116 @@
+// How a message looks. Each part of it is made anew only when it has changed, so a video plays on when a reaction comes.
+import { addressOf } from "../parts/address.js";
+import { avatar, button } from "../parts/controls.js";
+import { arrange, classes, el, hueOf, icon, refill } from "../parts/dom.js";
+import { midnightOf, MINUTE_MS, timeOf } from "../parts/times.js";
+import { listed, t } from "../parts/words.js";
+import { Attachment, filesNodes, kindOf } from "./files.js";
+import { messageLine } from "./summary.js";
+import { isEmojiOnly, textLine, textNodes } from "./text.js";
+
+const RUN_MS = 5 * MINUTE_MS; // messages of one person within this stand together
+const FACES = 8;
+const SIGNS = {
+  waiting: ["clock", t("sending")], failed: ["alert", t("notSent")], sent: ["check", t("sent")], delivered: ["twice", t("delivered")],
+};
+
+export const beginsRun = (entry, last) => !last?.message || last.from !== entry.from || Math.abs(entry.atMs - last.atMs) > RUN_MS
+  || midnightOf(entry.atMs) !== midnightOf(last.atMs);
+
+export const who = (user) => el("b", { class: "who", style: `--h: ${hueOf(user.id)}` },
+  el("bdi", {}, user.displayName), user.guest && el("small", {}, ` ${t("guestTag")}`));
+
+export const quoted = (store, { message }) => el("blockquote", { dir: "auto" }, messageLine(store, message));
+
+// A part for `arrange`. All of `how` is optional:
+//   author, isNamed, isFirst (of a run), hidesTime, isPinned, isSelected
+//   sign: a key of SIGNS;  readers: ids of those who have read up to here;  replies: their number
+//   original: the entry that it answers, null if that can't be read;  inside, below: more parts, in and under the bubble
+export function messagePart(store, entry, how = {}) {
+  const { message } = entry, { author = store.user(entry.from), original, readers = [], ...rest } = how;
+  const look = [
+    entry.seq, entry.atMs, message.revision, author.displayName, author.avatarUrl, rest, readers.map((id) => store.user(id)),
+    message.mentions?.map((id) => store.name(id)), original && [original.message?.revision, store.name(original.from)], original === null,
+  ];
+  // The user's own message keeps its node when the server takes it.
+  const key = entry.from === store.me.id && entry.cid ? entry.cid : entry.seq;
+  return { key, look, make: () => el("article", { tabIndex: -1 }), fill: (node) => fill(node, store, entry, { ...how, author, readers }) };
+}
+
+export function messageNode(store, entry, how) {
+  const part = messagePart(store, entry, how), node = part.make();
+  part.fill(node);
+  return node;
+}
+
+function fill(node, store, entry, how) {
+  const { message, seq } = entry, { erased, text = "", media = [], reactions = [] } = message, { author, readers, isNamed, sign } = how;
+  const isMine = entry.from === store.me.id, isLarge = !erased && !media.length && !message.replyTo && isEmojiOnly(text);
+  node.className = classes("msg", isMine && "mine", how.isFirst && "first", erased && "gone", isLarge && "large", store.callsMe(entry) && "calls",
+    { waiting: "wait", failed: "fail" }[sign], how.isSelected && "chosen", node.classList.contains("found") && "found");
+  Object.assign(node, { entry, ariaLabel: `${author.displayName}, ${timeOf(entry.atMs)}` });
+  if (seq) node.dataset.seq = seq;
+  arrange(node, [
+    isNamed && { key: "face", look: author, make: () => avatar(author) },
+    { key: "bubble", look: Math.random(), make: () => el("div"), fill: (bubble) => fillBubble(bubble, store, entry, how) },
+    { key: "tools", look: Boolean(erased), make: () => el("div", { class: "tools" }) },
+    reactions.length > 0 && {
+      key: "reactions", look: reactions, make: () => el("div", { class: "reacts" }),
+      fill: (row) => refill(row, reactions, () => reactions.map(({ emoji, count, mine }) => el("button",
+        { type: "button", class: "react", ariaPressed: String(Boolean(mine)), data: { name: emoji } }, emoji, el("b", {}, String(count))))),
+    },
+    how.replies > 1 && {
+      key: "replies", look: how.replies,
+      make: () => el("div", { class: "after" }, button({}, () => store.emit("replies", seq), t("replyCount", { count: how.replies }))),
+    },
+    ...(how.below || []),
+    readers.length > 0 && { key: "read", look: readers.map((id) => store.user(id)), make: () => readersNode(store, readers) },
+  ]);
+}
+
+function fillBubble(bubble, store, entry, { author, isNamed, original, sign, isPinned, hidesTime, inside = [] }) {
+  const { message } = entry, { erased, text, replyTo, media = [] } = message, isEdited = message.editedAtMs && !erased;
+  const shown = media.filter((file) => ["picture", "video"].includes(kindOf(file)));
+  bubble.className = classes("bubble", shown.length && "pictures");
+  // A small picture is not enlarged.
+  bubble.style.setProperty("--wide", media.length === 1 && shown[0]?.width && !text && !replyTo ? `${shown[0].width}px` : "");
+  const group = (nodes) => el("div", { class: "parts" }, ...nodes);
+  arrange(bubble, [
+    isNamed && { key: "who", look: author.displayName, make: () => who(author) },
+    replyTo > 0 && {
+      key: "quote", look: [original && [original.message?.revision, store.name(original.from)], original === null], make: () => quote(store, entry, original),
+    },
+    media.length > 0 && { key: "files", make: () => group(filesNodes(store, entry)) },
+    ...inside,
+    (text || erased) && {
+      key: "text", look: [text, erased, message.mentions?.map((id) => store.name(id))],
+      make: () => group(erased ? [el("p", { class: "text" }, t("thisMessageWasErased"))] : textNodes(store, message)),
+    },
+    { key: "foot", make: () => el("div", { class: "foot" }) },
+  ]);
+  // The time stands at the end of the last line, or in the last foot.
+  bubble.time ??= el("time");
+  const { time } = bubble, last = bubble.lastChild.previousSibling?.lastChild;
+  const home = (last?.matches?.(".text") && last) || (last?.matches?.(".file, .voice") && last.querySelector(".foot")) || bubble.lastChild;
+  if (time.parentNode !== home) home.append(time);
+  time.hidden = Boolean(hidesTime && !isEdited && !sign && !isPinned);
+  refill(time, [entry.seq, entry.atMs, isEdited, sign, isPinned], () => [
+    isPinned && icon("pin", t("pinnedTag")), isEdited && el("i", {}, t("edited")), entry.seq && timeOf(entry.atMs), sign && icon(...SIGNS[sign]),
+  ]);
+}
+
+function quote(store, { conversation, message: { replyTo } }, original) {
+  if (!original?.message) {
+    return el("a", { class: "quote", href: addressOf(conversation, replyTo) }, el("b", { class: "who" }, t("reply")),
+      el("span", { class: "cut" }, original === undefined ? "…" : t("cannotReadOriginal")));
+  }
+  const picture = Attachment.all(store, original).find(({ kind }) => kind === "picture");
+  return el("a", { class: "quote", href: addressOf(conversation, replyTo) }, picture?.load(el("img", { alt: "", loading: "lazy" })),
+    who(store.user(original.from)), el("span", { class: "cut", dir: "auto" }, (picture && textLine(store, original.message)) || messageLine(store, original.message)));
+}
+
+function readersNode(store, readers) {
+  const label = t("readBy", { names: listed(readers.map((id) => store.name(id))) });
+  return el("div", { class: "read", role: "img", ariaLabel: label, title: label }, ...readers.slice(0, FACES).map((id) => avatar(store.user(id))),
+    readers.length > FACES && el("small", { dir: "ltr" }, `+${readers.length - FACES}`));
+}

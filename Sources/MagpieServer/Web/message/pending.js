@@ -1,0 +1,23 @@
+// A message of the outbox.
+import { sentence } from "../data/api.js";
+import { thingPart } from "../compose/tray.js";
+import { button } from "../parts/controls.js";
+import { arrange, el } from "../parts/dom.js";
+import { t } from "../parts/words.js";
+import { messagePart } from "./message.js";
+
+export function pendingPart(store, item, isFirst) {
+  const { outbox } = store, { id: cid, conversation, order: atMs, body: { media = [], ...message }, error } = item;
+  const cancel = () => outbox.cancel(item), things = outbox.uploadsOf(item).map((upload) => thingPart(upload, cancel));
+  const isStuck = !store.link.isReady || things.length > 0; // otherwise it leaves before anybody could press a button
+  const after = () => el("div", { class: "after" }, error && el("span", {}, `${t("notSent")}. ${sentence(error)}`),
+    error && button({}, () => outbox.retry(item), t("tryAgain")), button({}, cancel, error ? t("discard") : t("cancel")));
+  return messagePart(store, { conversation, cid, from: store.me.id, atMs, message }, {
+    isFirst, sign: error ? "failed" : "waiting", original: message.replyTo && store.at(conversation).history.peek(message.replyTo),
+    inside: [
+      things.length > 0 && { key: "tray", look: things, make: () => el("div", { class: "tray" }), fill: (tray) => arrange(tray, things) },
+      media.length > 0 && { key: "names", make: () => el("p", { class: "text" }, `📎 ${media.map(({ name }) => name).join(", ")}`) },
+    ],
+    below: [(error || isStuck) && { key: "after", look: error, make: after }],
+  });
+}

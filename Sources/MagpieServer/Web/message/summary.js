@@ -1,0 +1,63 @@
+// An entry in one line of words.
+import { targetOf } from "../data/entry.js";
+import { lengthOf } from "../parts/times.js";
+import { t } from "../parts/words.js";
+import { kindOf } from "./files.js";
+import { soundOf } from "./sound.js";
+import { textLine } from "./text.js";
+
+function filesLine(media, text) {
+  const [first] = media, kind = kindOf(first), seconds = kind === "sound" && soundOf(first).seconds;
+  if (kind === "picture") return `🖼️ ${text || t("pictureCount", { count: media.filter((one) => kindOf(one) === kind).length })}`;
+  if (kind === "video") return `🎬 ${text || t("video")}`;
+  return seconds ? `🎤 ${text || t("voiceLine", { length: lengthOf(seconds) })}` : `📎 ${text || first.name || t("file")}`;
+}
+
+export function messageLine(store, message) {
+  if (message.erased) return t("thisMessageWasErased");
+  return message.media?.length ? filesLine(message.media, textLine(store, message)) : textLine(store, message);
+}
+
+// {from, text} for the list; without `from` for what names its own subject.
+export function lastLine(store, c) {
+  const { history } = c, entry = c.last && (history.find(c.last.seq) || c.last);
+  if (!entry) return { text: "" };
+  const { from, message, reaction, edit } = entry, target = history.find(targetOf(entry));
+  if (message) return { from, text: messageLine(store, message) };
+  if (entry.erase) return { from, text: t("thisMessageWasErased") };
+  if (reaction && !reaction.remove) return { from, text: t("reactedWith", { emoji: reaction.emoji }) };
+  if (reaction) return { from, text: t("tookReactionBack") };
+  if (edit && !entry.pin) return { from, text: messageLine(store, target?.message || edit) || t("edited") };
+  return { text: eventText(store, entry, c) };
+}
+
+function changesOf({ title, description, avatar, open, openHistory, adminsOnly }, by) {
+  const either = (value, yes, no) => value !== undefined && (value ? yes : no);
+  return [
+    title && t("eventTitle", { by, title }),
+    description !== undefined && t("eventDescription", { by }),
+    avatar !== undefined && t("eventPicture", { by }),
+    either(open, t("eventOpened", { by }),
+      t("eventClosed", { by })),
+    !open && either(openHistory, t("eventHistoryOpened", { by }),
+      t("eventHistoryClosed", { by })),
+    either(adminsOnly, t("eventAdminsOnly", { by }), t("eventAllWrite", { by })),
+  ].filter(Boolean);
+}
+
+// Edits, erasures and reactions show only in what they changed.
+export const isShown = (entry, c) => Boolean(entry.message || entry.settings || entry.pin || (entry.membership && c.isGroup));
+
+export function eventText(store, entry, c) {
+  const by = store.name(entry.from);
+  if (entry.settings) return changesOf(entry.settings, by).join(". ");
+  if (entry.pin) return entry.pin.remove ? t("eventUnpinned", { by }) : t("eventPinned", { by });
+  if (!entry.membership || !c.isGroup) return "";
+  const { user, change, role } = entry.membership, names = { by, whom: store.name(user) };
+  if (change === "LEFT") return t("eventLeft", names);
+  if (change === "REMOVED") return t("eventRemoved", names);
+  if (change === "JOINED" && entry.seq === 1) return t("eventMade", names);
+  if (change === "JOINED") return user === entry.from ? t("eventJoined", names) : t("eventAdded", names);
+  if (role === "OWNER") return t("eventOwner", names);
+  return role === "ADMIN" ? t("eventAdmin", names) : t("eventMember", names);
+}

@@ -1,0 +1,40 @@
+// Texts in the person's language, from words/LANGUAGE.json. A text may have {fields}, and forms for each {count}.
+import { preferences } from "../data/preferences.js";
+
+export const LANGUAGES = { en: "English", de: "Deutsch", fr: "Français", es: "Español" };
+
+const languageOf = (tag) => tag.split("-")[0].toLowerCase();
+export const language = [preferences.language, ...navigator.languages].map(languageOf).find((one) => one in LANGUAGES) || "en";
+// For dates and numbers: the browser's own, unless another language was chosen here.
+export const locale = preferences.language && languageOf(navigator.language) !== language ? language : undefined;
+
+const plurals = new Intl.PluralRules(language), numbers = new Intl.NumberFormat(locale);
+let words;
+
+export function t(key, fields = {}) {
+  const forms = words[key], text = typeof forms === "string" ? forms : forms[plurals.select(fields.count)] ?? forms.other;
+  return text.replace(/\{(\w+)\}/g, (_, name) => (typeof fields[name] === "number" ? numbers.format(fields[name]) : fields[name]));
+}
+
+export const listed = (names) => new Intl.ListFormat(language).format(names);
+
+export function sizeOf(bytes, isExact) {
+  if (isExact) return bytes.toLocaleString(locale, { style: "unit", unit: "byte", unitDisplay: "long" });
+  const units = ["byte", "kilobyte", "megabyte", "gigabyte", "terabyte"];
+  const power = Math.min(units.length - 1, Math.floor(Math.log10(Math.max(1, bytes)) / 3));
+  const style = { style: "unit", unit: units[power], unitDisplay: power ? "short" : "long", maximumSignificantDigits: 3 };
+  return (bytes / 1000 ** power).toLocaleString(locale, style);
+}
+
+// index.html names its texts in these attributes.
+const PLACES = { text: ["textContent"], label: ["ariaLabel", "title"], name: ["ariaLabel"], hint: ["placeholder"] };
+
+export async function loadWords() {
+  words = await (await fetch(`words/${language}.json`)).json();
+  Object.assign(document.documentElement, { lang: language, dir: words.direction });
+  for (const [attribute, properties] of Object.entries(PLACES)) {
+    for (const node of document.querySelectorAll(`[data-${attribute}]`)) {
+      for (const property of properties) node[property] = t(node.dataset[attribute]);
+    }
+  }
+}

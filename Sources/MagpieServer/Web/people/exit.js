@@ -1,0 +1,66 @@
+// The end of a session. The page is loaded anew, so that nothing of it stays in memory.
+import { forget, forgetInTab } from "../data/session.js";
+import { actionList } from "../parts/controls.js";
+import { ask } from "../parts/dialog.js";
+import { el } from "../parts/dom.js";
+import { t } from "../parts/words.js";
+
+const KEY = "magpie.last-words";
+
+// Why the session before this page ended.
+export function lastWords() {
+  const words = sessionStorage.getItem(KEY);
+  sessionStorage.removeItem(KEY);
+  return words;
+}
+
+export class Exit {
+  constructor(store, push) {
+    Object.assign(this, { store, push, isOver: false, isLeaving: false, denial: null });
+    store.link.addEventListener("denied", ({ detail }) => {
+      // A guest cannot sign in again, whatever ended the session.
+      this.denial = store.me.guest ? t("guestIsOver") : detail;
+      if (!this.isLeaving) this.end(this.denial, !store.me.guest);
+    });
+  }
+
+  async end(words, keepsWritten) {
+    forget();
+    navigator.setAppBadge?.(0).catch(() => {});
+    this.store.link.close();
+    await Promise.allSettled([this.store.shelf.close({ keepsWritten }), this.push.end()]);
+    if (words) sessionStorage.setItem(KEY, words);
+    this.reload();
+  }
+
+  // Ends the session with a call, which closes the socket before it is answered.
+  async after(call, words) {
+    this.isLeaving = true;
+    try { await call(); } catch (problem) {
+      this.isLeaving = false;
+      if (!this.denial) throw problem;
+      return this.end(this.denial, true);
+    }
+    return this.end(words, false);
+  }
+
+  switchAccount() {
+    forgetInTab();
+    this.reload();
+  }
+
+  reload() {
+    this.isOver = true;
+    history.replaceState(null, "", location.pathname);
+    location.reload();
+  }
+
+  askToSignOut() {
+    const { me, api, outbox: { count } } = this.store;
+    ask(t("signOutQuestion"), [
+      count > 0 && el("p", { class: "notice" }, t("unsentAreLost", { count })),
+      me.guest && t("guestsHaveNoPassword"),
+      actionList([{ icon: "person", label: t("useAnotherAccount"), run: () => this.switchAccount() }]),
+    ], () => this.after(() => api.signOut().catch((problem) => { if (problem.code !== "unauthenticated") throw problem; })), t("signOut"));
+  }
+}

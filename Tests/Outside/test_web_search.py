@@ -1,0 +1,191 @@
+"""The web client's search box, and the way from a hit to its place in a conversation."""
+
+import re
+
+import pytest
+from people import Site
+from playwright.sync_api import Locator, Page, expect
+from rooms import Member
+from servers import ROOT, wait_until
+from tabs import Tabs, press, row, scroll_until
+
+STONES = [f"stone {number}" for number in range(220)]
+
+
+class Walk:
+    """Ada has a short conversation with Ben and a long one in a group."""
+
+    def __init__(self, site: Site) -> None:
+        ada, ben = self.ada, self.ben = Member(site), Member(site)
+        direct, self.group = ada.direct(ben), ada.group(ben, title="Sunday walk")
+        picture = ada.upload((ROOT / "docs" / "images" / "web-client.png").read_bytes())
+        ben.say(direct, "Look at this evening", (ben.upload(b"%PDF", "text/plain")["blob"], "a"))
+        ada.say(direct, "A quiet morning", (picture["blob"], "b.png"))
+        ben.erase(direct, ben.say(direct, "Oops, wrong window"))
+        ada.say(direct, "<img src=x onerror=alert(1)><b>bold</b>")
+        with ada.connect() as live:
+            for text in ("Who brings the map?", *STONES):
+                live.write(self.group, text)
+        wait_until(lambda: ada.hits(STONES[-1]) == STONES[-1:], "the last message in the index")
+
+
+@pytest.fixture
+def walk(site: Site) -> Walk:
+    """Messages to search."""
+    return Walk(site)
+
+
+def look_for(page: Page, text: str) -> None:
+    """Opens the box with its key and types."""
+    page.keyboard.press("Control+k")
+    page.fill("#query", text)
+
+
+def finds(page: Page, count: int) -> Locator:
+    """Waits for the answer to what is in the box, and returns the messages."""
+    expect(page.locator("#search-state")).to_have_text(re.compile(r"message"))
+    hits = page.locator("#hits .message")
+    expect(hits).to_have_count(count)
+    return hits
+
+
+def message(page: Page, text: str) -> Locator:
+    """The message with exactly this text."""
+    return page.locator("#entries .msg", has=page.get_by_text(text, exact=True))
+
+
+def test_words_are_found_marked_and_filtered(walk: Walk, tabs: Tabs) -> None:
+    """Erased messages are not found, markup stays text, and what was typed last counts."""
+    page = tabs.sign_in(walk.ada)
+    look_for(page, "evening")
+    hit = finds(page, 1)
+    expect(hit.locator("mark")).to_have_text(["evening"])
+    expect(hit.locator("b")).to_have_text([walk.ben.name])
+    page.fill("#query", "morning")
+    press(page, "Links")
+    finds(page, 0)
+    expect(page.locator("#search-state")).to_have_text("No message found.")
+    press(page, "Pictures")
+    expect(finds(page, 1)).to_contain_text("A quiet morning")
+    press(page, "All")
+    page.fill("#query", "wrong window")
+    finds(page, 0)
+    page.fill("#query", "bold")
+    expect(finds(page, 1)).to_contain_text("<b>bold</b>")
+    expect(page.locator("#hits .found :is(b, img)")).to_have_count(0)
+    page.fill("#query", "no such thing")
+    page.fill("#query", "brings map")
+    expect(finds(page, 1).locator("mark")).to_have_text(["brings", "map"])
+
+
+def test_hits_are_ordered_by_time_or_by_fit(site: Site, tabs: Tabs) -> None:
+    """The newest come first until the user asks for the best."""
+    ada = Member(site)
+    notes = ada.direct(ada)
+    texts = ["seeds seeds seeds", "We need water, soil, pots and a few seeds too"]
+    for text in texts:
+        ada.say(notes, text)
+    wait_until(lambda: len(ada.hits("seeds")) == 2, "both messages in the index")
+    page = tabs.sign_in(ada)
+    look_for(page, "seeds")
+    expect(page.locator("#hits .found")).to_have_text(texts[::-1])
+    press(page, "Best")
+    expect(page.locator("#hits .found")).to_have_text(texts)
+
+
+def test_arrows_and_enter_choose_a_hit(walk: Walk, tabs: Tabs) -> None:
+    """More hits come when the arrows reach the last one."""
+    page = tabs.sign_in(walk.ada)
+    look_for(page, "stone")
+    hits = finds(page, 20)
+    expect(page.locator("#search-state")).to_contain_text("+ messages")
+    for text in STONES[-2:-27:-1]:
+        expect(hits.get_by_text(text, exact=True)).to_be_attached()
+        page.press("#query", "ArrowDown")
+    expect(hits).to_have_count(40)
+    chosen = page.locator("#hits [aria-selected=true]")
+    expect(chosen.locator(".found")).to_have_text("stone 194")
+    assert page.get_attribute("#query", "aria-activedescendant") == chosen.get_attribute("id")
+    page.press("#query", "Enter")
+    expect(page.locator("#search")).to_be_hidden()
+    expect(page.locator("#open-title")).to_have_text("Sunday walk")
+    expect(message(page, "stone 194")).to_be_in_viewport()
+
+
+def test_a_hit_is_shown_among_its_neighbours(walk: Walk, tabs: Tabs) -> None:
+    """A new message does not move the reader, who can scroll to both ends without a hole."""
+    page = tabs.sign_in(walk.ada)
+    look_for(page, "stone 30")
+    finds(page, 1)
+    page.press("#query", "Enter")
+    expect(message(page, "stone 30")).to_be_focused()
+    walk.ben.say(walk.group, "Are we there?")
+    expect(page.locator("#newest-count")).to_have_text("1")
+    for text in ("stone 29", "stone 30", "stone 31"):
+        expect(message(page, text)).to_be_in_viewport()
+    expect(message(page, "Are we there?")).to_have_count(0)
+    everything = ["Who brings the map?", *STONES, "Are we there?"]
+    below = scroll_until(page, everything[-1], up=False)
+    assert below == everything[-len(below) :]
+    assert scroll_until(page, everything[0], up=True) == everything
+
+
+def test_a_button_leads_from_a_hit_to_the_newest(walk: Walk, tabs: Tabs) -> None:
+    """What came meanwhile is read only then."""
+    page = tabs.sign_in(walk.ada)
+    look_for(page, "stone 107")
+    finds(page, 1).click()
+    expect(message(page, "stone 107")).to_be_in_viewport()
+    walk.ben.say(walk.group, "Are we there?")
+    expect(row(page, "Sunday walk").get_by_label("1 unread")).to_be_visible()
+    page.click("#newest")
+    expect(message(page, "Are we there?")).to_be_in_viewport()
+    place = f"/v1/conversations/{walk.group}"
+    wait_until(lambda: not int(walk.ada.get(place).get("unread", 0)), "the message to be read")
+
+
+def test_a_search_in_one_conversation_can_be_widened(walk: Walk, tabs: Tabs) -> None:
+    """A hit from elsewhere opens its own conversation."""
+    page = tabs.sign_in(walk.ada)
+    row(page, "Sunday walk").click()
+    page.click("#search-here")
+    page.fill("#query", "map")
+    finds(page, 1)
+    page.fill("#query", "evening")
+    finds(page, 0)
+    press(page, "In Sunday walk")
+    finds(page, 1).click()
+    expect(page.locator("#open-title")).to_have_text(walk.ben.name)
+    expect(message(page, "Look at this evening")).to_be_in_viewport()
+
+
+def test_a_search_without_a_connection_is_repeated(walk: Walk, tabs: Tabs) -> None:
+    """The box says why it has no answer, and asks again by itself."""
+    page = tabs.sign_in(walk.ada)
+    wait_until(lambda: page.evaluate("!!navigator.serviceWorker.controller"), "the worker's files")
+    page.context.set_offline(True)
+    expect(page.locator("#banner")).to_be_visible()
+    look_for(page, "evening")
+    expect(page.locator("#search-error")).to_contain_text("no connection")
+    page.context.set_offline(False)
+    finds(page, 1)
+    expect(page.locator("#search-error")).to_be_hidden()
+
+
+def test_a_search_on_a_phone(walk: Walk, tabs: Tabs) -> None:
+    """The box fits the screen, and still has its hits when the user comes back to it."""
+    page = tabs.sign_in(walk.ada, phone=True)
+    page.click("#search-open")
+    page.fill("#query", "evening")
+    expect(finds(page, 1)).to_be_in_viewport(ratio=1)
+    assert page.evaluate("document.documentElement.scrollWidth") == 390
+    finds(page, 1).click()
+    expect(message(page, "Look at this evening")).to_be_in_viewport()
+    expect(page.locator("#side")).to_be_hidden()
+    assert page.evaluate("document.documentElement.scrollWidth") == 390
+    page.click("#back")
+    expect(page.locator("#pane")).to_be_hidden()
+    page.click("#search-open")
+    expect(finds(page, 1)).to_contain_text("Look at this evening")
+    page.click("#search-close")
+    expect(page.locator("#search")).to_be_hidden()
