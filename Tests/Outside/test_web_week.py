@@ -608,7 +608,10 @@ def test_on_sunday_nodes_die_and_nothing_of_the_week_is_lost_or_doubled(week: We
             expect(device.waiting()).to_have_count(0)
 
     # Nora's home node goes, and her devices move to another.
-    assert laptop.sockets()[-1][1] == week.home.site.socket_url
+    laptop.page.reload()  # after the tunnel it may be on either
+    home = (laptop.page, week.home.site.socket_url)
+    wait_until(lambda: laptop.sockets()[-1:] == [home], "the laptop is on its home node")
+    expect(laptop.page.locator("#list-left")).to_be_visible()
     week.home.kill()
     all_write("One node is gone")
     all_see("One node is gone")

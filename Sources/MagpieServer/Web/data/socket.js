@@ -129,7 +129,7 @@ export class Socket extends EventTarget {
     const ceiling = Math.min(LONGEST_WAIT, FIRST_WAIT * 2 ** this.failures++);
     this.timer = setTimeout(() => this.connect(), (this.waitMs || 0) + Math.random() * ceiling);
     this.waitMs = 0;
-    if (!this.isGreeted) this.addresses.push(this.addresses.shift());
+    if (!this.isGreeted && navigator.onLine) this.addresses.push(this.addresses.shift());
     this.emit("offline", { isRefused: !this.isGreeted });
   }
 
