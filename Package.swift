@@ -112,6 +112,7 @@ let package = Package(
         library("RaftCore", ["Bytes"]),
         // Rank 1
         library("ChatModel", ["Bytes"]),
+        library("Archive", ["Bytes", "Platform", "CZlib"]),
         library("MediaPrivacy"),
         library("Secrets", ["Bytes", "CCrypto"]),
         library("RecordLog", ["Bytes", "Platform"]),
@@ -253,6 +254,7 @@ let package = Package(
         tests("RaftCore", ["Bytes", "TestSupport"], copies: ["Scenarios"]),
         tests("ChatModel", ["Bytes", "Fuzz", "TestSupport"], copies: ["Golden"]),
         tests("MediaPrivacy", ["Bytes", "Fuzz"]),
+        tests("Archive", ["Bytes", "Platform"]),
         tests("Secrets", ["Bytes"]),
         tests("RecordLog", ["Bytes", "Platform", "Simulation", "TestSupport"], copies: ["Golden"]),
         tests("SortedTable", ["Bytes", "Platform", "TestSupport", "Fuzz"], copies: ["Golden"]),

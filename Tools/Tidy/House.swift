@@ -22,6 +22,7 @@ enum House {
         "Bytes": room(0, [], ["CLZ4", "CXXHash"]),
         "Platform": room(0, [], ["Glibc"]),
         "RaftCore": room(0),
+        "Archive": room(1, ["Platform"], ["CZlib"]),
         "BlobStore": room(1, ["Platform"]),
         "ChatModel": room(1),
         "MediaPrivacy": room(1),

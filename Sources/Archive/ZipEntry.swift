@@ -1,0 +1,72 @@
+import Bytes
+
+/// One file of an archive, as the archive's directory describes it.
+package struct ZipEntry: Sendable {
+    /// The path, with `/` between folders. The archive chose it: never use it as a path on a disk.
+    package let name: String
+    /// Bytes after unpacking.
+    package private(set) var size: UInt64
+    private(set) var packedSize: UInt64
+    private(set) var headerOffset: UInt64
+    let method: UInt16
+    let crc: UInt32
+    let isEncrypted: Bool
+    /// False for folders, symbolic links and the resource forks of macOS.
+    let isFile: Bool
+
+    /// Reads one record of the directory.
+    init(from reader: inout ByteReader) throws {
+        guard try reader.readFixed(UInt32.self) == ZipRecord.directoryEntry else {
+            throw ZipError.damagedDirectory
+        }
+        _ = try reader.readRaw(4)  // versions
+        isEncrypted = try reader.readFixed(UInt16.self) & 1 != 0
+        method = try reader.readFixed(UInt16.self)
+        _ = try reader.readRaw(4)  // time
+        crc = try reader.readFixed(UInt32.self)
+        packedSize = UInt64(try reader.readFixed(UInt32.self))
+        size = UInt64(try reader.readFixed(UInt32.self))
+        let lengths = try (0..<3).map { _ in Int(try reader.readFixed(UInt16.self)) }
+        _ = try reader.readRaw(4)  // disk, internal attributes
+        let isLink = try reader.readFixed(UInt32.self) >> 28 == 0xA
+        headerOffset = UInt64(try reader.readFixed(UInt32.self))
+        var spelling = Array(try reader.readRaw(lengths[0]))
+        var extra = ByteReader(try reader.readRaw(lengths[1]))
+        _ = try reader.readRaw(lengths[2])  // comment
+        while extra.remaining >= 4 {
+            let kind = try extra.readFixed(UInt16.self)
+            let length = Int(try extra.readFixed(UInt16.self))
+            var field = ByteReader(try extra.readRaw(min(length, extra.remaining)))
+            if kind == ZipRecord.zip64Field {
+                if size == ZipRecord.overflow { size = try field.readFixed(UInt64.self) }
+                if packedSize == ZipRecord.overflow {
+                    packedSize = try field.readFixed(UInt64.self)
+                }
+                if headerOffset == ZipRecord.overflow {
+                    headerOffset = try field.readFixed(UInt64.self)
+                }
+            } else if kind == ZipRecord.unicodePathField, field.remaining > 5 {
+                spelling = Array(try field.readRaw(field.remaining).dropFirst(5))
+            }
+        }
+        name = Self.decode(spelling)
+        let parts = name.utf8.split(separator: UInt8(ascii: "/"))
+        isFile =
+            !isLink && !parts.isEmpty && name.utf8.last != UInt8(ascii: "/")
+            && !parts.contains { $0.elementsEqual("__MACOSX".utf8) }
+    }
+
+    /// The flag for UTF-8 is ignored: macOS writes UTF-8 without it, and a name in code page 437
+    /// is hardly ever valid UTF-8. Some programs for Windows separate folders with a backslash.
+    private static func decode(_ spelling: [UInt8]) -> String {
+        let bytes = spelling.map { $0 == UInt8(ascii: "\\") ? UInt8(ascii: "/") : $0 }
+        if let name = String(validating: bytes, as: UTF8.self) { return name }
+        let scalars = bytes.map { $0 < 0x80 ? Unicode.Scalar($0) : codePage437[Int($0) - 0x80] }
+        return String(String.UnicodeScalarView(scalars))
+    }
+
+    private static let codePage437 = Array(
+        ("ÇüéâäàåçêëèïîìÄÅÉæÆôöòûùÿÖÜ¢£¥₧ƒáíóúñÑªº¿⌐¬½¼¡«»░▒▓│┤╡╢╖╕╣║╗╝╜╛┐"
+            + "└┴┬├─┼╞╟╚╔╩╦╠═╬╧╨╤╥╙╘╒╓╫╪┘┌█▄▌▐▀αßΓπΣσµτΦΘΩδ∞φε∩≡±≥≤⌠⌡÷≈°∙·√ⁿ²■\u{A0}")
+            .unicodeScalars)
+}

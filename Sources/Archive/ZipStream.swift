@@ -1,0 +1,153 @@
+import Bytes
+
+/// Writes a ZIP archive from front to back, without a file and without seeking. Each call returns
+/// the bytes to send next: `begin`, any number of `add` and `end` for each entry, then `finish`.
+///
+/// Entries are stored, not compressed. Sizes and checksums follow the data, so that nothing is
+/// held back but the directory: about 60 bytes and the name for each entry.
+package struct ZipStream: Sendable {
+    private struct Entry {
+        let name: [UInt8]
+        let seconds: UInt64
+        let offset: UInt64
+        var size: UInt64 = 0
+        var crc = CRC32()
+    }
+
+    private var offset: UInt64
+    private var current: Entry?
+    private var directory = ByteWriter()
+    private var count: UInt64 = 0
+
+    package init() { offset = 0 }
+
+    /// As if `offset` bytes had been sent: tests reach zip64 without gigabytes.
+    init(offset: UInt64) { self.offset = offset }
+
+    /// Starts an entry. `name` has `/` between folders and at most 65,535 bytes.
+    package mutating func begin(name: String, atMs: UInt64) -> [UInt8] {
+        precondition(current == nil, "the previous entry of the archive has not ended")
+        precondition(name.utf8.count <= 0xFFFF, "a name in an archive has at most 65,535 bytes")
+        let entry = Entry(name: Array(name.utf8), seconds: atMs / 1000, offset: offset)
+        let extra = Self.timestamp(entry.seconds)
+        var out = ByteWriter()
+        out.write(fixed: ZipRecord.localHeader)
+        Self.describe(entry, version: 20, extraCount: extra.count, to: &out)
+        out.write(raw: entry.name + extra)
+        current = entry
+        return sent(out.bytes)
+    }
+
+    /// Appends to the entry.
+    package mutating func add(_ bytes: [UInt8]) -> [UInt8] {
+        precondition(current != nil, "no entry of the archive has begun")
+        current?.crc.add(bytes)
+        current?.size += UInt64(bytes.count)
+        return sent(bytes)
+    }
+
+    /// Ends the entry.
+    package mutating func end() -> [UInt8] {
+        guard let entry = current else { preconditionFailure("no entry of the archive has begun") }
+        current = nil
+        list(entry)
+        var out = ByteWriter()
+        out.write(fixed: ZipRecord.dataDescriptor)
+        out.write(fixed: entry.crc.value)
+        for size in [entry.size, entry.size] {
+            size >= ZipRecord.overflow ? out.write(fixed: size) : out.write(fixed: UInt32(size))
+        }
+        return sent(out.bytes)
+    }
+
+    /// Ends the archive: the directory of all entries.
+    package mutating func finish() -> [UInt8] {
+        precondition(current == nil, "the last entry of the archive has not ended")
+        let size = UInt64(directory.count)
+        var out = directory
+        if count >= 0xFFFF || max(size, offset) >= ZipRecord.overflow {
+            out.write(fixed: ZipRecord.end64)
+            out.write(fixed: UInt64(44))  // the rest of this record
+            for word: UInt16 in [Self.madeBy, 45, 0, 0, 0, 0] { out.write(fixed: word) }
+            for number in [count, count, size, offset] { out.write(fixed: number) }
+            out.write(fixed: ZipRecord.end64Locator)
+            out.write(fixed: UInt32(0))
+            out.write(fixed: offset + size)
+            out.write(fixed: UInt32(1))  // disks
+        }
+        out.write(fixed: ZipRecord.end)
+        for number in [0, 0, count, count] { out.write(fixed: UInt16(clamping: number)) }
+        for number in [size, offset] { out.write(fixed: UInt32(clamping: number)) }
+        out.write(fixed: UInt16(0))  // no comment
+        return sent(out.bytes)
+    }
+
+    /// Unix, version 4.5.
+    private static let madeBy: UInt16 = 3 << 8 | 45
+
+    private mutating func sent(_ bytes: [UInt8]) -> [UInt8] {
+        offset += UInt64(bytes.count)
+        return bytes
+    }
+
+    private mutating func list(_ entry: Entry) {
+        let large = [entry.size, entry.size, entry.offset].filter { $0 >= ZipRecord.overflow }
+        var extra = ByteWriter()
+        if !large.isEmpty {
+            extra.write(fixed: ZipRecord.zip64Field)
+            extra.write(fixed: UInt16(8 * large.count))
+            for number in large { extra.write(fixed: number) }
+        }
+        extra.write(raw: Self.timestamp(entry.seconds))
+        directory.write(fixed: ZipRecord.directoryEntry)
+        directory.write(fixed: Self.madeBy)
+        Self.describe(
+            entry, version: large.isEmpty ? 20 : 45, extraCount: extra.count, to: &directory)
+        directory.write(raw: repeatElement(0, count: 6))  // comment, disk, internal attributes
+        directory.write(fixed: UInt32(0o100644) << 16)
+        directory.write(fixed: UInt32(clamping: entry.offset))
+        directory.write(raw: entry.name + extra.bytes)
+        count += 1
+    }
+
+    /// The fields that the local header and the directory have in common.
+    private static func describe(
+        _ entry: Entry, version: UInt16, extraCount: Int, to out: inout ByteWriter
+    ) {
+        out.write(fixed: version)
+        out.write(fixed: UInt16(0x0808))  // a data descriptor follows; the name is UTF-8
+        out.write(fixed: UInt16(0))  // stored
+        out.write(fixed: dosTime(entry.seconds))
+        out.write(fixed: entry.crc.value)
+        for size in [entry.size, entry.size] { out.write(fixed: UInt32(clamping: size)) }
+        out.write(fixed: UInt16(entry.name.count))
+        out.write(fixed: UInt16(extraCount))
+    }
+
+    /// The exact time: that of DOS has no time zone and steps of two seconds.
+    private static func timestamp(_ seconds: UInt64) -> [UInt8] {
+        var out = ByteWriter()
+        out.write(fixed: ZipRecord.timestampField)
+        out.write(fixed: UInt16(5))
+        out.write(1)  // only the time of modification
+        out.write(fixed: UInt32(clamping: seconds))
+        return out.bytes
+    }
+
+    /// Date and time in UTC, moved into the years 1980 to 2099, where every fourth is a leap year.
+    private static func dosTime(_ seconds: UInt64) -> UInt32 {
+        let since1980 = UInt32(min(max(seconds, 315_532_800), 4_102_444_799) - 315_532_800)
+        var (day, time) = since1980.quotientAndRemainder(dividingBy: 86400)
+        let year = day * 4 / 1461
+        day -= (year * 1461 + 3) / 4
+        var month: UInt32 = 1
+        for length: UInt32 in [31, year % 4 == 0 ? 29 : 28, 31, 30, 31, 30, 31, 31, 30, 31, 30] {
+            if day < length { break }
+            day -= length
+            month += 1
+        }
+        let date: UInt32 = year << 9 | month << 5 | (day + 1)
+        let minutes: UInt32 = (time / 3600) << 6 | time / 60 % 60
+        return date << 16 | minutes << 5 | time % 60 / 2
+    }
+}
