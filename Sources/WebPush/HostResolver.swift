@@ -4,7 +4,8 @@ import NIOPosix
 import Synchronization
 
 /// Looks names up. SwiftNIO's resolver does one look-up at a time, so a name whose servers are
-/// silent would hold up all others. Here each name takes one of several threads at most.
+/// silent would hold up all others. Here each name takes one of several threads at most, and a name
+/// that has had addresses gets the last ones at once while it is looked up again.
 final class HostResolver: Sendable {
     private struct Busy: Error {}
 
@@ -18,6 +19,7 @@ final class HostResolver: Sendable {
     }()
 
     private let underWay = Mutex<[String: EventLoopFuture<[SocketAddress]>]>([:])
+    private let known = Mutex<[String: [SocketAddress]]>([:])
 
     /// The addresses of an endpoint; none if its name has none.
     func resolve(_ endpoint: WebAddress, on loop: any EventLoop) -> EventLoopFuture<[SocketAddress]>
@@ -28,18 +30,28 @@ final class HostResolver: Sendable {
             if underWay[host] == nil, underWay.count < Self.namesMax {
                 underWay[host] = Self.threads.runIfActive(eventLoop: loop) { [self] in
                     defer { self.underWay.withLock { $0[host] = nil } }
-                    return Self.lookUp(host)
+                    return remember(Self.lookUp(host), of: host)
                 }
             }
             return underWay[host]
         }
-        return (found ?? loop.makeFailedFuture(Busy())).hop(to: loop).map { addresses in
+        let last = known.withLock { $0[host] }.map { loop.makeSucceededFuture($0) }
+        return (last ?? found ?? loop.makeFailedFuture(Busy())).hop(to: loop).map { addresses in
             addresses.map { address in
                 var address = address
                 address.port = endpoint.port
                 return address
             }
         }
+    }
+
+    private func remember(_ addresses: [SocketAddress], of host: String) -> [SocketAddress] {
+        known.withLock { known in
+            known[host] = nil
+            if known.count == Self.namesMax { _ = known.popFirst() }
+            if !addresses.isEmpty { known[host] = addresses }
+        }
+        return addresses
     }
 
     private static func lookUp(_ host: String) -> [SocketAddress] {

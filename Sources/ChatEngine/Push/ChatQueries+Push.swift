@@ -22,12 +22,18 @@ extension ChatQueries {
         try view.row(.meta, ShardTable.pushCursor.key(in: shard))
     }
 
+    /// A device's subscription, also one that has ended.
+    package func storedSubscription(_ user: UserID, _ device: DeviceID) throws -> PushSubscription?
+    {
+        try view.subscriptions(user).byDevice[device]
+    }
+
     /// A device's subscription, unless it has ended: by its time, by a new key of the cluster, or
     /// because the device was not used for as long as a token lasts.
     package func subscription(
         _ user: UserID, _ device: DeviceID, nowMs: Milliseconds
     ) throws -> PushSubscription? {
-        guard let subscription = try view.subscriptions(user).byDevice[device],
+        guard let subscription = try storedSubscription(user, device),
             subscription.expiresAtMs ?? .max > nowMs,
             try subscription.keyNumber == view.clusterKey()?.number ?? 0,
             let row: DeviceRow = try view.row(.accounts, KeySchema.device(user, device))

@@ -32,7 +32,9 @@ extension ChatNode {
         let (user, device) = (identity.user, identity.device)
         var wanted = subscription
         wanted?.keyNumber = identity.key
-        readSubscription(of: identity, orRefuse: answer) { [self, wanted] present in
+        read(fresh(user, for: identity), for: .user(user), orRefuse: answer) {
+            try $0.storedSubscription(user, device)
+        } then: { [self, wanted] present in
             if wanted == present { return answer(.success(())) }
             let command: PushCommand =
                 wanted.map { .subscribe(user, device, $0) }

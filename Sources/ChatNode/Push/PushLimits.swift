@@ -16,6 +16,10 @@ enum PushLimits {
     static let requestsMax = 128
     /// Requests under way to one service: more with each that it takes, half after a failure.
     static let serviceRequests = 4...32
+    /// Requests under way for one user, who may choose any number of silent services.
+    static let userRequestsMax = 8
+    /// When a service has failed for so long, all that waits for it is given up.
+    static let failingMsMax: Milliseconds = 20 * 60_000
     /// Tries of one push; with the pauses they take a quarter of an hour.
     static let triesMax = 20
     /// The pause after a failed try doubles from a second to this.

@@ -43,6 +43,8 @@ struct PushQueue {
         var count = 0
         var requests = 0
         var requestsMax = PushLimits.serviceRequests.lowerBound
+        /// Since when no request has had an answer.
+        var failingSinceMs: Milliseconds?
 
         var mayRequest: Bool { !line.isEmpty && requests < requestsMax }
     }
@@ -54,6 +56,7 @@ struct PushQueue {
     private var turns: ArraySlice<String> = []
     private var hasTurn: Set<String> = []
     private var requests = 0
+    private var userRequests: [UserID: Int] = [:]
     /// Pushes that were given up, for want of room or after the last try.
     private(set) var dropped = 0
 
@@ -83,9 +86,14 @@ struct PushQueue {
     mutating func next() -> (target: Target, seqs: ClosedRange<EntrySequence>)? {
         while requests < PushLimits.requestsMax, let name = turns.popFirst() {
             hasTurn.remove(name)
-            guard services[name]?.mayRequest == true, let target = services[name]?.line.popFirst(),
-                let debt = deliveries[target]?.owed.take()
+            guard services[name]?.mayRequest == true, let target = services[name]?.line.popFirst()
             else { continue }
+            guard userRequests[target.user, default: 0] < PushLimits.userRequestsMax else {
+                change(name) { $0.paused[0, default: []].append(target) }
+                continue
+            }
+            guard let debt = deliveries[target]?.owed.take() else { continue }
+            userRequests[target.user, default: 0] += 1
             deliveries[target]?.underWay = debt
             requests += 1
             change(name) { $0.requests += 1 }
@@ -100,6 +108,7 @@ struct PushQueue {
             preconditionFailure("a request ends once")
         }
         requests -= 1
+        userRequests[target.user] = userRequests[target.user].flatMap { $0 > 1 ? $0 - 1 : nil }
         var pauseMs: Milliseconds?
         if case .unavailable(_, let retryAfterMs) = outcome {
             delivery.failures += 1
@@ -122,6 +131,11 @@ struct PushQueue {
             case .unavailable: service.requestsMax = max(service.requestsMax / 2, range.lowerBound)
             case .gone, .refused, nil: break
             }
+            if case .unavailable = outcome {
+                service.failingSinceMs = service.failingSinceMs ?? nowMs
+            } else if outcome != nil {
+                service.failingSinceMs = nil
+            }
             if let pauseMs {
                 service.paused[(nowMs + pauseMs + 999) / 1_000, default: []].append(target)
             } else if delivery.owed != nil {
@@ -130,6 +144,22 @@ struct PushQueue {
                 service.count -= 1
             }
         }
+        if let sinceMs = services[delivery.service]?.failingSinceMs,
+            nowMs >= sinceMs + PushLimits.failingMsMax
+        {
+            giveUp(delivery.service)
+        }
+    }
+
+    /// Otherwise its many pushes would hold the cursors of their shards back for hours.
+    private mutating func giveUp(_ name: String) {
+        var victims: [Target] = []
+        change(name) { service in
+            victims = Array(service.line) + service.paused.values.joined()
+            (service.line, service.paused, service.failingSinceMs) = ([], [:], nil)
+        }
+        for target in victims { remove(target) }
+        dropped += victims.count
     }
 
     /// Puts those in line whose pause is over.

@@ -181,7 +181,10 @@ final class PushWorker: @unchecked Sendable {
             }
         }
         queue.finish(target, outcome, nowMs: node.monotonicMs)
-        leads[node.shards.shard(of: target.conversation.slot)]?.hasPushed = true
+        let shard = node.shards.shard(of: target.conversation.slot)
+        // A node that leads no more may have outdated rows.
+        if leads[shard] == nil { queue.forget(shard) }
+        leads[shard]?.hasPushed = true
         if isSendingDue { return }
         isSendingDue = true
         lane.submit { [self] in send() }
