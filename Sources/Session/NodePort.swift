@@ -44,6 +44,8 @@ package protocol NodePort: Sendable {
 
     // Accounts
     func register(_ request: Registration, answer: @escaping Answer<SignedIn>)
+    /// Refuses as `register` would for the invitation or the user name.
+    func checkName(of request: Registration, answer: @escaping Answer<Void>)
     func signIn(_ request: SignInRequest, answer: @escaping Answer<SignedIn>)
     func refresh(_ identity: Identity, answer: @escaping Answer<SignedIn>)
     func signOut(_ identity: Identity, device: DeviceID, answer: @escaping Answer<Void>)

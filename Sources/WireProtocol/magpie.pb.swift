@@ -853,9 +853,21 @@ nonisolated struct WireDevice: Sendable {
 
   var createdAtMs: UInt64 = 0
 
+  /// Its last use, to a day; absent on the day it signed in.
+  var usedAtMs: UInt64 {
+    get {_usedAtMs ?? 0}
+    set {_usedAtMs = newValue}
+  }
+  /// Returns true if `usedAtMs` has been explicitly set.
+  var hasUsedAtMs: Bool {self._usedAtMs != nil}
+  /// Clears the value of `usedAtMs`. Subsequent reads from it will return its default value.
+  mutating func clearUsedAtMs() {self._usedAtMs = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
+
+  fileprivate var _usedAtMs: UInt64? = nil
 }
 
 nonisolated struct WireMember: Sendable {
@@ -3466,73 +3478,102 @@ nonisolated struct WireFriends: Sendable {
   fileprivate var _cursor: String? = nil
 }
 
-nonisolated struct WireInvite: Sendable {
+nonisolated struct WireInvite: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  var code: String = String()
+  var code: String {
+    get {_storage._code}
+    set {_uniqueStorage()._code = newValue}
+  }
 
-  var url: String = String()
+  var url: String {
+    get {_storage._url}
+    set {_uniqueStorage()._url = newValue}
+  }
 
   var by: WireUser {
-    get {_by ?? WireUser()}
-    set {_by = newValue}
+    get {_storage._by ?? WireUser()}
+    set {_uniqueStorage()._by = newValue}
   }
   /// Returns true if `by` has been explicitly set.
-  var hasBy: Bool {self._by != nil}
+  var hasBy: Bool {_storage._by != nil}
   /// Clears the value of `by`. Subsequent reads from it will return its default value.
-  mutating func clearBy() {self._by = nil}
+  mutating func clearBy() {_uniqueStorage()._by = nil}
 
-  var conversation: String = String()
+  var conversation: String {
+    get {_storage._conversation}
+    set {_uniqueStorage()._conversation = newValue}
+  }
 
-  var title: String = String()
+  var title: String {
+    get {_storage._title}
+    set {_uniqueStorage()._title = newValue}
+  }
 
   var uses: UInt32 {
-    get {_uses ?? 0}
-    set {_uses = newValue}
+    get {_storage._uses ?? 0}
+    set {_uniqueStorage()._uses = newValue}
   }
   /// Returns true if `uses` has been explicitly set.
-  var hasUses: Bool {self._uses != nil}
+  var hasUses: Bool {_storage._uses != nil}
   /// Clears the value of `uses`. Subsequent reads from it will return its default value.
-  mutating func clearUses() {self._uses = nil}
+  mutating func clearUses() {_uniqueStorage()._uses = nil}
 
   var used: UInt32 {
-    get {_used ?? 0}
-    set {_used = newValue}
+    get {_storage._used ?? 0}
+    set {_uniqueStorage()._used = newValue}
   }
   /// Returns true if `used` has been explicitly set.
-  var hasUsed: Bool {self._used != nil}
+  var hasUsed: Bool {_storage._used != nil}
   /// Clears the value of `used`. Subsequent reads from it will return its default value.
-  mutating func clearUsed() {self._used = nil}
+  mutating func clearUsed() {_uniqueStorage()._used = nil}
 
   var expiresMs: UInt64 {
-    get {_expiresMs ?? 0}
-    set {_expiresMs = newValue}
+    get {_storage._expiresMs ?? 0}
+    set {_uniqueStorage()._expiresMs = newValue}
   }
   /// Returns true if `expiresMs` has been explicitly set.
-  var hasExpiresMs: Bool {self._expiresMs != nil}
+  var hasExpiresMs: Bool {_storage._expiresMs != nil}
   /// Clears the value of `expiresMs`. Subsequent reads from it will return its default value.
-  mutating func clearExpiresMs() {self._expiresMs = nil}
+  mutating func clearExpiresMs() {_uniqueStorage()._expiresMs = nil}
 
   var guestUntilMs: UInt64 {
-    get {_guestUntilMs ?? 0}
-    set {_guestUntilMs = newValue}
+    get {_storage._guestUntilMs ?? 0}
+    set {_uniqueStorage()._guestUntilMs = newValue}
   }
   /// Returns true if `guestUntilMs` has been explicitly set.
-  var hasGuestUntilMs: Bool {self._guestUntilMs != nil}
+  var hasGuestUntilMs: Bool {_storage._guestUntilMs != nil}
   /// Clears the value of `guestUntilMs`. Subsequent reads from it will return its default value.
-  mutating func clearGuestUntilMs() {self._guestUntilMs = nil}
+  mutating func clearGuestUntilMs() {_uniqueStorage()._guestUntilMs = nil}
+
+  /// Of the group, and only when one invitation is asked for.
+  var memberCount: UInt64 {
+    get {_storage._memberCount}
+    set {_uniqueStorage()._memberCount = newValue}
+  }
+
+  var members: [WireUser] {
+    get {_storage._members}
+    set {_uniqueStorage()._members = newValue}
+  }
+
+  var avatarURL: String {
+    get {_storage._avatarURL}
+    set {_uniqueStorage()._avatarURL = newValue}
+  }
+
+  var description_p: String {
+    get {_storage._description_p}
+    set {_uniqueStorage()._description_p = newValue}
+  }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
-  fileprivate var _by: WireUser? = nil
-  fileprivate var _uses: UInt32? = nil
-  fileprivate var _used: UInt32? = nil
-  fileprivate var _expiresMs: UInt64? = nil
-  fileprivate var _guestUntilMs: UInt64? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 nonisolated struct WireInvites: Sendable {
@@ -4671,7 +4712,7 @@ nonisolated extension WireUser: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
 
 nonisolated extension WireDevice: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Device"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{3}created_at_ms\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{3}created_at_ms\0\u{3}used_at_ms\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4682,12 +4723,17 @@ nonisolated extension WireDevice: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       case 1: try { try decoder.decodeSingularStringField(value: &self.id) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
       case 3: try { try decoder.decodeSingularUInt64Field(value: &self.createdAtMs) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self._usedAtMs) }()
       default: break
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.id.isEmpty {
       try visitor.visitSingularStringField(value: self.id, fieldNumber: 1)
     }
@@ -4697,6 +4743,9 @@ nonisolated extension WireDevice: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if self.createdAtMs != 0 {
       try visitor.visitSingularUInt64Field(value: self.createdAtMs, fieldNumber: 3)
     }
+    try { if let v = self._usedAtMs {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 4)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4704,6 +4753,7 @@ nonisolated extension WireDevice: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if lhs.id != rhs.id {return false}
     if lhs.name != rhs.name {return false}
     if lhs.createdAtMs != rhs.createdAtMs {return false}
+    if lhs._usedAtMs != rhs._usedAtMs {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -8762,73 +8812,153 @@ nonisolated extension WireFriends: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension WireInvite: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Invite"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}code\0\u{1}url\0\u{1}by\0\u{1}conversation\0\u{1}title\0\u{1}uses\0\u{1}used\0\u{3}expires_ms\0\u{3}guest_until_ms\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}code\0\u{1}url\0\u{1}by\0\u{1}conversation\0\u{1}title\0\u{1}uses\0\u{1}used\0\u{3}expires_ms\0\u{3}guest_until_ms\0\u{3}member_count\0\u{1}members\0\u{3}avatar_url\0\u{1}description\0")
+
+  fileprivate class _StorageClass {
+    var _code: String = String()
+    var _url: String = String()
+    var _by: WireUser? = nil
+    var _conversation: String = String()
+    var _title: String = String()
+    var _uses: UInt32? = nil
+    var _used: UInt32? = nil
+    var _expiresMs: UInt64? = nil
+    var _guestUntilMs: UInt64? = nil
+    var _memberCount: UInt64 = 0
+    var _members: [WireUser] = []
+    var _avatarURL: String = String()
+    var _description_p: String = String()
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _code = source._code
+      _url = source._url
+      _by = source._by
+      _conversation = source._conversation
+      _title = source._title
+      _uses = source._uses
+      _used = source._used
+      _expiresMs = source._expiresMs
+      _guestUntilMs = source._guestUntilMs
+      _memberCount = source._memberCount
+      _members = source._members
+      _avatarURL = source._avatarURL
+      _description_p = source._description_p
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.code) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.url) }()
-      case 3: try { try decoder.decodeSingularMessageField(value: &self._by) }()
-      case 4: try { try decoder.decodeSingularStringField(value: &self.conversation) }()
-      case 5: try { try decoder.decodeSingularStringField(value: &self.title) }()
-      case 6: try { try decoder.decodeSingularUInt32Field(value: &self._uses) }()
-      case 7: try { try decoder.decodeSingularUInt32Field(value: &self._used) }()
-      case 8: try { try decoder.decodeSingularUInt64Field(value: &self._expiresMs) }()
-      case 9: try { try decoder.decodeSingularUInt64Field(value: &self._guestUntilMs) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._code) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._url) }()
+        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._by) }()
+        case 4: try { try decoder.decodeSingularStringField(value: &_storage._conversation) }()
+        case 5: try { try decoder.decodeSingularStringField(value: &_storage._title) }()
+        case 6: try { try decoder.decodeSingularUInt32Field(value: &_storage._uses) }()
+        case 7: try { try decoder.decodeSingularUInt32Field(value: &_storage._used) }()
+        case 8: try { try decoder.decodeSingularUInt64Field(value: &_storage._expiresMs) }()
+        case 9: try { try decoder.decodeSingularUInt64Field(value: &_storage._guestUntilMs) }()
+        case 10: try { try decoder.decodeSingularUInt64Field(value: &_storage._memberCount) }()
+        case 11: try { try decoder.decodeRepeatedMessageField(value: &_storage._members) }()
+        case 12: try { try decoder.decodeSingularStringField(value: &_storage._avatarURL) }()
+        case 13: try { try decoder.decodeSingularStringField(value: &_storage._description_p) }()
+        default: break
+        }
       }
     }
   }
 
   func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.code.isEmpty {
-      try visitor.visitSingularStringField(value: self.code, fieldNumber: 1)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._code.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._code, fieldNumber: 1)
+      }
+      if !_storage._url.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._url, fieldNumber: 2)
+      }
+      try { if let v = _storage._by {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      } }()
+      if !_storage._conversation.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._conversation, fieldNumber: 4)
+      }
+      if !_storage._title.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._title, fieldNumber: 5)
+      }
+      try { if let v = _storage._uses {
+        try visitor.visitSingularUInt32Field(value: v, fieldNumber: 6)
+      } }()
+      try { if let v = _storage._used {
+        try visitor.visitSingularUInt32Field(value: v, fieldNumber: 7)
+      } }()
+      try { if let v = _storage._expiresMs {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 8)
+      } }()
+      try { if let v = _storage._guestUntilMs {
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 9)
+      } }()
+      if _storage._memberCount != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._memberCount, fieldNumber: 10)
+      }
+      if !_storage._members.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._members, fieldNumber: 11)
+      }
+      if !_storage._avatarURL.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._avatarURL, fieldNumber: 12)
+      }
+      if !_storage._description_p.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._description_p, fieldNumber: 13)
+      }
     }
-    if !self.url.isEmpty {
-      try visitor.visitSingularStringField(value: self.url, fieldNumber: 2)
-    }
-    try { if let v = self._by {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-    } }()
-    if !self.conversation.isEmpty {
-      try visitor.visitSingularStringField(value: self.conversation, fieldNumber: 4)
-    }
-    if !self.title.isEmpty {
-      try visitor.visitSingularStringField(value: self.title, fieldNumber: 5)
-    }
-    try { if let v = self._uses {
-      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 6)
-    } }()
-    try { if let v = self._used {
-      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 7)
-    } }()
-    try { if let v = self._expiresMs {
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 8)
-    } }()
-    try { if let v = self._guestUntilMs {
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 9)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireInvite, rhs: WireInvite) -> Bool {
-    if lhs.code != rhs.code {return false}
-    if lhs.url != rhs.url {return false}
-    if lhs._by != rhs._by {return false}
-    if lhs.conversation != rhs.conversation {return false}
-    if lhs.title != rhs.title {return false}
-    if lhs._uses != rhs._uses {return false}
-    if lhs._used != rhs._used {return false}
-    if lhs._expiresMs != rhs._expiresMs {return false}
-    if lhs._guestUntilMs != rhs._guestUntilMs {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._code != rhs_storage._code {return false}
+        if _storage._url != rhs_storage._url {return false}
+        if _storage._by != rhs_storage._by {return false}
+        if _storage._conversation != rhs_storage._conversation {return false}
+        if _storage._title != rhs_storage._title {return false}
+        if _storage._uses != rhs_storage._uses {return false}
+        if _storage._used != rhs_storage._used {return false}
+        if _storage._expiresMs != rhs_storage._expiresMs {return false}
+        if _storage._guestUntilMs != rhs_storage._guestUntilMs {return false}
+        if _storage._memberCount != rhs_storage._memberCount {return false}
+        if _storage._members != rhs_storage._members {return false}
+        if _storage._avatarURL != rhs_storage._avatarURL {return false}
+        if _storage._description_p != rhs_storage._description_p {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

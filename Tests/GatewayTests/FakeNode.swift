@@ -97,6 +97,10 @@ final class FakeNode: NodePort {
         reply(answer, .success(.settings(membersMayInvite: false, defaultGroups: [])))
     }
 
+    func checkName(of request: Registration, answer: @escaping Answer<Void>) {
+        reply(answer, .success(()))
+    }
+
     func invitation(
         _ id: InvitationID, from network: String, answer: @escaping Answer<InvitationView>
     ) {

@@ -44,6 +44,23 @@ extension ChatQueries {
             title: group?.title ?? "")
     }
 
+    /// What the page of an invitation shows of its group: nobody who was only put there.
+    package func preview(of group: ConversationID) throws -> GroupPreview {
+        var members: [UserView] = []
+        var left = 200
+        try view.scanMembers(group) { id, row in
+            if row.isContact, var member = try user(id) {
+                member.username = ""
+                members.append(member)
+            }
+            left -= 1
+            return members.count < 4 && left > 0
+        }
+        return GroupPreview(
+            profile: try view.groupProfile(group),
+            memberCount: try view.head(group)?.memberCount ?? 0, members: members)
+    }
+
     /// An invitation as it is stored, whether it works or not.
     package func invitation(_ id: InvitationID) throws -> Invitation? { try view.invitation(id) }
 

@@ -73,7 +73,7 @@ package struct ChatQueries<View: RowView> {
     /// A user's devices, ascending by id.
     package func devices(_ user: UserID) throws -> [DeviceView] {
         try view.devices(user).map { id, row in
-            DeviceView(id: id, name: row.name, createdAtMs: row.createdAtMs)
+            DeviceView(id: id, name: row.name, createdAtMs: row.createdAtMs, usedAtMs: row.usedAtMs)
         }
     }
 

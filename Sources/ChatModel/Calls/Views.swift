@@ -29,8 +29,13 @@ package struct DeviceView: Equatable, Sendable {
     package var name: String
     /// When it signed in.
     package var createdAtMs: Milliseconds
+    /// Its last use, to a day; nil on the day it signed in.
+    package var usedAtMs: Milliseconds?
 
-    package init(id: DeviceID, name: String, createdAtMs: Milliseconds) {
+    package init(
+        id: DeviceID, name: String, createdAtMs: Milliseconds, usedAtMs: Milliseconds? = nil
+    ) {
+        self.usedAtMs = usedAtMs
         self.id = id
         self.name = name
         self.createdAtMs = createdAtMs

@@ -48,11 +48,29 @@ package struct InvitationView: Equatable, Sendable {
     package var maker: UserView?
     /// Of its group, or empty.
     package var title: String
+    /// What else the page of an invitation shows of its group; lists leave it out.
+    package var group: GroupPreview?
 
     package init(invitation: Invitation, maker: UserView?, title: String) {
         self.invitation = invitation
         self.maker = maker
         self.title = title
+    }
+}
+
+/// A group, as those see it who are invited to it.
+package struct GroupPreview: Equatable, Sendable {
+    /// Its picture and description.
+    package var profile: GroupProfile
+    /// Present members.
+    package var memberCount: UInt64
+    /// A few of them, without their user names.
+    package var members: [UserView]
+
+    package init(profile: GroupProfile, memberCount: UInt64, members: [UserView]) {
+        self.profile = profile
+        self.memberCount = memberCount
+        self.members = members
     }
 }
 

@@ -12,9 +12,10 @@ extension ChatNode {
     ) {
         let nowMs = seams.clock.wallMilliseconds()
         read(.all, for: .network(network), answer) { queries in
-            guard let view = try queries.validInvitation(id, nowMs: nowMs) else {
+            guard var view = try queries.validInvitation(id, nowMs: nowMs) else {
                 throw ServiceError.invitationOver
             }
+            view.group = try view.invitation.terms.conversation.map(queries.preview)
             return view
         }
     }

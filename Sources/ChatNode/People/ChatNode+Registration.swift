@@ -15,14 +15,10 @@ extension ChatNode {
             request.isGuest
             ? "guest-" + Hex.encode(seams.random.bytes(6)) : UserName.fold(request.username)
         if let refusal = refusal(of: request, name) { return refuse(answer, refusal) }
-        let (user, known) = (names.newUser(name), names.users(name))
+        let user = names.newUser(name)
         let stranger = Asker.network(request.network)
         read(.all, for: stranger, orRefuse: answer) { [self] queries -> (Account, InvitationID?) in
-            // First the invitation: strangers must not learn which names are taken.
-            let invitation = try invitation(of: request, user, queries)
-            if try known.contains(where: { try queries.user($0) != nil }) {
-                throw ServiceError(.conflict, "username: \(name) is taken")
-            }
+            let invitation = try vet(request, name, queries)
             return (try newAccount(invitation, queries), invitation?.id)
         } then: { [self] (account, invitation) in
             hash(for: stranger, answer) { [self] in
@@ -45,6 +41,28 @@ extension ChatNode {
                 }
             }
         }
+    }
+
+    /// Refuses as ``register(_:answer:)`` would for the invitation or the user name.
+    package func checkName(of request: Registration, answer: @escaping Answer<Void>) {
+        let name = UserName.fold(request.username)
+        if let objection = UserName.objection(to: name) {
+            return refuse(answer, ServiceError(.invalidArgument, objection))
+        }
+        read(.all, for: .network(request.network), answer) { [self] in
+            _ = try vet(request, name, $0)
+        }
+    }
+
+    private func vet(_ request: Registration, _ name: String, _ queries: Queries) throws
+        -> Invitation?
+    {
+        // First the invitation: strangers must not learn which names are taken.
+        let invitation = try invitation(of: request, names.newUser(name), queries)
+        if try names.users(name).contains(where: { try queries.user($0) != nil }) {
+            throw ServiceError(.conflict, "username: \(name) is taken")
+        }
+        return invitation
     }
 
     private func refusal(of request: Registration, _ name: String) -> ServiceError? {

@@ -12,6 +12,7 @@ extension Routes {
             Call(.post, "/v1/accounts", register),
             Call(.post, "/v1/guests", registerGuest),
             Call(.get, "/v1/registration", registration),
+            Call(.post, "/v1/registration/name", checkName),
             Call(.post, "/v1/sessions", signIn),
             Call(.post, "/v1/sessions/current/refresh", refresh),
             Call(.delete, "/v1/sessions/current", signOut),
@@ -56,6 +57,16 @@ extension Routes {
             try await answer { [body] in node.register(body, answer: $0) }
         }
         return session(request, context, .created, signedIn)
+    }
+
+    @Sendable private func checkName(
+        _ request: Request, _ context: GatewayContext
+    ) async throws -> Response {
+        var wish = try await peopleBody(request).wishedName()
+        wish.network = context.caller.network
+        wish.mode = reception.policy.registration
+        try await answer { [wish] in node.checkName(of: wish, answer: $0) }
+        return Self.noContent
     }
 
     /// Whether a client should offer to make an account.

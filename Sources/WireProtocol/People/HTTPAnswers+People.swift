@@ -95,6 +95,13 @@ extension HTTPAnswerEncoder {
         wire.used = UInt32(clamping: view.invitation.used)
         wire.expiresMs = terms.expiresMs
         if let untilMs = terms.guestUntilMs { wire.guestUntilMs = untilMs }
+        guard let group = view.group, let id = terms.conversation else { return wire }
+        wire.memberCount = group.memberCount
+        wire.members = group.members.map(writer.user)
+        wire.description_p = group.profile.description ?? ""
+        if let picture = group.profile.picture {
+            wire.avatarURL = writer.links.url(for: picture, in: .group(id))
+        }
         return wire
     }
 

@@ -33,6 +33,15 @@ package struct PeopleBody: Sendable {
         return guest
     }
 
+    /// `POST /v1/registration/name`.
+    package func wishedName() throws(ServiceError) -> Registration {
+        let wire = try parse(WireNewAccount.self)
+        return Registration(
+            username: try FieldReader.text(wire.username, "username", max: limits.nameBytes),
+            password: "", displayName: nil, deviceName: "",
+            invite: try FieldReader.text(wire.invite, "invite", max: limits.nameBytes))
+    }
+
     /// `DELETE /v1/me`.
     package func deletion() throws(ServiceError) -> PeopleRequest {
         let wire = try parse(WireAccountDeletion.self)

@@ -71,6 +71,7 @@ package struct HTTPAnswerEncoder: Sendable {
             device.id = view.id.description
             device.name = view.name
             device.createdAtMs = view.createdAtMs
+            if let usedAtMs = view.usedAtMs { device.usedAtMs = usedAtMs }
             return device
         }
         return WireCodec.encode(wire, encoding)
