@@ -41,7 +41,7 @@ class Tabs:
         """A new tab in which somebody is signed in."""
         page = self.open(person.site.url, phone=phone, on_request=on_request)
         enter(page, person.name)
-        expect(page.locator("#list-left")).to_be_visible()
+        is_listed(page)
         return page
 
     def close(self) -> None:
@@ -57,6 +57,11 @@ def enter(page: Page, name: str, password: str = PASSWORD) -> None:
     page.fill("[name=username]", name)
     page.fill("[name=password]", password)
     page.click("#auth-submit")
+
+
+def is_listed(page: Page) -> None:
+    """Waits until the page has the server's list of conversations."""
+    expect(page.locator("#list")).to_have_attribute("aria-busy", "false")
 
 
 def front(page: Page) -> Locator:
@@ -114,7 +119,7 @@ def begin_with(page: Page, name: str) -> None:
     """Submits a user name in the dialog for a new conversation."""
     page.click("#new-direct")
     page.get_by_label("Name or user name").fill(name)
-    page.get_by_label("Name or user name").press("Enter")
+    page.click("#dialog-ok")
 
 
 def scroll_until(page: Page, text: str, *, up: bool) -> list[str]:

@@ -9,7 +9,19 @@ from people import Person, Site
 from playwright.sync_api import Page, Request, Route, expect
 from rooms import Member
 from servers import wait_until
-from tabs import Tabs, begin_with, confirm, enter, go_to, press, row, scroll_until, switch, write
+from tabs import (
+    Tabs,
+    begin_with,
+    confirm,
+    enter,
+    go_to,
+    is_listed,
+    press,
+    row,
+    scroll_until,
+    switch,
+    write,
+)
 
 HERE = r"(, \d here now)?"
 
@@ -189,6 +201,7 @@ def test_who_answers_is_shown_online(site: Site, tabs: Tabs) -> None:
 def test_left_groups_can_be_read(site: Site, tabs: Tabs) -> None:
     """They are listed on request, at the end, and nothing can be written there."""
     ada, ben = Person(site), Person(site)
+    expect(tabs.sign_in(ada).locator("#list-left")).to_be_hidden()
     room = group(ada, "Old choir", ben)
     say(ada, room, "La la")
     call(ben, "DELETE", f"/v1/conversations/{room}/members/{ben.id}")
@@ -279,7 +292,7 @@ def test_an_open_page_renews_its_token(site: Site, tabs: Tabs) -> None:
     page = tabs.sign_in(Person(site))
     page.clock.install()
     page.reload()
-    expect(page.locator("#list-left")).to_be_visible()
+    is_listed(page)
     with page.expect_response("**/v1/sessions/current/refresh") as renewal:
         page.clock.fast_forward(5 * 3_600_000)
     assert renewal.value.ok
@@ -328,8 +341,8 @@ def test_two_people_talk(site: Site, tabs: Tabs) -> None:
     ben.locator(".mine[data-seq] .bubble").click(button="right")
     press(ben, "Erase for everyone")
     confirm(ben)
-    for page in (ada, ben):
-        expect(page.locator(".msg.gone")).to_be_visible()
+    for page, eraser in ((ada, people[1].name), (ben, "You")):
+        expect(page.locator(".msg.gone")).to_contain_text(f"{eraser} erased a message")
         expect(page.locator(".msg .body")).to_have_text(
             ["Are you there?", *texts[:3], "We meet at seven."]
         )

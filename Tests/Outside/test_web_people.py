@@ -40,7 +40,10 @@ def test_devices_are_signed_out(site: Site, tabs: Tabs) -> None:
     """One from the list, the rest by a new password."""
     ada = Member(site)
     page, lost = tabs.sign_in(ada), tabs.sign_in(ada)
-    go_to(page, "Settings", "Devices", "Sign out")
+    go_to(page, "Devices")
+    notes = ["In use now", "Today, since today", "Today, since today"]
+    expect(page.locator("#pages li small")).to_have_text(notes)
+    press(page, "Sign out")
     sees(lost, "This device was signed out")
     expect(page.locator("#pages li")).to_have_count(2)
     press(page, "Password")
@@ -149,6 +152,7 @@ def test_own_settings_reach_the_other_device(site: Site, tabs: Tabs) -> None:
     row(here, "Old").click()
     expect(there.get_by_label("marked unread")).to_be_hidden()
     choose("Loud", "Archive")
+    expect(here.locator("#toast")).to_have_text("“Loud” is in the archive")
     expect(names).to_have_text(["Old"])
     there.reload()
     press(there, "Archive (1)")
@@ -238,11 +242,14 @@ def test_the_organisations_sign_in(serve: Serve, tabs: Tabs) -> None:
         url = serve(*provider.options(), "--registration", "closed").url
         page = tabs.open(f"{url}/#oidc-error=Call%20this%20number", phone=True)
         sees(page, "did not begin in this tab")
-        for login, outcome in (("nobody", "#auth-error"), ("ada", "#list-left")):
+        for login, outcome in (
+            ("nobody", "#auth-error:not([hidden])"),
+            ("ada", "#list[aria-busy=false]"),
+        ):
             press(page, "Sign in with Club")
             page.get_by_label("Login").fill(login)
             page.get_by_role("button", name="Continue").click()
-            expect(page.locator(outcome)).to_be_visible()
+            expect(page.locator(outcome)).to_be_attached()
             assert page.url == f"{url}/"
         go_to(page, "Settings")
         pages = ["Profile", "Notifications", "Looks", "Devices", "Privacy", "Delete account"]

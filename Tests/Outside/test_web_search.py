@@ -1,5 +1,6 @@
 """The web client's search box, and the way from a hit to its place in a conversation."""
 
+import base64
 import re
 
 import pytest
@@ -76,6 +77,29 @@ def test_words_are_found_marked_and_filtered(walk: Walk, tabs: Tabs) -> None:
     page.fill("#query", "no such thing")
     page.fill("#query", "brings map")
     expect(finds(page, 1).locator("mark")).to_have_text(["brings", "map"])
+
+
+def test_hits_read_as_the_messages_do(site: Site, tabs: Tabs) -> None:
+    """Without the signs of their markup, and a voice message without the name of its file."""
+    ada = Member(site)
+    room = ada.group(title="Garden")
+    ada.say(room, "The *red tulips* are `out`")
+    voice = {"blob": ada.upload(b"sound", "audio/webm")["blob"], "name": "Voice message.webm"}
+    with ada.connect() as live:
+        live.write(room, "", [{**voice, "preview": base64.b64encode(b"\0\7" * 24).decode()}])
+    ada.say(room, "The end")
+    wait_until(lambda: bool(ada.hits("end")), "the last message in the index")
+    page = tabs.sign_in(ada)
+    look_for(page, "tulips")
+    expect(finds(page, 1).locator(".found")).to_have_text("The red tulips are out")
+    expect(page.locator("#hits mark")).to_have_text("tulips")
+    for text in ("voice", "has:audio"):
+        page.fill("#query", text)
+        expect(finds(page, 1).locator(".found")).to_have_text("🎤 Voice message, 0:07")
+    expect(page.locator("#hits .act")).to_have_count(0)
+    for text in ("Friends", "Sign out"):
+        page.fill("#query", text)
+        expect(page.locator("#hits .act")).to_have_text([text, f"New group “{text}”"])
 
 
 def test_hits_are_ordered_by_time_or_by_fit(site: Site, tabs: Tabs) -> None:

@@ -104,7 +104,8 @@ def a_guest_visits(olga: Page, gus: Page) -> None:
     press(olga, "Back")
     sees(olga, "May I listen?")
     go_to(gus)
-    expect(gus.get_by_role("menuitem")).to_have_text(["Settings", "NotificationsOff", "Sign out"])
+    offered = ["Profile", "NotificationsOff", "Settings", "Sign out"]
+    expect(gus.get_by_role("menuitem")).to_have_text(offered)
     expect(gus.locator("#new-direct")).to_be_hidden()
     gus.keyboard.press("Escape")
     row(gus, "Choir").click()
@@ -150,6 +151,7 @@ def somebody_blocks(ben: Page, eve: Page) -> None:
     expect(ben.locator("#composer")).to_be_hidden()
     write(eve, "Last chance")
     sees(eve, "Not sent")
+    expect(eve.locator(".after button")).to_have_text(["Copy text", "Discard"])
     press(eve, "Discard")
     expect(ben.locator(".msg .body")).to_have_text(["Buy my tickets"])
 
@@ -183,5 +185,5 @@ def people_leave(olga: Page, ben: Page, eve: Page, gus: Page) -> None:
     expect(olga.locator("#pages li b")).to_have_text(["Ève Marsh", "Olga Brandt"])
     press(olga, "Back", "Back")
     row(olga, "Choir").click()
-    expect(olga.locator(".msg .text")).to_contain_text(["This message was erased", "Farewell"])
+    expect(olga.locator(".msg .text")).to_contain_text(["erased", "Farewell"])
     expect(olga.locator(".msg .body")).to_have_text(["Farewell"])

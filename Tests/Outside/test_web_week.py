@@ -19,7 +19,7 @@ from nodes import Nodes
 from playwright.sync_api import Browser, Locator, expect, sync_playwright
 from push_service import PushService
 from servers import wait_until
-from tabs import confirm, press
+from tabs import confirm, is_listed, press
 from week import NO_NETWORK, NO_SERVER, Device, Room, Week, await_frame, longest_task, messages
 
 MESSAGES = int(os.environ.get("MAGPIE_WEEK_MESSAGES", "20000"))
@@ -282,7 +282,9 @@ def test_on_wednesday_the_team_works_with_messages_by_mouse_finger_and_keys(week
     week.wrens_phone.open_newest(week.family)
     phone.choose("Friday is fine with me", "Forward")
     press(phone.page, "Family")
-    week.record.note(week.family, week.nora, "Friday is fine with me")
+    source = "Forwarded from Otto Brandlin:"
+    week.record.note(week.family, week.nora, f"{source}\n> Friday is fine with me")
+    week.wrens_phone.sees(source)
     week.wrens_phone.sees("Friday is fine with me")
 
     otto.page.goto(link)
@@ -298,7 +300,7 @@ def test_on_wednesday_the_team_works_with_messages_by_mouse_finger_and_keys(week
     phone.choose("Love you", "Erase for everyone")
     confirm(phone.page)
     week.record.revise(week.team, "Love you, see you at six", "")
-    otto.sees("This message was erased")
+    otto.sees("Nora erased a message")
     expect(otto.page.locator("#chat")).not_to_contain_text("Love you")
 
 
@@ -574,7 +576,7 @@ def tidy_the_group(week: Week, picture: Path) -> None:
     expect(otto.page.locator("#details .face")).to_contain_text("Bring a salad.")
     expect_loaded(otto.page.locator("#open-avatar img"))
 
-    expect(otto.page.get_by_text("Add people")).to_be_hidden()
+    expect(otto.page.get_by_label("Add people")).to_be_hidden()
     nora.page.locator("#details").get_by_role("button", name="Otto Brandlin").click()
     press(nora.page, "Make admin")
     press(otto.page, "Add people")
@@ -611,7 +613,7 @@ def test_on_sunday_nodes_die_and_nothing_of_the_week_is_lost_or_doubled(week: We
     laptop.page.reload()  # after the tunnel it may be on either
     home = (laptop.page, week.home.site.socket_url)
     wait_until(lambda: laptop.sockets()[-1:] == [home], "the laptop is on its home node")
-    expect(laptop.page.locator("#list-left")).to_be_visible()
+    is_listed(laptop.page)
     week.home.kill()
     all_write("One node is gone")
     all_see("One node is gone")

@@ -14,7 +14,7 @@ from playwright.sync_api import Browser, ConsoleMessage, Locator, Page, WebSocke
 from push_service import Inbox, Push, PushService
 from rooms import Member
 from servers import wait_until
-from tabs import enter
+from tabs import enter, is_listed
 from websockets.sync.client import connect
 
 # Headless Chromium has no push service, so PushManager hands out a subscription of ours.
@@ -151,7 +151,7 @@ class Device:
         self.context.on("serviceworker", lambda worker: worker.on("console", self._hear))
         self.page = self.new_tab()
         enter(self.page, owner.name)
-        expect(self.page.locator("#list-left")).to_be_visible()
+        is_listed(self.page)
 
     def _hear(self, said: ConsoleMessage) -> None:
         if said.type == "error":

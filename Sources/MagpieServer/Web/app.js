@@ -8,7 +8,7 @@ import { Pane } from "./chat/pane.js";
 import { Commands } from "./commands.js";
 import { followActivity } from "./data/activity.js";
 import { Api } from "./data/api.js";
-import { keep, saved } from "./data/session.js";
+import { invitationCode, keep, saved, takeInvitation } from "./data/session.js";
 import { Store } from "./data/store.js";
 import { listenToKeys } from "./keys.js";
 import { follow, place } from "./parts/address.js";
@@ -18,7 +18,6 @@ import { $, hasKeyboard, refill, say } from "./parts/dom.js";
 import { HOUR_MS, MINUTE_MS } from "./parts/times.js";
 import { t } from "./parts/words.js";
 import { Exit, lastWords } from "./people/exit.js";
-import { offerInvitation, takeInvitation } from "./people/invited.js";
 
 const BANNER_MS = 3000;
 const WATCHED = 100;
@@ -37,7 +36,7 @@ class App {
     link.addEventListener("ready", () => this.connected());
     link.addEventListener("offline", ({ detail }) => this.disconnected(detail));
     link.addEventListener("stopped", ({ detail }) => this.banner(detail));
-    addEventListener("hashchange", () => takeInvitation() && offerInvitation(store, this.exit));
+    addEventListener("hashchange", () => takeInvitation() && this.offerInvitation());
     addEventListener("beforeunload", (event) => this.isAtRisk && !this.exit.isOver && event.preventDefault());
     addEventListener("close", () => this.repaint(), { capture: true }); // of a dialog
     addEventListener("focus", () => this.looked());
@@ -47,9 +46,18 @@ class App {
   async start() {
     await this.store.start();
     $("chat").hidden = false;
-    follow((where) => this.show(where), () => [this.pane.panel.isOpen && (() => this.pane.panel.close()), ...openDialogs().map((dialog) => () => dialog.close())].filter(Boolean));
+    follow((where) => this.show(where), () => this.covers);
     this.show(place());
     this.tick();
+  }
+
+  // What "back" closes, the topmost last. A dialog may have a step of its own.
+  get covers() {
+    const { panel, composer } = this.pane;
+    return [
+      $("emoji-box").firstChild && (() => composer.stepBack()), panel.isOpen && (() => panel.close()),
+      ...openDialogs().flatMap((dialog) => [() => dialog.close(), dialog.wayBack?.()]),
+    ].filter(Boolean);
   }
 
   // Whether leaving the page would lose something.
@@ -82,8 +90,10 @@ class App {
     this.banner("");
     this.renewToken();
     if (place().conversation && !this.pane.current) await this.show(place());
-    await offerInvitation(this.store, this.exit);
+    await this.offerInvitation();
   }
+
+  async offerInvitation() { if (invitationCode()) await (await import("./people/invited.js")).offerInvitation(this.store, this.exit); }
 
   // A socket may be refused although the server answered by HTTP before it was tried.
   async disconnected({ isRefused }) {

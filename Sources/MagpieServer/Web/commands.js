@@ -1,15 +1,8 @@
 // What can be done apart from a conversation: from the user's own menu, the box and the list. Their code is loaded
 // when it is first wanted.
-import { obstacle } from "./alerts/offer.js";
-import { prefer, preferences } from "./data/preferences.js";
 import { cover } from "./parts/address.js";
-import { personHead, pick } from "./parts/controls.js";
 import { attempt, closeDialogs } from "./parts/dialog.js";
-import { $, el, hasKeyboard } from "./parts/dom.js";
-import { below, LINE, showMenu } from "./parts/menu.js";
-import { t } from "./parts/words.js";
-
-export const themePick = () => pick(t("looks"), [["system", t("system")], ["light", t("light")], ["dark", t("dark")]], preferences.theme, (theme) => prefer({ theme }));
+import { $ } from "./parts/dom.js";
 
 export class Commands {
   constructor(app) {
@@ -22,12 +15,7 @@ export class Commands {
     $("search-here").onclick = () => this.find(app.pane.current);
     if (/Mac/.test(navigator.userAgent)) $("search-key").textContent = "⌘ K";
     store.addEventListener("search", ({ detail }) => this.find(detail));
-    $("me").onclick = async () => {
-      const wasOperator = Boolean(store.account.operator);
-      this.showMenu();
-      await store.loadAccount();
-      if ($("menu").open && Boolean(store.account.operator) !== wasOperator) this.showMenu();
-    };
+    $("me").onclick = () => attempt(async () => (await import("./people/own.js")).showOwnMenu(this));
   }
 
   // The box opens before its code is there, so that no key is lost. Its last words are chosen, to go on with or write over.
@@ -52,26 +40,6 @@ export class Commands {
   async notes() { await (await import("./people/person.js")).writeTo(this.store, this.store.me); }
   async settings(page) { await (await import("./people/settings.js")).showSettings(this.app, page); }
   async keys() { (await import("./people/shortcuts.js")).showShortcuts(); }
-
-  get places() {
-    const { store } = this, isMember = !store.me.guest;
-    return [
-      isMember && { icon: "add", label: t("people"), run: () => this.people() },
-      isMember && { icon: "people", label: t("openGroups"), run: async () => (await import("./people/groups.js")).showGroups(store) },
-      { icon: "person", label: t("settings"), run: () => this.settings() },
-      { icon: "bell", label: t("notifications"), note: obstacle() ? t("off") : t("on"), run: () => this.settings("notifications") },
-      hasKeyboard && { icon: "keys", label: t("keyboard"), key: "?", run: () => this.keys() },
-      store.account.operator && { icon: "server", label: t("server"), run: async () => (await import("./server/server.js")).showServer(store) },
-    ];
-  }
-
-  showMenu() {
-    const { store, app } = this;
-    showMenu(below($("me")), [
-      el("div", { class: "card-me" }, personHead(store.user(store.me.id))), LINE, ...this.places, themePick(), LINE,
-      { icon: "out", label: t("signOut"), run: () => app.exit.askToSignOut() },
-    ]);
-  }
 
   // Where no conversation is open. Somebody who has none at all is shown how to begin.
   paintBlank() {

@@ -1,5 +1,5 @@
 // How to add the page to the home screen, in three pictures.
-import { el, hasKeyboard, svg } from "../parts/dom.js";
+import { el, svg } from "../parts/dom.js";
 import { t } from "../parts/words.js";
 import { isApple } from "./offer.js";
 
@@ -23,7 +23,7 @@ export function installSteps() {
     [browser(88, "share", 66), t("stepShare")], [menu("square"), t("stepAddApple")],
   ] : [
     [browser(6, "more", 70), t("stepMenu")],
-    [menu("square"), hasKeyboard ? t("stepInstall") : t("stepAddAndroid")],
+    [menu("square"), t("stepAddAndroid")],
   ];
   return el("ol", { class: "steps" }, ...[...steps, [homeScreen(), t("stepOpen")]].map(([shapes, words], index) => el("li", {},
     svg("svg", { viewBox: "0 0 96 114", "aria-hidden": true }, ...shapes), `${index + 1}. ${words}`)));

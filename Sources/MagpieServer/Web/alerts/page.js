@@ -1,12 +1,12 @@
 // The settings of notifications on this device, with a test.
 import { prefer, preferences } from "../data/preferences.js";
 import { caption, row, rows, switchRow, textButton } from "../parts/controls.js";
-import { el } from "../parts/dom.js";
+import { el, hasKeyboard } from "../parts/dom.js";
 import { momentOf } from "../parts/times.js";
 import { t } from "../parts/words.js";
 import { installSteps } from "./install.js";
 import { chime, show } from "./notifier.js";
-import { isInstalled, obstacle, turnOn } from "./offer.js";
+import { isApple, isInstalled, obstacle, turnOn } from "./offer.js";
 
 const OBSTACLES = {
   http: t("needsHttps"),
@@ -47,6 +47,6 @@ export function notificationsPage(store, push, again) {
     !why && testRow(store, push));
   return [
     notice && el("p", { class: "notice" }, notice), !OBSTACLES[why] && switches(),
-    ...(isInstalled || why === "http" ? [] : [el("h3", {}, t("addMagpieToTheHomeScreen")), installSteps()]),
+    ...(isInstalled || why === "http" || (hasKeyboard && !isApple) ? [] : [el("h3", {}, t("addMagpieToTheHomeScreen")), installSteps()]),
   ];
 }

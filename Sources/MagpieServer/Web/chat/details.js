@@ -1,13 +1,14 @@
 // The details of a conversation: own settings, what was shared, and the other person or the group.
+import { textNodes } from "../message/text.js";
 import { go } from "../parts/address.js";
 import { actionButton, actionList, avatar, button, handleOf, head, row } from "../parts/controls.js";
 import { arrange, el, icon, refill } from "../parts/dom.js";
-import { below, showMenu } from "../parts/menu.js";
 import { capital, momentOf } from "../parts/times.js";
 import { t } from "../parts/words.js";
 import { personActions, standingOf } from "../people/person.js";
 import { linkCard } from "../people/invitations.js";
-import { editGroup, groupSections } from "./group.js";
+import { editGroup, groupSections, leaveSection } from "./group.js";
+import { addPeople } from "./members.js";
 import { ownActions } from "./mine.js";
 import { presenceText } from "./pane.js";
 import { Shared, tilesPart } from "./shared.js";
@@ -21,20 +22,26 @@ function face(store, c) {
   const { peer } = c, user = store.faceOf(c), state = store.stateOf(peer), { guestUntilMs } = store.account;
   const notes = [
     peer && [handleOf(user), capital(presenceText(store, peer))].filter(Boolean).join(". "), peer && standingOf(store, peer),
-    c.isGroup && (c.left ? store.whyReadOnly(c) : c.description),
+    c.isGroup && c.left && store.whyReadOnly(c),
     guestUntilMs && t("guestUntil", { when: momentOf(guestUntilMs) }),
   ].filter(Boolean);
-  return section("face", [user, state, notes, c.isAdmin], () => [el("div", { class: "face" }, avatar(user, state), el("h3", { dir: "auto" }, store.titleOf(c)),
+  return section("face", [user, state, notes, c.description, c.isAdmin], () => [el("div", { class: "face" }, avatar(user, state), el("h3", { dir: "auto" }, store.titleOf(c)),
+    c.description && el("div", { class: "soft" }, ...textNodes(store, { text: c.description })),
     ...notes.map((note) => el("p", { class: "soft text", dir: "auto" }, note)),
     c.isAdmin && button({ class: "plain" }, () => editGroup(store, c), t("editGroup")))]);
 }
 
 function does(store, pane, c) {
   const [mute] = c.left ? [] : ownActions(store, c);
-  const more = mute && actionButton({ icon: "more", label: t("more"), run: () => showMenu(below(more), ownActions(store, c).slice(1)) });
-  return section("does", [c.left, c.isMuted], () => [el("div", { class: "does" }, mute && actionButton(mute),
+  const add = () => Object.assign(actionButton({ icon: "add", label: t("add"), run: () => addPeople(store, c) }), { ariaLabel: t("addPeople") });
+  return section("does", [c.left, c.isMuted, c.isAdmin], () => [el("div", { class: "does" }, mute && actionButton(mute),
     actionButton({ icon: "search", label: t("search"), run: () => store.emit("search", c) }),
-    actionButton({ icon: "pin", label: t("pinned"), run: () => pane.panel.show("pinned") }), more)]);
+    actionButton({ icon: "pin", label: t("pinned"), run: () => pane.panel.show("pinned") }), c.isAdmin && !store.me.guest && add())]);
+}
+
+function own(store, c) {
+  const actions = c.left ? [] : ownActions(store, c).slice(1);
+  return section("own", actions.map(({ label }) => label), () => [actionList(actions, "group")]);
 }
 
 function shared(pane, { pictures, count }) {
@@ -75,7 +82,8 @@ export function details({ store, pane, c }) {
     title: t("details"),
     paint: (node) => arrange(node, [
       face(store, c), does(store, pane, c), c.isAdmin && invitation && { key: "link", look: invitation.url, make: () => linkCard(invitation) },
-      shared(pane, found), c.peer && person(store, c), c.isGroup && !c.left && group(store, c, invited),
+      shared(pane, found), c.isGroup && !c.left && group(store, c, invited), own(store, c), c.peer && person(store, c),
+      c.isGroup && !c.left && !store.me.guest && section("leave", 0, () => [leaveSection(store, c)]),
     ]),
   };
 }

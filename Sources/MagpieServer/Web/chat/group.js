@@ -5,24 +5,24 @@ import { el, refill } from "../parts/dom.js";
 import { t } from "../parts/words.js";
 import { invite } from "../people/invitations.js";
 import { pictureChoice } from "../people/picture.js";
-import { addPeople, memberRow, showMembers } from "./members.js";
+import { inOrder, memberRow, showMembers } from "./members.js";
 
 // `made` hears of a new invitation.
 export function groupSections(store, c, made) {
   const isMember = !store.me.guest, section = (...parts) => el("section", { class: "group" }, ...parts);
   return [
     c.isAdmin && isMember && actionList([
-      { icon: "add", label: t("addPeople"), run: () => addPeople(store, c) },
       store.account.mayInvite && { icon: "link", label: t("inviteWithALink"), run: () => invite(store, { group: c, made }) },
       store.mayInviteNewcomers && { icon: "clock", label: t("inviteAGuest"), run: () => invite(store, { group: c, isForGuests: true }) },
     ], "group"),
     section(el("div", { class: "title" }, el("h3", {}, t("membersTitle")), String(c.memberCount)),
-      el("ul", { class: "people" }, ...c.members.map((member) => memberRow(store, c, member))),
+      el("ul", { class: "people" }, ...inOrder(store, c.members).map((member) => memberRow(store, c, member))),
       actionList([c.memberCount > c.members.length && { icon: "people", label: t("allMembers"), run: () => showMembers(store, c) }])),
     section(c.role === "OWNER" && isMember ? switches(store, c) : el("p", { class: "note" }, whoReads(c))),
-    isMember && actionList([{ icon: "leave", label: t("leaveThisGroup"), isBad: true, run: () => leave(store, c) }], "group"),
   ];
 }
+
+export const leaveSection = (store, c) => actionList([{ icon: "leave", label: t("leaveThisGroup"), isBad: true, run: () => leave(store, c) }], "group");
 
 function whoReads(c) {
   if (c.open) return t("readsOpenGroup");

@@ -4,7 +4,7 @@ import { go } from "../parts/address.js";
 import { avatar } from "../parts/controls.js";
 import { attempt } from "../parts/dialog.js";
 import { $, arrange, classes, dots, el, icon, say } from "../parts/dom.js";
-import { below, onHold, showMenu } from "../parts/menu.js";
+import { onHold } from "../parts/hold.js";
 import { whenOf } from "../parts/times.js";
 import { t } from "../parts/words.js";
 import { typingText } from "./pane.js";
@@ -41,7 +41,7 @@ export class List {
   }
 
   showMenu(c, place) {
-    attempt(async () => showMenu(place, [this.store.titleOf(c), ...(await import("./mine.js")).ownActions(this.store, c)]));
+    attempt(async () => (await import("./mine.js")).showOwnActions(this.store, c, place));
   }
 
   async toggleLeft() {
@@ -74,8 +74,8 @@ export class List {
     say($("requests").lastChild, t("friendRequests", { count: asking }));
     const archive = news ? t("archiveWithNews", { count: archived.length, news }) : t("archiveOf", { count: archived.length });
     say($("list-archived"), archived.length && (this.showsArchive ? t("leaveTheArchive") : archive));
-    const left = !this.showsLeft ? t("groupsYouLeft") : all.some((c) => c.left) ? t("hideTheGroupsYouLeft") : t("youHaveLeftNoGroup");
-    say($("list-left"), store.isListed && !this.showsArchive && !store.me.guest && left);
+    say($("list-left"), !this.showsArchive && all.some((c) => c.left) && (this.showsLeft ? t("hideTheGroupsYouLeft") : t("groupsYouLeft")));
+    $("list").ariaBusy = String(!store.isListed);
   }
 
   // [class, label, text]: typing, or what was not sent, or the draft, or the last message.
@@ -123,7 +123,7 @@ export class List {
       this.active = null;
       go(shown[at].id);
     } else if (shown[at] && (event.key === "ContextMenu" || (event.key === "F10" && event.shiftKey))) {
-      this.showMenu(shown[at], below($(`c-${shown[at].id}`) || $("list")));
+      this.showMenu(shown[at]);
     } else if (shown[next]) {
       this.active = shown[next].id;
       if (!$(`c-${this.active}`)) this.paintFrom(next);

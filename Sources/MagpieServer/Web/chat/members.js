@@ -10,6 +10,12 @@ import { presenceText } from "./pane.js";
 
 const ROLES = { OWNER: t("owner"), ADMIN: t("admin") };
 
+// The user, the owner, the admins, the rest; each by name.
+export function inOrder(store, members) {
+  const rank = ({ user, role }) => (user === store.me.id ? 0 : { OWNER: 1, ADMIN: 2 }[role] || 3);
+  return members.toSorted((a, b) => rank(a) - rank(b) || store.name(a.user).localeCompare(store.name(b.user)));
+}
+
 export function memberRow(store, c, { user: id, role }) {
   const user = store.user(id), isOwner = c.role === "OWNER", isPlain = role === "MEMBER", isMe = id === store.me.id;
   const remove = () => warn(t("removeQuestion", { name: user.displayName }),

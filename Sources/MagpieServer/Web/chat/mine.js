@@ -1,13 +1,16 @@
 // What the user sets for a conversation, for themselves and on all their devices.
 import { goToList, place } from "../parts/address.js";
 import { choice } from "../parts/controls.js";
-import { ask } from "../parts/dialog.js";
+import { ask, toast } from "../parts/dialog.js";
+import { $ } from "../parts/dom.js";
+import { below, showMenu } from "../parts/menu.js";
 import { DAY_MS, HOUR_MS, spanOf } from "../parts/times.js";
 import { t } from "../parts/words.js";
 
 export function ownActions(store, c) {
   const set = (change) => store.setMine(c, change), { pinned, archived, markedUnread } = c.mine, isNew = markedUnread || c.unread > 0;
   const putAway = async (change) => { await set(change); if (place().conversation === c.id) goToList(); };
+  const archive = async () => { await putAway({ archived: true }); toast(t("archived", { name: store.titleOf(c) })); };
   const markRead = () => { store.marks.read(c, c.head); return markedUnread && set({ markedUnread: false }); };
   const mute = () => {
     const times = [[HOUR_MS, spanOf(1, "hour")], [8 * HOUR_MS, spanOf(8, "hour")], [7 * DAY_MS, spanOf(1, "week")], [36_500 * DAY_MS, t("untilIUnmuteIt")]];
@@ -18,7 +21,12 @@ export function ownActions(store, c) {
   return [
     c.isMuted ? { icon: "bell", label: t("unmute"), run: () => set({ mutedUntilMs: 0 }) } : { icon: "mute", label: t("mute"), run: mute },
     { icon: "pin", label: pinned ? t("unpin") : t("pin"), run: () => set({ pinned: !pinned }) },
-    { icon: "box", label: archived ? t("unarchive") : t("archive"), run: () => (archived ? set : putAway)({ archived: !archived }) },
+    { icon: "box", label: archived ? t("unarchive") : t("archive"), run: archived ? () => set({ archived: false }) : archive },
     isNew ? { icon: "check", label: t("markRead"), run: markRead } : { icon: "unread", label: t("markUnread"), run: () => putAway({ markedUnread: true }) },
   ];
+}
+
+// Without a place, below its row in the list.
+export function showOwnActions(store, c, at = below($(`c-${c.id}`) || $("list"))) {
+  showMenu(at, [store.titleOf(c), ...ownActions(store, c)]);
 }

@@ -1,11 +1,11 @@
 // The open conversation: its head, its log, its composer and the panel beside it.
 import { Composer } from "../compose/composer.js";
-import { Actions } from "../message/actions.js";
+import { listenToMessages } from "../message/gestures.js";
 import { isShown, messageLine } from "../message/summary.js";
 import { goToList } from "../parts/address.js";
-import { avatar, button } from "../parts/controls.js";
+import { avatar } from "../parts/controls.js";
 import { attempt, tell } from "../parts/dialog.js";
-import { $, el, hasKeyboard, refill, say, showColumn } from "../parts/dom.js";
+import { $, hasKeyboard, refill, say, showColumn } from "../parts/dom.js";
 import { agoOf } from "../parts/times.js";
 import { listed, t } from "../parts/words.js";
 import { Log } from "./log.js";
@@ -30,7 +30,7 @@ export class Pane {
     Object.assign(this, { store, current: null, selection: new Selection(store), panel: new Panel(store, this) });
     this.log = new Log(store, this.selection);
     this.composer = new Composer(store, () => this.log.toEnd());
-    this.actions = new Actions(store, this);
+    listenToMessages(store, this);
     $("back").onclick = goToList;
     $("call").onclick = () => attempt(async () => (await import("./call.js")).call(store, this.current));
     $("newest").onclick = () => { this.log.toEnd(); if (hasKeyboard) $("text").focus(); };
@@ -40,6 +40,7 @@ export class Pane {
     store.addEventListener("news", ({ detail: { conversation, from, message } }) => {
       if (conversation === this.current?.id) $("heard").textContent = `${store.name(from)}: ${messageLine(store, message)}`;
     });
+    store.addEventListener("people", () => this.watch());
     store.addEventListener("erased", () => $("heard").replaceChildren());
     this.showParts();
   }
@@ -64,8 +65,8 @@ export class Pane {
 
   // Also after each new connection.
   async load(c) {
-    const { link } = this.store;
-    link.tell({ watch: { conversations: [c.id], users: c.members.map((member) => member.user) } });
+    this.watched = null;
+    this.watch();
     await c.history.load().catch(() => {});
     const { goal } = this;
     if (c !== this.current || !goal) return;
@@ -76,6 +77,14 @@ export class Pane {
     } catch (problem) {
       if (problem.code !== "offline") tell(t("thatDidNotWork"), problem.message);
     }
+  }
+
+  // Again when the members change.
+  watch() {
+    const c = this.current, users = c?.members.map((member) => member.user);
+    if (!c || this.watched === String(users)) return;
+    this.watched = String(users);
+    this.store.link.tell({ watch: { conversations: [c.id], users } });
   }
 
   leave() {
@@ -105,7 +114,7 @@ export class Pane {
       && !history.entries.some((entry) => isShown(entry, c)) && !store.outbox.of(c).length && !store.whyReadOnly(c);
     $("hello").hidden = !isEmpty;
     $("entries").hidden = Boolean(isEmpty);
-    if (isEmpty) this.paintHello(c);
+    if (isEmpty) import("./hello.js").then(({ paintHello }) => c === this.current && paintHello(store, c), () => {});
     this.paintHead(c);
     this.selection.paint();
     this.composer.paint(this.selection.isOn);
@@ -129,17 +138,5 @@ export class Pane {
     $("open-state").classList.toggle("typing", isTyping);
     $("call").hidden = !store.jitsiUrl || c.isNotes || Boolean(store.whyReadOnly(c));
     $("pane").classList.toggle("two", !c.isGroup);
-  }
-
-  // Nobody has written yet.
-  paintHello(c) {
-    const { store } = this, user = store.user(c.peer), name = user.displayName.split(" ")[0];
-    const shared = store.sorted().filter((one) => one.isGroup && !one.left && one.members.some((member) => member.user === c.peer)).slice(0, CROWD);
-    const about = [user.username && `@${user.username}`, shared.length && t("bothIn", { groups: listed(shared.map((one) => store.titleOf(one))) })];
-    refill($("hello"), [user, about], () => [
-      avatar(user), el("h2", { dir: "auto" }, user.displayName), el("p", { class: "soft" }, about.filter(Boolean).join(". ")),
-      el("div", { class: "chips" }, ...[t("helloName", { name }), t("howWasYourDay"), t("coffeeThisWeek")]
-        .map((text) => button({ class: "chip" }, () => this.composer.insert(text), text))),
-    ]);
   }
 }

@@ -1,5 +1,6 @@
 // Finding and choosing emoji. emoji.json has them in groups, each as "SIGN name other_name…", in English.
 import { prefer, preferences } from "../data/preferences.js";
+import { cover } from "../parts/address.js";
 import { $, el, hasKeyboard, icon } from "../parts/dom.js";
 import { t } from "../parts/words.js";
 
@@ -54,6 +55,7 @@ export async function toggleEmoji(choose) {
   const box = $("emoji-box");
   if (box.firstChild) return box.replaceChildren();
   box.replaceChildren(await emojiPicker(choose));
+  cover();
   if (hasKeyboard) box.querySelector("input").focus();
 }
 

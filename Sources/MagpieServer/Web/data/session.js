@@ -3,7 +3,7 @@ import { t } from "../parts/words.js";
 import { homeOf } from "./api.js";
 import { Shelf } from "./shelf.js";
 
-const KEY = "magpie.session";
+const KEY = "magpie.session", INVITATION = "magpie.invite";
 const read = (storage) => JSON.parse(storage.getItem(KEY) || "null");
 
 // What this tab has goes first, also when that is "nobody".
@@ -38,3 +38,17 @@ export function deviceName() {
   const system = first({ iPhone: /iPhone/, iPad: /iPad/, Android: /Android/, Windows: /Windows/, Mac: /Mac/, ChromeOS: /CrOS/, Linux: /Linux/ });
   return system ? t("browserOnSystem", { browser, system }) : browser;
 }
+
+// The code of an invitation, as …/#invite=CODE, leaves the address bar and stays in this tab until it is used.
+export function takeInvitation() {
+  // A link that was copied from a sentence may end in a full stop or a bracket.
+  const code = new URLSearchParams(location.hash.slice(1)).get("invite")?.match(/[\w-]+/)?.[0];
+  if (!code) return false;
+  keepInvitation(code);
+  history.replaceState(null, "", location.pathname);
+  return true;
+}
+
+export const invitationCode = () => sessionStorage.getItem(INVITATION);
+export function keepInvitation(code) { sessionStorage.setItem(INVITATION, code); }
+export function forgetInvitation() { sessionStorage.removeItem(INVITATION); }

@@ -216,7 +216,11 @@ export class Store extends EventTarget {
     this.users.renewOld();
     this.loadAccount();
     this.api.get("v1/me").then(({ jitsiUrl }) => { this.jitsiUrl = jitsiUrl; this.changed(); }, () => {});
-    if (!this.me.guest) this.relations.load().catch(() => {});
+    if (!this.me.guest) {
+      this.relations.load().catch(() => {});
+      // One is enough to know whether the list should offer the groups that the user left.
+      this.api.part("v1/conversations", "conversations", { left: true, limit: 1 }).then(({ items }) => this.describe(items)).catch(() => {});
+    }
     await this.loadAll().catch(() => this.learnSoon(null, RETRY_MS));
     this.saveDrafts();
   }

@@ -2,11 +2,17 @@
 import { ownActions } from "../chat/mine.js";
 import { prefer } from "../data/preferences.js";
 import { kindOf } from "../message/files.js";
+import { messageLine } from "../message/summary.js";
+import { textLine } from "../message/text.js";
 import { go } from "../parts/address.js";
 import { avatar, handleOf } from "../parts/controls.js";
 import { el, icon, marked, plain } from "../parts/dom.js";
 import { whenOf } from "../parts/times.js";
 import { t } from "../parts/words.js";
+import { placesOf, signOutAction } from "../people/own.js";
+
+const EDGE = "\uFFFF"; // of a mark; no character
+const OPERATOR = /(^|\s)(-\S|\w+[:\uFF1A]\S)|"/;
 
 function titled(title, note, text = "") {
   const start = text ? title.toLowerCase().indexOf(text.toLowerCase()) : -1;
@@ -31,15 +37,26 @@ export const personHit = (store, user) => ({
   nodes: () => [avatar(user), el("span", { class: "cut" }, ...titled(user.displayName, handleOf(user)))],
 });
 
+// A snippet without the signs of its markup. The marks go through the parser as characters, and so keep their places.
+function snippetNodes(store, { mentions }, snippet, highlights) {
+  const text = marked(snippet.replaceAll(EDGE, " "), highlights).map((part) => (part.textContent ? EDGE + part.textContent + EDGE : part)).join("");
+  return textLine(store, { text, mentions }, Infinity).split(EDGE).map((part, index) => (index % 2 ? el("mark", {}, part) : part));
+}
+
+function foundNodes(store, message, snippet, highlights) {
+  const media = message?.media || [], file = media.find(({ name }) => name === snippet) || (!snippet && media[0]);
+  if (!file) return [el("bdi", {}, ...(snippet ? snippetNodes(store, message || {}, snippet, highlights) : [t("file")]))];
+  if (kindOf(file) === "sound" && file.preview) return [messageLine(store, { media: [file] })];
+  return [icon(kindOf(file) === "picture" ? "picture" : "file"), el("bdi", {}, ...marked(file.name || t("file"), highlights))];
+}
+
 export function messageHit(store, { key, entry, snippet, highlights }) {
   const c = store.at(entry.conversation), author = store.user(entry.from), isMine = entry.from === store.me.id, when = whenOf(entry.atMs);
   const where = c.kind && (isMine || !c.peer) && t("inPlace", { name: store.titleOf(c) });
-  const media = entry.message?.media || [], file = media.find(({ name }) => name === snippet) || (!snippet && media[0]);
   return {
     key, kind: "message", look: [author, where, when, snippet, highlights], run: () => go(c.id, entry.seq),
     nodes: () => [avatar(author), el("span", {}, ...titled(isMine ? t("you") : author.displayName, where),
-      el("span", { class: "found" }, file && icon(kindOf(file) === "picture" ? "picture" : "file"),
-        el("bdi", {}, ...(snippet ? marked(snippet, highlights) : [file?.name || t("file")])))), el("time", {}, when)],
+      el("span", { class: "found" }, ...foundNodes(store, entry.message, snippet, highlights))), el("time", {}, when)],
   };
 }
 
@@ -51,8 +68,9 @@ function actionsOf(commands, text) {
     store.mayInviteNewcomers && { icon: "link", label: t("invitePeople"), run: () => commands.invite() },
     isMember && { icon: "keep", label: t("notesToYourself"), run: () => commands.notes() },
     ...(c && !c.left ? ownActions(store, c).map((action) => ({ ...action, label: `${action.label}: ${store.titleOf(c)}` })) : []),
-    ...commands.places, theme("dark", t("dark")), theme("light", t("light")), theme("system", t("system")),
-    isMember && text && { icon: "people", label: t("newGroupNamed", { name: text }), run: () => commands.begin(text) },
+    ...placesOf(commands), isMember && text && { icon: "add", label: t("friends"), run: () => commands.people() }, text && signOutAction(commands),
+    theme("dark", t("dark")), theme("light", t("light")), theme("system", t("system")),
+    isMember && text && !OPERATOR.test(text) && { icon: "people", label: t("newGroupNamed", { name: text }), run: () => commands.begin(text) },
   ];
 }
 

@@ -1,45 +1,44 @@
-// What can be done with a message: from its tools, its menu, and with keys.
+// What can be done with a message: from its tools, its menu, and with keys. gestures.js loads and calls this.
 import { linkTo } from "../parts/address.js";
 import { button, iconButton } from "../parts/controls.js";
 import { attempt, copy, warn } from "../parts/dialog.js";
 import { $, el, isNarrow } from "../parts/dom.js";
-import { below, LINE, onHold, showBox, showMenu } from "../parts/menu.js";
+import { below, LINE, showBox, showMenu } from "../parts/menu.js";
 import { timeOf } from "../parts/times.js";
-import { t } from "../parts/words.js";
+import { listed, t } from "../parts/words.js";
 import { Attachment } from "./files.js";
 import { messageNode, quoted } from "./message.js";
 
 const QUICK = ["❤️", "👍", "😂", "😮", "😢", "🙏"];
+const NAMES = 12;
 
 export class Actions {
   // `pane` has the composer, the panel and the selection of the open conversation.
   constructor(store, pane) {
     Object.assign(this, { store, pane });
-    const log = $("entries"), messageAt = ({ target }) => target.closest(".msg[data-seq]");
-    onHold(log, ".msg[data-seq] > .bubble", (bubble, place) => this.showMenu(bubble.parentNode, place));
-    log.onpointerover = (event) => this.offerTools(messageAt(event));
-    log.addEventListener("focusin", (event) => this.offerTools(messageAt(event)));
-    log.onclick = (event) => {
-      const emoji = event.target.closest(".react")?.dataset.name;
-      if (emoji) attempt(() => this.react(messageAt(event).entry, emoji));
-    };
-    log.addEventListener("keydown", (event) => this.key(event));
   }
 
-  key(event) {
-    const { target: node, key } = event;
-    if (!node.matches(".msg[data-seq]") || event.ctrlKey || event.metaKey || event.altKey) return;
+  key(node, key) {
     const action = this.of(node.entry).find((one) => one?.key === key.toUpperCase());
     if (key === "Enter" || key === "ContextMenu") this.showMenu(node, below(node.querySelector(".bubble")));
     else if (action) attempt(action.run);
-    else return;
-    event.preventDefault();
+  }
+
+  // The server only counts reactions. Their senders are known as far as the entries are loaded.
+  nameReactors(button, { conversation, seq, message }) {
+    const { store } = this, emoji = button.dataset.name, { entries } = store.at(conversation).history.view, senders = new Set();
+    const { count = 0, mine } = message.reactions?.find((one) => one.emoji === emoji) || {};
+    for (const { from, reaction } of entries) {
+      if (reaction?.emoji === emoji && Number(reaction.target) === seq && from !== store.me.id) senders[reaction.remove ? "delete" : "add"](from);
+    }
+    const names = [...(mine ? [t("you")] : []), ...[...senders].slice(0, NAMES).map((id) => store.name(id))], rest = count - names.length;
+    button.title = names.length ? listed(rest > 0 ? [...names, t("others", { count: rest })] : names) : "";
   }
 
   // The tools are made when they are first wanted.
   offerTools(node) {
     const tools = node?.querySelector(".tools:empty"), c = this.pane.current;
-    if (!tools || node.entry.message.erased) return;
+    if (!tools || !c || node.entry.message.erased) return;
     const tool = (icon, label, run) => { const made = iconButton({ icon, label, run: () => run(below(made)) }); return made; };
     tools.append(...[
       !c.left && tool("react", t("react"), (place) => showBox(place, el("div", { class: "menu slim" }, this.quick(node.entry, place)))),
@@ -49,7 +48,8 @@ export class Actions {
     ].filter(Boolean));
   }
 
-  showMenu({ entry }, place) {
+  showMenu(node, at) {
+    const { entry } = node, place = { ...at, avoid: node.querySelector(".bubble") };
     const { store } = this, c = this.pane.current, actions = this.of(entry).filter(Boolean);
     const quick = !c.left && !entry.message.erased && this.quick(entry, place);
     if (actions.at(-1) === LINE) actions.pop();
@@ -94,7 +94,7 @@ export class Actions {
     return [
       mayWrite && { icon: "reply", label: t("reply"), key: "R", run: () => composer.replyTo(entry) },
       hasReplies && { icon: "thread", label: t("allReplies"), run: () => store.emit("replies", root) },
-      { icon: "forward", label: t("forward"), key: "F", run: async () => (await import("./forward.js")).forward(store, [message]) },
+      { icon: "forward", label: t("forward"), key: "F", run: async () => (await import("./forward.js")).forward(store, [entry]) },
       text && { icon: "copy", label: t("copyText"), key: "C", run: () => copy(text) },
       files.length === 1 && { icon: "load", label: t("download"), run: () => files[0].download() },
       { icon: "link", label: t("copyLink"), run: () => copy(linkTo(c.id, seq), t("linkCopied")) },

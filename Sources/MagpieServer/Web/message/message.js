@@ -5,7 +5,7 @@ import { arrange, classes, el, hueOf, icon, refill } from "../parts/dom.js";
 import { midnightOf, MINUTE_MS, timeOf } from "../parts/times.js";
 import { listed, t } from "../parts/words.js";
 import { Attachment, filesNodes, kindOf } from "./files.js";
-import { messageLine } from "./summary.js";
+import { erasedText, messageLine } from "./summary.js";
 import { isEmojiOnly, textLine, textNodes } from "./text.js";
 
 const RUN_MS = 5 * MINUTE_MS; // messages of one person within this stand together
@@ -30,7 +30,7 @@ export function messagePart(store, entry, how = {}) {
   const { message } = entry, { author = store.user(entry.from), original, readers = [], ...rest } = how;
   const look = [
     entry.seq, entry.atMs, message.revision, author.displayName, author.avatarUrl, rest, readers.map((id) => store.user(id)),
-    message.mentions?.map((id) => store.name(id)), original && [original.message?.revision, store.name(original.from)], original === null,
+    message.erased && erasedText(store, entry), message.mentions?.map((id) => store.name(id)), original && [original.message?.revision, store.name(original.from)], original === null,
   ];
   // The user's own message keeps its node when the server takes it.
   const key = entry.from === store.me.id && entry.cid ? entry.cid : entry.seq;
@@ -69,7 +69,7 @@ function fill(node, store, entry, how) {
 }
 
 function fillBubble(bubble, store, entry, { author, isNamed, original, sign, isPinned, hidesTime, inside = [] }) {
-  const { message } = entry, { erased, text, replyTo, media = [] } = message, isEdited = message.editedAtMs && !erased;
+  const { message } = entry, { text, replyTo, media = [] } = message, erased = message.erased && erasedText(store, entry), isEdited = message.editedAtMs && !erased;
   const shown = media.filter((file) => ["picture", "video"].includes(kindOf(file)));
   bubble.className = classes("bubble", shown.length && "pictures");
   // A small picture is not enlarged.
@@ -84,7 +84,7 @@ function fillBubble(bubble, store, entry, { author, isNamed, original, sign, isP
     ...inside,
     (text || erased) && {
       key: "text", look: [text, erased, message.mentions?.map((id) => store.name(id))],
-      make: () => group(erased ? [el("p", { class: "text" }, t("thisMessageWasErased"))] : textNodes(store, message)),
+      make: () => group(erased ? [el("p", { class: "text" }, erased)] : textNodes(store, message)),
     },
     { key: "foot", make: () => el("div", { class: "foot" }) },
   ]);

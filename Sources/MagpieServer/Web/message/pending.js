@@ -2,6 +2,7 @@
 import { sentence } from "../data/api.js";
 import { thingPart } from "../compose/tray.js";
 import { button } from "../parts/controls.js";
+import { copy } from "../parts/dialog.js";
 import { arrange, el } from "../parts/dom.js";
 import { t } from "../parts/words.js";
 import { messagePart } from "./message.js";
@@ -11,7 +12,8 @@ export function pendingPart(store, item, isFirst) {
   const cancel = () => outbox.cancel(item), things = outbox.uploadsOf(item).map((upload) => thingPart(upload, cancel));
   const isStuck = !store.link.isReady || things.length > 0; // otherwise it leaves before anybody could press a button
   const after = () => el("div", { class: "after" }, error && el("span", {}, `${t("notSent")}. ${sentence(error)}`),
-    error && button({}, () => outbox.retry(item), t("tryAgain")), button({}, cancel, error ? t("discard") : t("cancel")));
+    error && (item.code !== "permission_denied" ? button({}, () => outbox.retry(item), t("tryAgain")) : message.text && button({}, () => copy(message.text), t("copyText"))),
+    button({}, cancel, error ? t("discard") : t("cancel")));
   return messagePart(store, { conversation, cid, from: store.me.id, atMs, message }, {
     isFirst, sign: error ? "failed" : "waiting", original: message.replyTo && store.at(conversation).history.peek(message.replyTo),
     inside: [

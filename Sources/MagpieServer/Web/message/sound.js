@@ -8,6 +8,7 @@ export const BARS = 46;
 const STEP_SECONDS = 5;
 const player = new Audio();
 let playing; // the blob that the player has
+const lengths = new Map(); // blob → seconds, for files without a preview
 
 // The `preview` of a voice message: two bytes for its seconds, then its loudness over time.
 export const previewOf = (seconds, levels) => btoa(String.fromCharCode(seconds >> 8, seconds & 255, ...levels));
@@ -24,10 +25,23 @@ export function wave(levels, played) {
     svg("path", { class: "on", d: bars.slice(0, played).join("") }), svg("path", { d: bars.slice(played).join("") }));
 }
 
+// Reads no more than the head of the file.
+async function measure(blob, address) {
+  lengths.set(blob, 0);
+  const audio = el("audio", { preload: "metadata", src: await address() });
+  audio.onloadedmetadata = () => {
+    if (Number.isFinite(audio.duration)) lengths.set(blob, audio.duration);
+    audio.removeAttribute("src");
+    audio.load();
+    paintAll();
+  };
+}
+
 // `address` answers where the file is now; `fail` is for a file that this browser can't play.
 export function soundNode(media, address, fail) {
   const { seconds, levels } = soundOf(media), isMine = () => playing === media.blob;
-  const total = () => (isMine() && Number.isFinite(player.duration) ? player.duration : seconds);
+  const total = () => (isMine() && Number.isFinite(player.duration) ? player.duration : seconds || lengths.get(media.blob));
+  if (!seconds && !lengths.has(media.blob)) measure(media.blob, address);
   const take = async () => {
     if (isMine() && !player.error) return;
     player.src = await address();
@@ -48,14 +62,14 @@ export function soundNode(media, address, fail) {
     const step = { ArrowLeft: -STEP_SECONDS, ArrowRight: STEP_SECONDS }[key];
     if (step) seek(player.currentTime + step);
   };
-  const node = el("div", { class: "voice" }, play, el("div", {}, track, el("span", { class: "foot" }, length)));
+  const node = el("div", { class: "voice" }, play, el("div", {}, !seconds && el("b", { class: "cut", dir: "auto" }, media.name), track, el("span", { class: "foot" }, length)));
   node.paint = () => {
     const isOn = isMine() && !player.paused, at = isMine() && !player.ended ? player.currentTime : 0, played = Math.ceil((BARS * at) / (total() || Infinity));
     play.ariaLabel = isOn ? t("pause") : t("play");
     refill(play, isOn, () => [icon(isOn ? "pause" : "play")]);
     refill(track, played, () => [wave(levels, played)]);
     Object.assign(track, { ariaValueNow: Math.round(at), ariaValueMax: Math.round(total()), ariaValueText: lengthOf(at) });
-    length.textContent = at || seconds ? lengthOf(at || seconds) : media.name;
+    length.textContent = at || total() ? lengthOf(at || total()) : "";
   };
   node.paint();
   return node;

@@ -18,6 +18,13 @@ export function messageLine(store, message) {
   return message.media?.length ? filesLine(message.media, textLine(store, message)) : textLine(store, message);
 }
 
+// Who erased a message is known from the entry that did it. Between two people it can only be the author.
+export function erasedText(store, { conversation, from, message }) {
+  const c = store.at(conversation), cause = c.history.find(message.revision), by = cause?.erase ? cause.from : c.kind === "DIRECT" && from;
+  if (!store.users.has(by)) return t("thisMessageWasErased");
+  return by === store.me.id ? t("youErased") : t("erasedBy", { name: store.name(by).split(" ")[0] });
+}
+
 // {from, text} for the list; without `from` for what names its own subject.
 export function lastLine(store, c) {
   const { history } = c, entry = c.last && (history.find(c.last.seq) || c.last);

@@ -34,10 +34,10 @@ export function textNodes(store, message) {
 }
 
 // The beginning, without signs.
-export function textLine(store, message) {
+export function textLine(store, message, characters = LINE_CHARACTERS) {
   const wordsOf = (part) => {
     const person = part.kind === "name" && mentioned(store, message, part.text);
     return person ? person.shown + person.rest : part.parts?.map(wordsOf).join("") ?? part.text ?? part;
   };
-  return parse((message.text || "").slice(0, LINE_CHARACTERS)).map(wordsOf).join(" ").trim();
+  return parse((message.text || "").slice(0, characters)).map(wordsOf).join(" ").trim();
 }

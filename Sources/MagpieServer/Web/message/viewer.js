@@ -47,7 +47,7 @@ class Viewer {
     $("viewer").ariaLabel = place;
     this.top.replaceChildren(avatar(store.user(entry.from)), caption(store.name(entry.from), `${capital(momentOf(entry.atMs))}. ${place}`),
       action("smaller", t("smaller"), () => this.zoomBy(1 / STEP), "zoom"), action("bigger", t("larger"), () => this.zoomBy(STEP), "zoom"),
-      action("forward", t("forward"), () => forward(store, [{ media: [media] }])), action("load", t("download"), () => file.download()),
+      action("forward", t("forward"), () => forward(store, [{ from: entry.from, message: { media: [media] } }])), action("load", t("download"), () => file.download()),
       action("x", t("close"), () => $("viewer").close()));
     this.bottom.replaceChildren(el("p", { dir: "auto" }, textLine(store, entry.message) || media.name),
       el("div", { class: "film" }, ...files.slice(from, at + FILM + 1).map((one, i) => one.load(

@@ -68,6 +68,9 @@ export function toast(text) {
   const node = $("toast"), hideSoon = () => {
     toastTimer = setTimeout(() => (node.matches(":hover") ? hideSoon() : node.hidePopover()), TOAST_MS);
   };
+  // Over the middle of the conversation, unless a dialog lies above that.
+  const { left, width } = $("pane").getBoundingClientRect();
+  node.style.translate = width && !openDialogs().length ? `${left + (width - innerWidth) / 2}px` : "";
   node.togglePopover(false); // shown anew, it lies above newer dialogs
   node.showPopover();
   node.replaceChildren(icon("check"), text);

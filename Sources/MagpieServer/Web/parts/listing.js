@@ -23,7 +23,16 @@ export class Listing {
       search && el("label", { class: "field" }, icon("search"), this.input),
       el("div", { class: "results" }, this.list, this.note, this.more),
     ]);
+    this.node.onkeydown = (event) => this.walk(event);
     this.load();
+  }
+
+  // Arrows lead from the box through the rows.
+  walk(event) {
+    const stops = [this.input, ...this.list.querySelectorAll("button.head")], at = stops.indexOf(event.target), step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+    if (!step || at < 0) return;
+    event.preventDefault();
+    stops[at + step]?.focus();
   }
 
   get query() { return this.input.value.trim().replace(/^@/, ""); }

@@ -3,7 +3,7 @@ import { actionButton } from "./controls.js";
 import { showModal } from "./dialog.js";
 import { $, el } from "./dom.js";
 
-const HOLD_MS = 400, SLIP_PIXELS = 10, MARGIN_PIXELS = 8;
+const MARGIN_PIXELS = 8;
 
 export const LINE = "line";
 
@@ -13,10 +13,18 @@ export function below(node) {
   return { x: document.dir === "rtl" ? right : left, y: bottom + 4, top: top - 4 };
 }
 
-// Shows a box at a place. It opens upwards if there is no room below. On phones, `lifted` stands above it.
-export function showBox({ x, y, top = y }, box, lifted) {
+// Where a box begins that leaves a node free: on the side with more room, or else below or above it.
+function awayFrom(node, y, width) {
+  const { left, right } = node.getBoundingClientRect(), x = left > innerWidth - right ? left - width - MARGIN_PIXELS : right + MARGIN_PIXELS;
+  return x >= MARGIN_PIXELS && x + width <= innerWidth - MARGIN_PIXELS ? { x: document.dir === "rtl" ? x + width : x, y } : below(node);
+}
+
+// Shows a box at a place, which may name a node to `avoid`. It opens upwards if there is no room below. On phones,
+// `lifted` stands above it.
+export function showBox(place, box, lifted) {
   showModal($("menu"), ...[lifted, box].filter(Boolean));
   const { offsetWidth: width, offsetHeight: height } = box, within = (at, size, room) => Math.max(MARGIN_PIXELS, Math.min(at, room - size - MARGIN_PIXELS));
+  const { x, y, top = y } = place.avoid ? awayFrom(place.avoid, place.y, width) : place;
   box.style.setProperty("--x", `${within(document.dir === "rtl" ? x - width : x, width, innerWidth)}px`);
   box.style.setProperty("--y", `${within(y + height > innerHeight - MARGIN_PIXELS ? top - height : y, height, innerHeight)}px`);
 }
@@ -46,32 +54,3 @@ export function showMenu(place, items, lifted) {
 // Before the action runs, which may want the focus.
 $("menu").addEventListener("click", ({ target }) => target.closest(".pick, .emoji") || $("menu").close(), { capture: true });
 $("menu").oncontextmenu = (event) => event.preventDefault();
-
-// A right click or a long press on something in `node` that matches `selector`. Under a mouse, links, players and
-// chosen text keep the browser's own menu.
-export function onHold(node, selector, show) {
-  let timer, start;
-  const placeOf = ({ clientX: x, clientY: y }) => ({ x, y });
-  node.oncontextmenu = (event) => {
-    const held = event.target.closest(selector);
-    if (!held || (!start && (event.target.closest(".text a, video") || String(getSelection())))) return;
-    event.preventDefault();
-    if (!$("menu").open) show(held, placeOf(event));
-  };
-  node.addEventListener("touchstart", ({ touches, target }) => {
-    const held = target.closest(selector);
-    clearTimeout(timer);
-    start = placeOf(touches[0]);
-    if (held && touches.length === 1) timer = setTimeout(() => { navigator.vibrate?.(10); show(held, start); }, HOLD_MS);
-  }, { passive: true });
-  node.addEventListener("touchmove", ({ touches: [{ clientX, clientY }] }) => {
-    if (start && Math.hypot(clientX - start.x, clientY - start.y) > SLIP_PIXELS) clearTimeout(timer);
-  }, { passive: true });
-  for (const type of ["touchend", "touchcancel"]) {
-    node.addEventListener(type, (event) => {
-      clearTimeout(timer);
-      start = null;
-      if ($("menu").open && event.cancelable) event.preventDefault(); // lifting the finger is no click
-    });
-  }
-}

@@ -1,7 +1,7 @@
 // A window of pages with their names at the side. On phones, the names are a screen of their own.
 import { iconButton, textButton } from "./controls.js";
 import { showModal, stack } from "./dialog.js";
-import { $, el, icon } from "./dom.js";
+import { $, el, icon, isNarrow } from "./dom.js";
 import { t } from "./words.js";
 
 // A page is {icon, label, make, isFirst?}. `make(again)` answers its parts; `again` makes the page anew.
@@ -9,6 +9,7 @@ export function showPages(title, offered) {
   const dialog = $("pages"), pages = offered.filter(Boolean), isSingle = pages.length === 1, first = pages.find((page) => page.isFirst);
   const close = () => dialog.close(), back = (run) => iconButton({ icon: "back", label: t("back"), run }, "leave");
   const heading = el("h2", { tabIndex: -1, autofocus: true }), body = el("div");
+  const toNames = () => box.classList.add("at-start");
   let current;
 
   async function paint(page) {
@@ -35,9 +36,16 @@ export function showPages(title, offered) {
   const box = el("div", { class: `dialog settings ${isSingle ? "single" : first ? "" : "at-start"}` },
     el("nav", {}, el("header", {}, back(close), el("h2", {}, title)), ...links),
     el("section", {},
-      el("header", {}, back(isSingle ? close : () => box.classList.add("at-start")), heading, iconButton({ icon: "x", label: t("close"), run: close }, "close")),
+      el("header", {}, back(isSingle ? close : toNames), heading, iconButton({ icon: "x", label: t("close"), run: close }, "close")),
       body));
   dialog.ariaLabel = title;
+  dialog.wayBack = () => !isSingle && isNarrow() && !box.matches(".at-start") && toNames;
+  // Android's back button asks an open dialog to close, and leaves the history alone.
+  dialog.oncancel = (event) => {
+    if (event.target !== dialog || !dialog.wayBack()) return;
+    event.preventDefault();
+    toNames();
+  };
   turnTo(first || pages[0]);
   showModal(dialog, box);
 }

@@ -1,7 +1,7 @@
 // What somebody sees who has no conversation yet: a link that brings others in.
 import { button, textButton } from "../parts/controls.js";
 import { copy } from "../parts/dialog.js";
-import { $, el } from "../parts/dom.js";
+import { $, el, refill } from "../parts/dom.js";
 import { qrCode } from "../parts/qr.js";
 import { t } from "../parts/words.js";
 import { invite, termsOf } from "./invitations.js";
@@ -13,18 +13,30 @@ async function invitationOf(api) {
   return open || api.call("POST", "v1/invites", { uses: USES });
 }
 
-export async function showFirstRun(commands) {
-  const { store } = commands, invitation = store.mayInviteNewcomers && await invitationOf(store.api).catch(() => null);
-  const way = (label, run) => button({ class: "plain" }, run, label);
-  $("first-run").replaceChildren(...[
+// Where anybody may make an account, the server's address will do.
+async function linkOf(store) {
+  const invitation = store.mayInviteNewcomers && await invitationOf(store.api).catch(() => null);
+  if (invitation) return { url: invitation.url, effect: t("firstRunEffect"), terms: termsOf(invitation) };
+  return store.registration.open && { url: location.origin + location.pathname, effect: t("firstRunAddress", { name: store.me.username }) };
+}
+
+async function paint(commands) {
+  const { store } = commands, link = await linkOf(store), way = (label, run) => button({ class: "plain" }, run, label);
+  refill($("first-run"), link, () => [
     $("auth").querySelector(".art").cloneNode(true),
-    el("h2", {}, invitation ? t("firstRunInvite") : t("yourPlaceIsReady")),
-    invitation && el("p", { class: "soft" }, t("firstRunEffect")),
-    invitation && el("div", { class: "invite" }, qrCode(invitation.url, t("qrOfLink")), el("div", {},
-      el("span", { class: "field" }, el("span", { class: "cut", dir: "ltr" }, invitation.url)),
-      textButton(t("copyLink"), () => copy(invitation.url, t("linkCopied")), "go"),
-      el("p", { class: "soft" }, `${termsOf(invitation)}. `, way(t("anotherLink"), () => invite(store))))),
+    el("h2", {}, link ? t("firstRunInvite") : t("yourPlaceIsReady")),
+    link && el("p", { class: "soft" }, link.effect),
+    link && el("div", { class: "invite" }, qrCode(link.url, t("qrOfLink")), el("div", {},
+      el("span", { class: "field" }, el("span", { class: "cut", dir: "ltr" }, link.url)),
+      textButton(t("copyLink"), () => copy(link.url, t("linkCopied")), "go"),
+      link.terms && el("p", { class: "soft" }, `${link.terms}. `, way(t("anotherLink"), () => invite(store))))),
     el("p", { class: "or" }, way(t("writeToSomebody"), () => commands.begin()), way(t("makeAGroup"), () => commands.begin("")),
       way(t("writeANoteToYourself"), () => commands.notes())),
-  ].filter(Boolean));
+  ]);
+}
+
+// A newcomer's friend request is the sign that the link was used. One painting waits for the other, or each might make a link.
+export function showFirstRun(commands) {
+  let painted = paint(commands);
+  commands.store.relations.addEventListener("change", () => { painted = painted.then(() => $("first-run").hidden || paint(commands)); });
 }

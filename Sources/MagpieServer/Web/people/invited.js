@@ -1,25 +1,16 @@
 // The invitation that the page was opened with, as …/#invite=CODE.
-import { actionList } from "../parts/controls.js";
+import { here } from "../data/api.js";
+import { forgetInvitation, invitationCode, keepInvitation } from "../data/session.js";
+import { actionList, avatar } from "../parts/controls.js";
 import { ask, tell } from "../parts/dialog.js";
+import { el, hueOf } from "../parts/dom.js";
 import { t } from "../parts/words.js";
 
-const KEY = "magpie.invite";
-
-// The code leaves the address bar, and stays in this tab until it is used.
-export function takeInvitation() {
-  // A link that was copied from a sentence may end in a full stop or a bracket.
-  const code = new URLSearchParams(location.hash.slice(1)).get("invite")?.match(/[\w-]+/)?.[0];
-  if (!code) return false;
-  sessionStorage.setItem(KEY, code);
-  history.replaceState(null, "", location.pathname);
-  return true;
-}
-
-export function forgetInvitation() { sessionStorage.removeItem(KEY); }
+const HEADS = 4;
 
 // Answers {invitation}, {objection} or, without a code, neither.
 export async function readInvitation(api) {
-  const code = sessionStorage.getItem(KEY);
+  const code = invitationCode();
   try {
     return code ? { invitation: await api.invitation(code) } : {};
   } catch (problem) {
@@ -34,6 +25,30 @@ export function headline({ by, conversation, title }) {
   return by ? t("invitesYou", names) : t("youAreInvited", names);
 }
 
+// The top of the first page: the group's picture and some of its people, or the one who invites.
+export function facesOf({ by, conversation, avatarUrl, members = [] }) {
+  const people = [...new Map([by, ...members].filter(Boolean).map((user) => [user.id, user])).values()].slice(0, HEADS);
+  return [
+    conversation && el("div", { class: "cover", style: `--h: ${hueOf(conversation)}` },
+      avatarUrl && el("img", { src: here(avatarUrl), alt: "", onerror: (event) => event.target.remove() })),
+    people.length > 0 && el("div", { class: "heads" }, ...people.map((user) => avatar(user))),
+  ].filter(Boolean);
+}
+
+// What a newcomer should know of the place.
+export function leadOf({ by, conversation, memberCount, description }) {
+  if (!conversation) return by && t("beginsWithRequest", { name: by.displayName });
+  return [Number(memberCount) > 0 && t("peopleTalkHere", { count: Number(memberCount) }), description].filter(Boolean).join(" ");
+}
+
+// A newcomer lands in the group, or with the one who invited them. That person would not see the conversation before
+// its first message, so a friend request tells them that somebody has come.
+export async function arrive(api, { by, conversation }) {
+  if (conversation || !by) return conversation;
+  const [{ value }] = await Promise.allSettled([api.direct(by.id), api.call("PUT", `v1/friends/${by.id}`)]);
+  return value?.id;
+}
+
 // For somebody who is signed in.
 export async function offerInvitation(store, exit) {
   const { invitation, objection } = await readInvitation(store.api), signedIn = t("signedInAs", { name: store.name(store.me.id) });
@@ -41,7 +56,7 @@ export async function offerInvitation(store, exit) {
   if (!invitation) return;
   forgetInvitation();
   const { code, conversation, guestUntilMs } = invitation, isIn = (await store.loadList().catch(() => new Set())).has(conversation);
-  const asNewcomer = () => { sessionStorage.setItem(KEY, code); exit.switchAccount(); };
+  const asNewcomer = () => { keepInvitation(code); exit.switchAccount(); };
   const accept = async () => (await import("./person.js")).enter(store, await store.api.call("POST", `v1/invites/${code}/accept`));
   const mayAccept = conversation && (isIn || !(store.me.guest || guestUntilMs));
   ask(headline(invitation), [

@@ -1,14 +1,14 @@
 // The user's own account, and what is set for this device.
 import { notificationsPage } from "../alerts/page.js";
-import { themePick } from "../commands.js";
 import { prefer, preferences } from "../data/preferences.js";
-import { avatar, caption, checkbox, choice, field, form, handleOf, row, rows, switchRow, tag, textButton, tile } from "../parts/controls.js";
+import { avatar, checkbox, choice, field, form, handleOf, rows, switchRow, textButton } from "../parts/controls.js";
 import { attempt, toast, warn } from "../parts/dialog.js";
 import { el } from "../parts/dom.js";
 import { showPages } from "../parts/pages.js";
-import { momentOf } from "../parts/times.js";
 import { LANGUAGES, t } from "../parts/words.js";
+import { devicesPage } from "./devices.js";
 import { invitationsPage } from "./invitations.js";
+import { themePick } from "./own.js";
 import { pictureChoice } from "./picture.js";
 
 const CIRCLES = [["EVERYONE", t("everyone")], ["FRIENDS", t("friends")], ["NOBODY", t("nobody")]];
@@ -19,10 +19,10 @@ const passwordField = (label, autocomplete) => field(label, { type: "password", 
 export async function showSettings({ store, push, exit }, first) {
   await store.loadAccount();
   showPages(t("settings"), [
-    { icon: "person", label: t("profile"), make: (again) => profile(store, again) },
+    { icon: "person", label: t("profile"), isFirst: first === "profile", make: (again) => profile(store, again) },
     { icon: "bell", label: t("notifications"), isFirst: first === "notifications", make: (again) => notificationsPage(store, push, again) },
     { icon: "half", label: t("looks"), make: looks },
-    !store.me.guest && { icon: "laptop", label: t("devices"), make: (again) => devices(store.api, again) },
+    !store.me.guest && { icon: "laptop", label: t("devices"), isFirst: first === "devices", make: (again) => devicesPage(store.api, again) },
     hasPassword(store) && { icon: "key", label: t("password"), make: (again) => password(store, again) },
     { icon: "lock", label: t("privacy"), make: () => privacy(store) },
     store.account.mayInvite && { icon: "link", label: t("invitations"), make: () => invitationsPage(store) },
@@ -77,20 +77,6 @@ function password(store, again) {
   const forManagers = el("input", { hidden: true, autocomplete: "username", value: store.me.username });
   return [form([t("passwordNote"), forManagers, old, next], t("changePassword"),
     () => change(store, { currentPassword: old.control.value, password: next.control.value }).then(again))];
-}
-
-async function devices(api, again) {
-  const [{ devices: all }, me] = await Promise.all([api.get("v1/devices"), api.get("v1/me")]);
-  const others = all.filter(({ id }) => id !== me.device).sort((a, b) => b.createdAtMs - a.createdAtMs);
-  const signOut = (some) => Promise.all(some.map(({ id }) => api.call("DELETE", `v1/devices/${id}`))).finally(again);
-  const deviceRow = ({ name, createdAtMs }, end) => row(tile(/phone|android/i.test(name) ? "phone" : "laptop"),
-    caption(name || t("unnamedDevice"), t("since", { when: momentOf(createdAtMs) })), end);
-  return [
-    t("devicesNote"),
-    rows(deviceRow(all.find(({ id }) => id === me.device), tag(t("thisDevice"))),
-      ...others.map((device) => deviceRow(device, textButton(t("signOut"), () => signOut([device]))))),
-    others.length > 1 && textButton(t("signOutEverywhereElse"), () => signOut(others)),
-  ];
 }
 
 function deletion(store, exit) {

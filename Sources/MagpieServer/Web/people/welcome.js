@@ -1,13 +1,11 @@
 // The first page: signing in, making an account, or coming in as a guest.
 import { Api } from "../data/api.js";
-import { deviceName, keep, onDevice } from "../data/session.js";
+import { deviceName, forgetInvitation, invitationCode, keep, onDevice, takeInvitation } from "../data/session.js";
 import { addressOf } from "../parts/address.js";
-import { avatar } from "../parts/controls.js";
 import { onSubmit } from "../parts/dialog.js";
 import { $, hasKeyboard, say } from "../parts/dom.js";
 import { momentOf } from "../parts/times.js";
 import { t } from "../parts/words.js";
-import { forgetInvitation, headline, readInvitation, takeInvitation } from "./invited.js";
 
 const SIGN_IN = { path: "v1/sessions", fields: ["username", "password"], verb: t("signIn") };
 const SIGN_UP = { path: "v1/accounts", fields: ["displayName", "username", "password"], verb: t("makeAccount"), offer: t("offerAccount") };
@@ -24,6 +22,8 @@ export class Welcome {
       .catch((problem) => complain(problem.message));
     this.form.stay.checked = !onDevice(); // that account is not pushed aside unasked
     this.form.username.title = t("userNameRule");
+    this.form.username.oninput = () => this.way === SIGN_UP
+      && import("./name.js").then(({ checkName }) => checkName(this.api, this.form.username, this.invitation?.code), () => {});
     onSubmit(this.form, $("auth-submit"), $("auth-error"), () => this.submit());
     addEventListener("hashchange", () => !$("welcome").hidden && takeInvitation() && this.show());
   }
@@ -36,11 +36,13 @@ export class Welcome {
   get newcomersWay() { return this.invitation?.guestUntilMs ? GUEST : SIGN_UP; }
 
   async show(message) {
-    const registration = this.api.registration(), { invitation, objection } = await readInvitation(this.api);
+    const registration = this.api.registration();
+    this.invited = invitationCode() && await import("./invited.js");
+    const { invitation, objection } = await this.invited?.readInvitation(this.api) || {}, faces = invitation ? this.invited.facesOf(invitation) : [];
     this.invitation = invitation;
     $("welcome").hidden = false;
-    $("auth-face").hidden = !invitation?.by;
-    if (invitation?.by) $("auth-face").replaceChildren(avatar(invitation.by));
+    $("auth-face").hidden = !faces.length;
+    $("auth-face").replaceChildren(...faces);
     complain(objection || message);
     this.choose(invitation ? this.newcomersWay : SIGN_IN);
     this.registration = await registration;
@@ -51,6 +53,7 @@ export class Welcome {
     const { form } = this;
     this.way = way;
     for (const name of SIGN_UP.fields) form[name].disabled = form[name].parentNode.hidden = !way.fields.includes(name);
+    Object.assign($("auth-name"), { hidden: way !== SIGN_UP, textContent: "" });
     form.displayName.required = way === GUEST;
     form.password.autocomplete = way === SIGN_UP ? "new-password" : "current-password";
     form.username.placeholder = way === SIGN_UP ? t("userNameHint") : "";
@@ -61,11 +64,11 @@ export class Welcome {
 
   paint() {
     const { way, invitation } = this, { open, provider } = this.registration, isKnown = way === SIGN_IN;
-    say($("auth-title"), invitation ? headline(invitation) : isKnown ? t("goodToSeeYou") : t("welcomeToMagpie"));
-    say($("auth-lead"), way === GUEST ? t("guestLead", { when: momentOf(invitation.guestUntilMs) })
-      : open === false && !invitation && !provider && t("needsInvitation"));
+    say($("auth-title"), invitation ? this.invited.headline(invitation) : isKnown ? t("goodToSeeYou") : t("welcomeToMagpie"));
+    say($("auth-lead"), !invitation ? open === false && !provider && t("needsInvitation")
+      : [!isKnown && this.invited.leadOf(invitation), way === GUEST && t("guestLead", { when: momentOf(invitation.guestUntilMs) })].filter(Boolean).join("\n"));
     say($("auth-provider"), provider && way !== GUEST && t("signInWith", { name: provider }));
-    say($("auth-submit"), way.verb);
+    say($("auth-submit"), way === SIGN_UP && invitation?.title ? t("joinGroup", { name: invitation.title }) : way.verb);
     say($("auth-switch"), !isKnown ? t("iHaveAnAccount") : (open || invitation) && this.newcomersWay.offer);
     $("auth-forgotten").hidden = !isKnown;
   }
@@ -84,9 +87,8 @@ export class Welcome {
     const session = keep(answer, form.stay.checked);
     // Somebody who had an account is asked next whether they want to join the group.
     if (isNew || !invitation?.conversation) forgetInvitation();
-    // A newcomer lands in the group, or with the one who invited them.
     api.token = answer.token;
-    const first = isNew && (invitation?.conversation || (invitation?.by && (await api.direct(invitation.by.id).catch(() => ({}))).id));
+    const first = isNew && invitation && await this.invited.arrive(api, invitation);
     if (first) history.replaceState(null, "", addressOf(first));
     form.password.value = form.displayName.value = "";
     $("welcome").hidden = true;

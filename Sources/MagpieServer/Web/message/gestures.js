@@ -1,0 +1,32 @@
+// Pointer, finger and keys on the messages of the log. The actions are loaded when the first one comes near.
+import { attempt } from "../parts/dialog.js";
+import { $ } from "../parts/dom.js";
+import { onHold } from "../parts/hold.js";
+
+const KEYS = /^(Enter|ContextMenu|[rfce])$/i;
+
+export function listenToMessages(store, pane) {
+  const log = $("entries"), messageAt = ({ target }) => target.closest(".msg[data-seq]");
+  let actions;
+  // Once they are loaded there is no wait, so the next key finds the focus where an action has put it.
+  async function act(use) {
+    actions ??= new (await import("./actions.js")).Actions(store, pane);
+    await use();
+  }
+  function approach(event) {
+    const node = messageAt(event), reaction = event.target.closest(".react");
+    if (node) act(() => { actions.offerTools(node); if (reaction) actions.nameReactors(reaction, node.entry); }).catch(() => {});
+  }
+  onHold(log, ".msg[data-seq] > .bubble", (bubble, place) => attempt(() => act(() => actions.showMenu(bubble.parentNode, place))));
+  for (const type of ["pointerover", "focusin"]) log.addEventListener(type, approach);
+  log.onclick = (event) => {
+    const emoji = event.target.closest(".react")?.dataset.name;
+    if (emoji) attempt(() => act(() => actions.react(messageAt(event).entry, emoji)));
+  };
+  log.addEventListener("keydown", (event) => {
+    const { target, key } = event;
+    if (!target.matches(".msg[data-seq]") || !KEYS.test(key) || event.ctrlKey || event.metaKey || event.altKey) return;
+    event.preventDefault();
+    attempt(() => act(() => actions.key(target, key)));
+  });
+}

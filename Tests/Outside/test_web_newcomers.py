@@ -1,0 +1,242 @@
+"""What people meet first in the web client: invitations, the first page, and small habits."""
+
+import io
+import wave
+
+from conftest import Serve
+from people import Site
+from playwright.sync_api import Locator, Page, expect
+from rooms import Member
+from servers import ROOT, Server
+from tabs import Tabs, enter, go_to, press, row, sees
+from test_web_faults import message
+from test_web_people import new_operator
+
+PICTURE = ROOT / "docs" / "images" / "web-client.png"
+
+
+def named(site: Site, name: str) -> Member:
+    """A new user who is shown under this name."""
+    return Member(site, site.register(displayName=name))
+
+
+def edges(node: Locator) -> tuple[float, float, float, float]:
+    """Left, top, right and bottom."""
+    box = node.bounding_box()
+    assert box
+    return box["x"], box["y"], box["x"] + box["width"], box["y"] + box["height"]
+
+
+def fits(page: Page, selector: str) -> bool:
+    """Whether nothing that matches is cut off at its side."""
+    script = "(all) => all.every((one) => one.scrollWidth <= one.clientWidth + 1)"
+    return bool(page.locator(selector).evaluate_all(script))
+
+
+# ---- coming in ----
+
+
+def test_an_invitation_shows_the_group_and_whether_a_name_is_free(
+    server: Server, tabs: Tabs
+) -> None:
+    """Its picture, some of its people, and what it is about."""
+    tabs.expected.append("status of 409")
+    olga = new_operator(server)
+    others = [Member(olga.site) for _ in range(4)]
+    room = olga.group(*others, title="Hut")
+    for other in others:
+        other.say(room, "Hello")
+    olga.configure(room, avatar=olga.upload(PICTURE.read_bytes())["blob"], description="Soup.")
+    page = tabs.open(f"{server.url}/#invite={olga.invite(conversation=room)}")
+    expect(page.locator("#auth-lead")).to_have_text("5 people talk here. Soup.")
+    expect(page.locator(".heads .avatar")).to_have_count(4)
+    expect(page.locator(".cover img")).not_to_have_js_property("naturalWidth", 0)
+    for name, verdict in (
+        (olga.name, "is taken"),
+        ("no spaces", "3 to 32 letters"),
+        (f"{olga.name}.2", "This name is free"),
+    ):
+        page.fill("[name=username]", name)
+        expect(page.locator("#auth-name")).to_contain_text(verdict)
+    expect(page.locator("#auth-submit")).to_have_text("Join Hut")
+    enter(page, f"{olga.name}.2")
+    expect(page.locator("#open-title")).to_have_text("Hut")
+
+
+def test_who_invites_learns_that_somebody_came(server: Server, tabs: Tabs) -> None:
+    """Before a word is written; a greeting then takes one click."""
+    olga = new_operator(server)
+    host = tabs.sign_in(olga)
+    sees(host, "0 of 10 used")
+    page = tabs.open(host.locator(".invite .field").inner_text())
+    sees(page, "gets a friend request from you")
+    enter(page, f"{olga.name}.2")
+    sees(host, "1 friend request")
+    sees(host, "1 of 10 used")
+    press(page, "How was your day?")
+    expect(row(host, "How was your day?")).to_be_visible()
+
+
+def test_an_open_server_is_shared_by_its_address(serve: Serve, tabs: Tabs) -> None:
+    """For somebody who may not invite."""
+    server = serve()
+    page = tabs.sign_in(Member(server.sites[0]))
+    press(page, "Copy link")
+    assert page.evaluate("navigator.clipboard.readText()") == f"{server.url}/"
+
+
+# ---- groups ----
+
+
+def test_enter_ticks_people_before_it_makes_the_group(site: Site, tabs: Tabs) -> None:
+    """Also for somebody who types without a pause, or a name that nobody has."""
+    ada, ben, eve = Member(site), Member(site), Member(site)
+    page = tabs.sign_in(ada)
+    press(page, "New conversation", "New group")
+    page.get_by_label("Name of the group").fill("Choir")
+    box = page.get_by_label("Name or user name")
+    box.press_sequentially(f"{ben.name[:-2]}\n{eve.name}\nnobody-at-all\n")
+    expect(page.locator(".token")).to_have_count(2)
+    expect(box).to_have_value("nobody-at-all")
+    assert ada.listed() == []
+    box.clear()
+    box.press("Enter")
+    expect(page.locator("#open-state")).to_have_text("3 members")
+
+
+def test_the_details_of_a_group(site: Site, tabs: Tabs) -> None:
+    """Links work, members are in order, and somebody who is added is seen to be here."""
+    zoe, ada, ben, yan, eve = (named(site, name) for name in ("Zoe", "Ada", "Ben", "Yan", "Eve"))
+    room = zoe.group(ada, ben, yan, title="Choir")
+    zoe.add(room, yan, "ADMIN")
+    zoe.configure(room, description="Notes at https://example.org/notes")
+    page = tabs.sign_in(ben)
+    row(page, "Choir").click()
+    press(page, "Details")
+    expect(page.locator("#details .face a")).to_have_attribute("href", "https://example.org/notes")
+    expect(page.locator("#details .people b")).to_have_text(["Ben", "Zoe", "Yan", "Ada"])
+    expect(page.locator(".does button")).to_have_text(["Mute", "Search", "Pinned"])
+    with eve.connect():
+        zoe.add(room, eve)
+        sees(page, "5 members")
+        eve.say(room, "Hello")  # until then, she shows herself only to friends
+        expect(page.locator("#details li", has_text="Eve")).to_contain_text("Here now")
+    zoe.add(room, ben, "ADMIN")
+    expect(page.locator(".does button").last).to_have_text("Add")
+
+
+# ---- messages ----
+
+
+def test_forwarded_words_name_their_author(site: Site, tabs: Tabs) -> None:
+    """The user's own go as they are. The dialog takes arrows and Enter."""
+    ada, ben = Member(site), named(site, "Ben Okri")
+    ada.group(title="Family")
+    room = ben.group(ada, title="Team")
+    ben.say(room, "*Friday*\nor ```x\ny``` later")
+    ada.say(room, "Fine")
+    page = tabs.sign_in(ada)
+    row(page, "Team").click()
+    message(page, "Friday").press("f")
+    page.get_by_label("Find a conversation").press_sequentially("fam\n")
+    expect(page.locator("#toast")).to_have_text("Forwarded to Family")
+    toast, composer = edges(page.locator("#toast")), edges(page.locator("#composer"))
+    assert abs(toast[0] + toast[2] - composer[0] - composer[2]) < 4
+    message(page, "Fine").press("f")
+    page.get_by_label("Find a conversation").fill("fam")
+    expect(page.locator("#dialog li")).to_have_count(1)
+    page.keyboard.press("ArrowDown")
+    expect(page.locator("#dialog .head")).to_be_focused()
+    page.keyboard.press("Enter")
+    row(page, "Family").click()
+    said = ["Forwarded from Ben Okri:", "Friday", "or", "later", "Fine"]
+    expect(page.locator(".msg .body")).to_have_text(said)
+    expect(page.locator(".quote-of-text .body")).to_have_text(["Friday", "or"])
+    expect(page.locator(".msg pre")).to_have_text("x\ny")
+
+
+def test_reactions_name_their_senders_and_menus_leave_the_message_free(
+    site: Site, tabs: Tabs
+) -> None:
+    """Somebody who took theirs back is not named."""
+    ada, ben, eve = Member(site), named(site, "Ben"), named(site, "Eve")
+    room = ben.group(ada, eve, title="Team")
+    seq = ben.say(room, "Shall we release on Friday?")
+    ada.say(room, "Yes")
+    for one, remove in ((ada, False), (ben, False), (eve, False), (ben, True)):
+        with one.connect() as live:
+            live.attempt("react", conversation=room, target=seq, emoji="👍", remove=remove)
+    page = tabs.sign_in(ada)
+    row(page, "Team").click()
+    page.locator(".react").hover()
+    expect(page.locator(".react")).to_have_attribute("title", "You and Eve")
+    for bubble in page.locator("#entries .bubble").all():
+        bubble.click(button="right")
+        menu, free = edges(page.get_by_role("menu")), edges(bubble)
+        assert menu[0] >= free[2] or menu[2] <= free[0]
+        page.keyboard.press("Escape")
+
+
+def test_a_sound_file_shows_its_name_and_length(site: Site, tabs: Tabs) -> None:
+    """Before it is played. The viewer of pictures fills the window."""
+    sound = io.BytesIO()
+    with wave.open(sound, "wb") as file:
+        file.setparams((1, 1, 8000, 0, "NONE", ""))
+        file.writeframes(b"\x80" * 8000 * 65)
+    ada = Member(site)
+    room = ada.group(title="Band")
+    ada.say(room, "", (ada.upload(sound.getvalue(), "audio/wav")["blob"], "Tune.wav"))
+    ada.say(room, "", (ada.upload(PICTURE.read_bytes())["blob"], "cover.png"))
+    page = tabs.sign_in(ada)
+    row(page, "Band").click()
+    expect(page.locator(".voice .cut")).to_have_text(["Tune.wav", "1:05"])
+    page.locator(".pics a").click()
+    assert edges(page.locator("#viewer .bar"))[:3] == (0, 0, 1200)
+
+
+# ---- phones and computers ----
+
+
+def test_back_goes_one_step_on_a_phone(site: Site, tabs: Tabs) -> None:
+    """Out of the emoji, and from a page of the settings to their list."""
+    ada = Member(site)
+    ada.group(title="Plans")
+    page = tabs.sign_in(ada, phone=True)
+    row(page, "Plans").click()
+    page.click("#emoji")
+    expect(page.locator(".emoji")).to_be_visible()
+    page.go_back()
+    expect(page.locator(".emoji")).to_be_hidden()
+    expect(page.locator("#open-title")).to_be_visible()
+    go_to(page, "Settings", "Notifications")
+    sees(page, "Add Magpie to the Home Screen")
+    page.go_back()
+    expect(page.locator("#pages nav")).to_be_visible()
+    page.go_back()
+    expect(page.locator("#pages")).to_be_hidden()
+
+
+def test_a_computer_is_not_told_of_the_home_screen(site: Site, tabs: Tabs) -> None:
+    """It is notified without."""
+    page = tabs.sign_in(Member(site))
+    go_to(page, "Notifications")
+    expect(page.locator("#pages section .form > *").first).to_be_visible()
+    expect(page.locator("#pages")).not_to_contain_text("Home Screen")
+
+
+def test_large_german_text_fits_a_phone(site: Site, tabs: Tabs) -> None:
+    """At 200 %, the tiles of the details take two rows, and devices keep their names."""
+    ada = Member(site)
+    ada.group(title="Garten")
+    page = tabs.sign_in(ada, phone=True)
+    page.evaluate("""localStorage.setItem("magpie.preferences", '{"language": "de"}')""")
+    page.reload()
+    page.evaluate("document.documentElement.style.fontSize = '200%'")
+    row(page, "Garten").click()
+    page.click("#open-head")
+    expect(page.locator(".does button")).to_have_count(4)
+    assert len({edges(tile)[1] for tile in page.locator(".does button").all()}) == 2
+    go_to(page, "Geräte")
+    expect(page.locator("#pages li")).to_have_count(2)
+    assert fits(page, "#pages section, #pages li b")
+    assert all(edges(name)[2] - edges(name)[0] > 300 for name in page.locator("#pages li b").all())
