@@ -1,0 +1,212 @@
+import Bytes
+
+/// Takes what a reader finds, in the export's order, and hands it on in the order of `Export.read`.
+///
+/// A conversation must name its members before its first message, and messages must be sorted.
+/// Reading the export twice would give the first but not the second, since a ZIP entry cannot be
+/// read from the middle. So messages wait in a `Spool`, and only their times and places are sorted.
+final class Collector {
+    /// A conversation whose messages are being collected.
+    final class Draft {
+        /// Keys of messages that the export pins outside the message itself.
+        var pinned: Set<String> = []
+        fileprivate var places: [(atMs: UInt64, bytes: Range<UInt64>)] = []
+        fileprivate var keys: Set<UInt64> = []
+        fileprivate var members: Set<String> = []
+        fileprivate var mentioned: Set<String> = []
+        private var repeats: [String: Int] = [:]
+
+        /// Whether a message with this key was added.
+        func has(_ key: String) -> Bool { keys.contains(Collector.hash(key)) }
+
+        /// `key`, with a number if it is taken.
+        func unusedKey(_ key: String) -> String {
+            guard has(key) else { return key }
+            repeats[key, default: 1] += 1
+            return "\(key)#\(repeats[key, default: 1])"
+        }
+    }
+
+    let files: ExportFiles
+    /// Where the reader is, for omissions.
+    var place = "" {
+        didSet { isExplained = false }
+    }
+
+    private let prefix: String
+    private let each: (Item) throws -> Void
+    private let spool = Spool()
+    private var people: [Person] = []
+    private var numbers: [String: Int] = [:]
+    private var unnamed: Set<String> = []
+    private var announced: Set<String> = []
+    private var openDrafts = 0
+    /// Whether something at this place has been omitted.
+    private var isExplained = false
+
+    init(program: Program, files: ExportFiles, each: @escaping (Item) throws -> Void) {
+        prefix = program.name.lowercased() + ":"
+        self.files = files
+        self.each = each
+    }
+
+    /// The key of the person `id`. The first name sticks; `fallback` serves until there is one.
+    @discardableResult
+    func person(
+        _ id: String, name: String? = nil, username: String? = nil, fallback: String? = nil
+    ) -> String {
+        let key = prefix + id
+        let name = name?.trimmed.nonEmpty
+        if let number = numbers[key] {
+            if let name, !announced.contains(key), unnamed.remove(key) != nil {
+                people[number] = Person(key: key, name: name, username: username)
+            }
+        } else {
+            numbers[key] = people.count
+            let shown = name ?? fallback?.trimmed.nonEmpty ?? id.nonEmpty ?? "Unknown"
+            people.append(Person(key: key, name: shown, username: username))
+            if name == nil { unnamed.insert(key) }
+        }
+        return key
+    }
+
+    /// What stands in a text for a mention until the person's name is known for good. The signs
+    /// are control characters, which readers remove from their input.
+    func mention(_ key: String) -> String {
+        numbers[key].map { "\u{1}\($0)\u{1}" } ?? ""
+    }
+
+    func omit(_ reason: Omission.Reason) throws {
+        isExplained = true
+        try each(.omitted(Omission(reason: reason.rawValue, place: place)))
+    }
+
+    /// Runs `body`, which scans `path`. What came before a fault in the JSON is kept.
+    func scan(_ path: String, _ body: (ByteScanner) throws -> Void) throws {
+        do {
+            try body(files.scan(path))
+        } catch is ByteScanner.Malformed {
+            place = path
+            try omit(.brokenFile)
+        }
+    }
+
+    /// The first of `paths` that the export contains, or nothing and an omission.
+    func attachment(
+        _ paths: [String], name: String? = nil, type: String? = nil, width: Int? = nil,
+        height: Int? = nil
+    ) throws -> [Attachment] {
+        for path in paths {
+            guard let size = files.size(of: path) else { continue }
+            let name = (name ?? path).fileName.nonEmpty ?? path.fileName
+            return [
+                Attachment(
+                    name: name, type: type ?? MediaType.of(name), size: size, path: path,
+                    width: width.flatMap(UInt32.init(exactly:)),
+                    height: height.flatMap(UInt32.init(exactly:)))
+            ]
+        }
+        try omit(.missingFile)
+        return []
+    }
+
+    /// Adds a reaction of `count` people, of whom the export names `people`.
+    func react(_ emoji: String?, by people: [String], count: Int?, to message: inout Message) throws
+    {
+        guard let emoji = emoji.map(Emoji.qualified) else { return try omit(.unknownEmoji) }
+        if people.count < max(count ?? 0, 1) { try omit(.anonymousReaction) }
+        if !people.isEmpty { message.reactions.append(Reaction(emoji: emoji, by: people)) }
+    }
+
+    func begin() -> Draft {
+        openDrafts += 1
+        return Draft()
+    }
+
+    /// Of messages with the same key, the first counts.
+    func add(_ message: Message, to draft: Draft) throws {
+        var message = message
+        message.text = message.text.trimmed
+        if message.text.isEmpty, message.files.isEmpty {
+            return isExplained ? () : try omit(.empty)
+        }
+        guard draft.keys.insert(Self.hash(message.key)).inserted else { return }
+        draft.members.insert(message.author)
+        for reaction in message.reactions { draft.members.formUnion(reaction.by) }
+        draft.mentioned.formUnion(resolve(message.text).mentions)
+        draft.places.append((message.atMs, try spool.append(message)))
+    }
+
+    /// Hands on the conversation and its messages. Its key gets the program's prefix here.
+    func finish(_ draft: Draft, as conversation: Conversation) throws {
+        defer {
+            openDrafts -= 1
+            if openDrafts == 0 { spool.removeAll() }
+        }
+        place = conversation.title.nonEmpty ?? conversation.key
+        if draft.places.isEmpty { return try omit(.emptyConversation) }
+        let conversation = complete(conversation, with: draft.members)
+        for key in conversation.members + draft.mentioned.sorted() {
+            guard announced.insert(key).inserted, let number = numbers[key] else { continue }
+            try each(.person(people[number]))
+        }
+        try each(.conversation(conversation))
+        draft.places.sort { ($0.atMs, $0.bytes.lowerBound) < ($1.atMs, $1.bytes.lowerBound) }
+        draft.keys.removeAll(keepingCapacity: true)
+        for place in draft.places {
+            var message = try spool.message(at: place.bytes)
+            (message.text, message.mentions) = resolve(message.text)
+            message.reactions = Self.merge(message.reactions)
+            if draft.pinned.contains(message.key) { message.isPinned = true }
+            if let target = message.replyTo, !draft.has(target) { message.replyTo = nil }
+            if let edited = message.editedAtMs, edited < message.atMs { message.editedAtMs = nil }
+            draft.keys.insert(Self.hash(message.key))
+            try each(.message(message))
+        }
+    }
+
+    private func complete(_ conversation: Conversation, with authors: Set<String>) -> Conversation {
+        var whole = conversation
+        let members = authors.union(conversation.members)
+        whole.key = prefix + whole.key
+        whole.members = members.sorted()
+        whole.isDirect = whole.isDirect && members.count == 2
+        whole.owner = whole.owner.flatMap { members.contains($0) ? $0 : nil }
+        whole.title =
+            whole.title.trimmed.nonEmpty
+            ?? whole.members.compactMap { numbers[$0].map { people[$0].name } }.sorted().prefix(8)
+            .joined(separator: ", ")
+        return whole
+    }
+
+    private func resolve(_ text: String) -> (text: String, mentions: [String]) {
+        guard text.utf8.contains(1) else { return (text, []) }
+        var (shown, mentions) = ("", [String]())
+        for (index, part) in text.parts(separatedBy: "\u{1}").enumerated() {
+            if index % 2 == 1, let number = Int(part), people.indices.contains(number) {
+                shown += "@" + people[number].name
+                mentions.append(people[number].key)
+            } else {
+                shown += part
+            }
+        }
+        return (shown, mentions.distinct)
+    }
+
+    private static func merge(_ reactions: [Reaction]) -> [Reaction] {
+        let groups = Dictionary(grouping: reactions, by: \.emoji)
+        return reactions.map(\.emoji).distinct.map {
+            Reaction(emoji: $0, by: groups[$0, default: []].flatMap(\.by).distinct)
+        }
+    }
+
+    private static func hash(_ key: String) -> UInt64 { Checksum.xxh3(Array(key.utf8)) }
+}
+
+extension Array where Element: Hashable {
+    /// The first of each, in order.
+    var distinct: [Element] {
+        var seen: Set<Element> = []
+        return filter { seen.insert($0).inserted }
+    }
+}

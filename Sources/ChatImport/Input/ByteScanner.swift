@@ -1,0 +1,137 @@
+/// Splits a stream into lines or JSON values, and holds only one of them at a time.
+///
+/// It finds where a value ends and leaves the rest to `JSON`, so a fault inside an element of an
+/// array costs only that element.
+final class ByteScanner {
+    /// The JSON around the values is broken, or ends early.
+    struct Malformed: Error {}
+
+    /// Bytes of the largest value. Mattermost writes a whole thread in one line.
+    static let limit = 64 << 20
+
+    private let source: ChunkReader
+    private var buffer: [UInt8] = []
+    private var position = 0
+
+    init(_ source: ChunkReader) {
+        self.source = source
+    }
+
+    /// The next line without its line feed, cut at `limit` bytes; nil at the end.
+    func line(limit: Int = ByteScanner.limit) throws -> [UInt8]? {
+        guard try fill() else { return nil }
+        var line: [UInt8] = []
+        while try fill() {
+            let end = buffer[position...].firstIndex(of: 0x0A)
+            line += buffer[position..<(end ?? buffer.count)].prefix(limit - line.count)
+            position = end.map { $0 + 1 } ?? buffer.count
+            if end != nil { break }
+        }
+        return line
+    }
+
+    /// The next byte that is no white space; it stays unread.
+    func peekToken() throws -> UInt8? {
+        while try fill() {
+            if buffer[position] > 0x20 { return buffer[position] }
+            position += 1
+        }
+        return nil
+    }
+
+    /// Walks an object. `body` gets each key and must read or skip its value.
+    func members(_ body: (String) throws -> Void) throws {
+        try walk(from: "{", to: "}") {
+            let key = try rawValue(limit: 1000)
+            guard try take(":") else { throw Malformed() }
+            try body(String(decoding: key.dropFirst().dropLast(), as: UTF8.self))
+        }
+    }
+
+    /// Walks an array. `body` must read or skip one value.
+    func elements(_ body: () throws -> Void) throws {
+        try walk(from: "[", to: "]", body)
+    }
+
+    /// The next value, which does not exist if it is invalid or too large.
+    func value() throws -> JSON { JSON(try rawValue(limit: Self.limit)) }
+
+    func skipValue() throws { _ = try rawValue(limit: 0) }
+
+    /// Null counts as empty.
+    private func walk(
+        from open: Unicode.Scalar, to close: Unicode.Scalar, _ body: () throws -> Void
+    )
+        throws
+    {
+        if try peekToken() == UInt8(ascii: "n") { return try skipValue() }
+        guard try take(open) else { throw Malformed() }
+        while try !take(close) {
+            try body()
+            guard try take(",") || peekToken() == UInt8(ascii: close) else { throw Malformed() }
+        }
+    }
+
+    private func take(_ sign: Unicode.Scalar) throws -> Bool {
+        guard try peekToken() == UInt8(ascii: sign) else { return false }
+        position += 1
+        return true
+    }
+
+    /// The bytes of the next value; none if there are more than `limit`.
+    private func rawValue(limit: Int) throws -> [UInt8] {
+        _ = try peekToken()
+        var (bytes, count, extent) = ([UInt8](), 0, Extent())
+        while try fill() {
+            let end = buffer.withUnsafeBufferPointer { extent.end(in: $0, from: position) }
+            let piece = buffer[position..<(end ?? buffer.count)]
+            position += piece.count
+            count += piece.count
+            if count <= limit { bytes += piece }
+            if end == nil { continue }
+            if count == 0 { break }
+            return count <= limit ? bytes : []
+        }
+        throw Malformed()
+    }
+
+    private func fill() throws -> Bool {
+        while position == buffer.count {
+            guard let piece = try source.next() else { return false }
+            (buffer, position) = (piece, 0)
+        }
+        return true
+    }
+
+    /// Follows strings and brackets across pieces.
+    private struct Extent {
+        var depth = 0
+        var isInString = false
+        var isEscaped = false
+
+        /// The index behind the value, or nil if it goes on in the next piece.
+        mutating func end(in bytes: UnsafeBufferPointer<UInt8>, from start: Int) -> Int? {
+            var index = start
+            while index < bytes.count {
+                let byte = bytes[index]
+                index += 1
+                if isEscaped {
+                    isEscaped = false
+                } else if byte == 0x22 {  // "
+                    isInString.toggle()
+                    if !isInString, depth == 0 { return index }
+                } else if isInString {
+                    isEscaped = byte == 0x5C  // backslash
+                } else if byte | 0x20 == 0x7B {  // [ {
+                    depth += 1
+                } else if byte | 0x20 == 0x7D {  // ] }
+                    depth -= 1
+                    if depth <= 0 { return depth == 0 ? index : index - 1 }
+                } else if byte == 0x2C, depth == 0 {  // ,
+                    return index - 1
+                }
+            }
+            return nil
+        }
+    }
+}

@@ -1,0 +1,105 @@
+/// One thing that an export holds.
+package enum Item: Equatable, Sendable {
+    case person(Person)
+    case conversation(Conversation)
+    case message(Message)
+    case omitted(Omission)
+}
+
+/// Somebody who is a member, writes, reacts or is mentioned.
+package struct Person: Equatable, Sendable {
+    /// The same in every export of the source. It begins with the program: `slack:U024BE7LH`.
+    package var key: String
+    /// As shown to others; never empty.
+    package var name: String
+    /// The user name in the other program. It may be taken or invalid here.
+    package var username: String?
+}
+
+/// A chat, channel or group with at least one message.
+package struct Conversation: Equatable, Sendable {
+    /// The same in later exports of this chat. It begins with the program.
+    package var key: String
+    /// Never empty: a chat without a title has the names of its members.
+    package var title: String
+    /// Purpose or topic; may be empty.
+    package var description = ""
+    /// A private chat of exactly two members.
+    package var isDirect = false
+    /// Keys of people, among them everyone who wrote or reacted.
+    package var members: [String] = []
+    /// The member who created it, if the export says so.
+    package var owner: String?
+}
+
+/// A message with text, files or both.
+package struct Message: Equatable, Sendable {
+    /// Unique in its conversation, and the same in later exports.
+    package var key: String
+    /// The key of a member.
+    package var author: String
+    /// Since 1970 in UTC.
+    package var atMs: UInt64
+    /// Never before `atMs`; equal to it if the export marks edits without a time.
+    package var editedAtMs: UInt64?
+    /// In Magpie's markup, without control characters. It may exceed Magpie's limit.
+    package var text = ""
+    /// The key of a message that came earlier in this conversation.
+    package var replyTo: String?
+    /// Keys of the people whom the text names as `@Shown Name`. They need not be members.
+    package var mentions: [String] = []
+    /// Only files that the export contains.
+    package var files: [Attachment] = []
+    /// Each emoji once.
+    package var reactions: [Reaction] = []
+    /// Whether it is pinned in its conversation.
+    package var isPinned = false
+}
+
+/// One emoji under a message.
+package struct Reaction: Equatable, Sendable {
+    /// The emoji itself, not a code.
+    package var emoji: String
+    /// Keys of members; never empty.
+    package var by: [String]
+}
+
+/// A file of a message. `Export.open` reads it.
+package struct Attachment: Equatable, Sendable {
+    /// For people, without folders.
+    package var name: String
+    /// The MIME type that the export states, or that of the name's extension.
+    package var type: String
+    /// Bytes, as measured.
+    package var size: UInt64
+    /// Inside the export.
+    package var path: String
+    /// Pixels, if the export states them.
+    package var width: UInt32?
+    /// Pixels, if the export states them.
+    package var height: UInt32?
+}
+
+/// Something in the export that is not imported.
+package struct Omission: Equatable, Sendable {
+    /// One fixed phrase for each kind, so that omissions can be counted.
+    package var reason: String
+    /// The conversation or file, and the line or identifier.
+    package var place: String
+
+    enum Reason: String {
+        case missingFile = "file was not in the export"
+        case poll
+        case call
+        case systemLine = "system line"
+        case deleted = "deleted message"
+        case earlierVersion = "earlier version of an edited message"
+        case empty = "message without text or files"
+        case unreadable = "entry that could not be read"
+        case brokenFile = "rest of a file that is cut off or damaged"
+        case unknownEmoji = "reaction with a custom or unknown emoji"
+        case anonymousReaction = "reaction whose author is not in the export"
+        case emptyConversation = "conversation without messages"
+        case unlistedFolder = "folder of a channel that the export does not list"
+    }
+}

@@ -1,0 +1,137 @@
+import Foundation
+
+/// Reads DiscordChatExporter's JSON: a file for each channel or thread, or for each part of one.
+struct DiscordReader {
+    let out: Collector
+
+    /// The exporter writes the number of a type that it has no name for: these are commands.
+    private static let spoken = ["Default", "Reply", "20", "23", "ChatInputCommand"]
+    private static let references = Pattern(
+        Markup.verbatim + #"|<@!?(\d{1,20})>|<a?(:\w{1,64}:)\d{1,20}>"#)
+
+    func read(_ paths: [String]) throws {
+        var channels: [String: (info: JSON, paths: [String])] = [:]
+        var order: [String] = []
+        for path in paths {
+            let info = try channel(of: path)
+            let id = info["id"].text ?? path
+            order.append(id)
+            channels[id, default: (info, [])].paths.append(path)
+        }
+        for id in order.distinct {
+            guard let (info, paths) = channels[id] else { continue }
+            let draft = out.begin()
+            for path in paths {
+                try out.scan(path) { scanner in
+                    try scanner.members { key in
+                        guard key == "messages" else { return try scanner.skipValue() }
+                        try scanner.elements { try read(scanner.value(), of: path, into: draft) }
+                    }
+                }
+            }
+            let type = info["type"].text ?? ""
+            let names = [type.contains("Thread") ? info["category"].text : nil, info["name"].text]
+            try out.finish(
+                draft,
+                as: Conversation(
+                    key: id, title: names.compactMap(\.self).joined(separator: " / "),
+                    description: info["topic"].text ?? "", isDirect: type == "DirectTextChat"))
+        }
+    }
+
+    /// Reads only the head of the file.
+    private func channel(of path: String) throws -> JSON {
+        struct Found: Error {}
+        let scanner = try out.files.scan(path)
+        var info = JSON([])
+        do {
+            try scanner.members { key in
+                guard key == "channel" else { return try scanner.skipValue() }
+                info = try scanner.value()
+                throw Found()
+            }
+        } catch is Found {} catch is ByteScanner.Malformed {}
+        return info
+    }
+
+    private func read(_ entry: JSON, of path: String, into draft: Collector.Draft) throws {
+        out.place = "\(path), message \(entry["id"].text ?? "without id")"
+        guard let key = entry["id"].text, let atMs = Moment.iso(entry["timestamp"].text),
+            let author = person(entry["author"])
+        else { return try out.omit(.unreadable) }
+        let type = entry["type"].text ?? "Default"
+        guard Self.spoken.contains(type) else {
+            return try out.omit(type == "Call" ? .call : type == "46" ? .poll : .systemLine)
+        }
+        // Exports of the same channel may overlap.
+        if draft.has(key) { return }
+        let forwarded = entry["forwardedMessage"]
+        let text = [Self.text(of: entry), Markup.quote(Self.text(of: forwarded))]
+        var message = Message(
+            key: key, author: author, atMs: atMs,
+            editedAtMs: Moment.iso(entry["timestampEdited"].text),
+            text: markup(text.joined(separator: "\n"), mentioning: entry["mentions"].array),
+            replyTo: forwarded.exists ? nil : entry["reference"]["messageId"].text,
+            isPinned: entry["isPinned"].isTrue)
+        for file in [entry, forwarded].flatMap({ $0["attachments"].array + $0["stickers"].array }) {
+            // A path from the document's folder if assets were downloaded, or else an address.
+            let link = (file["url"].text ?? file["sourceUrl"].text ?? "").replacing("\\", with: "/")
+            let paths = link.hasPrefix("/") ? [] : [link, link.removingPercentEncoding ?? link]
+            message.files += try out.attachment(
+                paths.map { path.folder + $0 }, name: file["fileName"].text)
+        }
+        for reaction in entry["reactions"].array {
+            let emoji = reaction["emoji"]
+            try out.react(
+                emoji["id"].text == nil ? emoji["name"].text : nil,
+                by: reaction["users"].array.compactMap(person), count: reaction["count"].integer,
+                to: &message)
+        }
+        try out.add(message, to: draft)
+    }
+
+    private func person(_ user: JSON) -> String? {
+        let name = user["name"].text
+        return user["id"].text.map {
+            out.person($0, name: user["nickname"].text ?? name, username: name)
+        }
+    }
+
+    /// Below a person's text, embeds are previews of its links; bots say everything in them.
+    private static func text(of entry: JSON) -> String {
+        let content = entry["content"].text
+        if let content, !entry["author"]["isBot"].isTrue { return content }
+        let embeds = entry["embeds"].array.flatMap { embed in
+            ["title", "url", "description"].compactMap { embed[$0].text }
+                + embed["fields"].array.map {
+                    "\($0["name"].text ?? ""): \($0["value"].text ?? "")"
+                }
+        }
+        return ([content].compactMap(\.self) + embeds).joined(separator: "\n")
+    }
+
+    /// The exporter writes mentions as `@Nickname`, or as `<@id>` if told to keep the Markdown.
+    private func markup(_ text: String, mentioning users: [JSON]) -> String {
+        var names: [(name: String, key: String)] = []
+        for user in users.prefix(200) {
+            guard let key = person(user) else { continue }
+            names += ["nickname", "name"].compactMap { user[$0].text }.map { ($0, key) }
+        }
+        var text = text
+        if text.utf8.contains(UInt8(ascii: "<")) {
+            text = Self.references.replace(in: text) { groups in
+                groups[1].map { out.mention(out.person($0)) } ?? groups[2]
+            }
+        }
+        names.sort { $0.name.utf8.count > $1.name.utf8.count }
+        let parts = text.parts(separatedBy: "@")
+        text = parts[0]
+        for part in parts.dropFirst() {
+            let found = names.first { name, _ in
+                part.hasPrefix(name) && part.dropFirst(name.count).first?.isLetter != true
+            }
+            text += found.map { out.mention($0.key) + part.dropFirst($0.name.count) } ?? "@" + part
+        }
+        return Markup.fromMarkdown(text)
+    }
+}

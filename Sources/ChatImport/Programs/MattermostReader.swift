@@ -1,0 +1,164 @@
+/// Reads Mattermost's bulk export: a JSON object a line, first teams, channels and users, then the
+/// posts of all channels in no order. A post holds its replies, and nothing has an identifier.
+final class MattermostReader {
+    private final class Channel {
+        var conversation: Conversation
+        let draft: Collector.Draft
+        var team: String?
+
+        init(key: String, draft: Collector.Draft) {
+            conversation = Conversation(key: key, title: "")
+            self.draft = draft
+        }
+    }
+
+    private static let mentions = Pattern(
+        Markup.verbatim + #"|(?<![\p{L}\p{N}])@([A-Za-z0-9._-]{1,64})"#)
+
+    private let path: String
+    private let out: Collector
+    private var channels: [String: Channel] = [:]
+    private var teams: [String: String] = [:]
+    private var usernames: Set<String> = []
+
+    init(_ path: String, _ out: Collector) {
+        (self.path, self.out) = (path, out)
+    }
+
+    func read() throws {
+        let scanner = try out.files.scan(path)
+        var number = 0
+        while let bytes = try scanner.line() {
+            number += 1
+            if bytes.allSatisfy({ $0 <= 0x20 }) { continue }
+            out.place = "\(path), line \(number)"
+            let line = JSON(bytes)
+            guard let type = line["type"].text else {
+                try out.omit(.unreadable)
+                continue
+            }
+            try read(type, line[type])
+        }
+        for (_, channel) in channels.sorted(by: { $0.key < $1.key }) {
+            // Every team has a Town Square.
+            if teams.count > 1, let team = channel.team {
+                channel.conversation.title += " (\(teams[team] ?? team))"
+            }
+            try out.finish(channel.draft, as: channel.conversation)
+        }
+    }
+
+    private func read(_ type: String, _ entry: JSON) throws {
+        switch type {
+        case "team": teams[entry["name"].text ?? ""] = entry["display_name"].text
+        case "channel":
+            guard let channel = channel(entry["name"], in: entry["team"]) else { return }
+            if let title = entry["display_name"].text { channel.conversation.title = title }
+            channel.conversation.description = entry["purpose"].text ?? entry["header"].text ?? ""
+        case "user", "bot": meet(entry)
+        case "post": try read(thread: entry, in: channel(entry["channel"], in: entry["team"]))
+        case "direct_post": try read(thread: entry, in: channel(of: entry["channel_members"]))
+        default: break
+        }
+    }
+
+    private func meet(_ user: JSON) {
+        guard let username = user["username"].text else { return }
+        usernames.insert(username)
+        let full = ["first_name", "last_name"].compactMap { user[$0].text }.joined(separator: " ")
+        let name = full.nonEmpty ?? user["nickname"].text ?? user["display_name"].text ?? username
+        let key = out.person(username, name: name, username: username)
+        for team in user["teams"].array {
+            for membership in team["channels"].array {
+                guard let channel = channel(membership["name"], in: team["name"]) else { continue }
+                channel.conversation.members.append(key)
+                if membership["roles"].text?.contains("channel_admin") == true {
+                    channel.conversation.owner = channel.conversation.owner ?? key
+                }
+            }
+        }
+    }
+
+    private func person(_ username: String) -> String { out.person(username, username: username) }
+
+    private func channel(_ key: String, new: (Channel) -> Void) -> Channel {
+        if let channel = channels[key] { return channel }
+        let channel = Channel(key: key, draft: out.begin())
+        new(channel)
+        channels[key] = channel
+        return channel
+    }
+
+    private func channel(_ name: JSON, in team: JSON) -> Channel? {
+        guard let name = name.text, let team = team.text else { return nil }
+        return channel("\(team)/\(name)") { ($0.conversation.title, $0.team) = (name, team) }
+    }
+
+    private func channel(of members: JSON) -> Channel? {
+        let names = members.array.compactMap(\.text).distinct.sorted()
+        if names.isEmpty { return nil }
+        return channel("@" + names.joined(separator: ",")) {
+            $0.conversation.members = names.map(person)
+            $0.conversation.isDirect = true
+        }
+    }
+
+    private func read(thread post: JSON, in channel: Channel?) throws {
+        guard let draft = channel?.draft else { return try out.omit(.unreadable) }
+        let root = try read(post, replyingTo: nil, into: draft)
+        for reply in post["replies"].array { _ = try read(reply, replyingTo: root, into: draft) }
+    }
+
+    /// Returns the message's key.
+    private func read(_ post: JSON, replyingTo root: String?, into draft: Collector.Draft) throws
+        -> String?
+    {
+        guard let user = post["user"].text,
+            let atMs = Moment.milliseconds(post["create_at"].integer)
+        else {
+            try out.omit(.unreadable)
+            return nil
+        }
+        if let reason = Self.objection(to: post["type"].text ?? "") {
+            try out.omit(reason)
+            return nil
+        }
+        let text = [post["message"].text ?? "", Markup.text(ofCards: post["props"]["attachments"])]
+        var message = Message(
+            key: draft.unusedKey("\(atMs)-\(user)"), author: person(user), atMs: atMs,
+            editedAtMs: Moment.milliseconds(post["edit_at"].integer),
+            text: markup(text.joined(separator: "\n")), replyTo: root,
+            isPinned: post["is_pinned"].isTrue)
+        for file in post["attachments"].array.compactMap({ $0["path"].text }) {
+            message.files += try out.attachment([path.folder + "data/" + file, path.folder + file])
+        }
+        for reaction in post["reactions"].array {
+            try out.react(
+                reaction["emoji_name"].text.flatMap(Emoji.named),
+                by: reaction["user"].text.map { [person($0)] } ?? [], count: 1, to: &message)
+        }
+        try out.add(message, to: draft)
+        return message.key
+    }
+
+    private static func objection(to type: String) -> Omission.Reason? {
+        if type.hasPrefix("system_") { return .systemLine }
+        if type.hasPrefix("custom_calls") { return .call }
+        return type == "custom_matterpoll" ? .poll : nil
+    }
+
+    private func markup(_ text: String) -> String {
+        let text = Markup.fromMarkdown(Emoji.replacingCodes(in: text))
+        guard text.utf8.contains(UInt8(ascii: "@")) else { return text }
+        return Self.mentions.replace(in: text) { groups in
+            guard let word = groups[1] else { return nil }
+            // A user name may end in a full stop, and so may a sentence.
+            var name = word.lowercased()
+            while !usernames.contains(name), let last = name.last, "._-".contains(last) {
+                name.removeLast()
+            }
+            guard usernames.contains(name) else { return nil }
+            return out.mention(person(name)) + word.dropFirst(name.count)
+        }
+    }
+}

@@ -1,0 +1,162 @@
+/// Reads Slack's export: lists of channels and users, and a folder for each channel with a file for
+/// each day. An Enterprise Grid has such a tree for each workspace.
+final class SlackReader {
+    static let lists = ["channels.json", "groups.json", "mpims.json", "dms.json"]
+
+    private static let spoken: Set<String?> = [
+        nil, "bot_message", "me_message", "file_share", "file_comment", "thread_broadcast",
+        "reply_broadcast", "slackbot_response", "document_comment_root",
+    ]
+    private static let unspoken: [String?: Omission.Reason] = [
+        "tombstone": .deleted, "message_deleted": .deleted, "message_changed": .earlierVersion,
+        "huddle_thread": .call, "sh_room_created": .call,
+    ]
+    private static let dayPattern = Pattern(#"^\d{4}-\d\d-\d\d\.json$"#)
+    private static let escapes = Pattern(#"<([^<>|\s]+)(?:\|([^<>]*))?>|&(amp|lt|gt);"#)
+
+    private let out: Collector
+    private let folders: [String: [String]]
+    private var channelNames: [String: String] = [:]
+
+    init(_ out: Collector) {
+        self.out = out
+        folders = Dictionary(grouping: out.files.paths, by: \.folder)
+    }
+
+    static func isDay(_ name: String) -> Bool { dayPattern.matches(name) }
+
+    func read(lists: [String]) throws {
+        let roots = lists.map(\.folder).distinct
+        for path in roots.flatMap({ [$0 + "users.json", $0 + "org_users.json"] }) {
+            guard out.files.size(of: path) != nil else { continue }
+            try readArray(path) { meet($0["id"].text, $0["profile"], account: $0) }
+        }
+        var channels: [(list: String, info: JSON)] = []
+        for list in lists { try readArray(list) { channels.append((list, $0)) } }
+        for (_, info) in channels { channelNames[info["id"].text ?? ""] = info["name"].text }
+        var unread = folders.mapValues { $0.filter { Self.isDay($0.fileName) } }
+        // A channel that workspaces share is in the list of each.
+        let byID = Dictionary(grouping: channels) { $0.info["id"].text ?? "" }
+        for id in channels.compactMap({ $0.info["id"].text }).distinct {
+            let copies = byID[id, default: []]
+            let days = copies.flatMap { list, info in
+                [info["name"].text ?? id, id].flatMap {
+                    unread.removeValue(forKey: list.folder + $0 + "/") ?? []
+                }
+            }
+            try read(channel: id, copies[0].info, list: copies[0].list.fileName, days: days)
+        }
+        for folder in unread.filter({ !$0.value.isEmpty }).keys.sorted() {
+            out.place = folder
+            if !folder.pathParts.contains("__uploads") { try out.omit(.unlistedFolder) }
+        }
+    }
+
+    private func readArray(_ path: String, _ body: (JSON) throws -> Void) throws {
+        try out.scan(path) { scanner in try scanner.elements { try body(scanner.value()) } }
+    }
+
+    @discardableResult
+    private func meet(_ id: String?, _ profile: JSON, account: JSON) -> String? {
+        let name =
+            profile["real_name"].text ?? account["real_name"].text ?? profile["display_name"].text
+            ?? account["name"].text
+        return id.map {
+            out.person(
+                $0, name: name, username: account["name"].text,
+                fallback: $0 == "USLACKBOT" ? "Slackbot" : nil)
+        }
+    }
+
+    private func read(channel id: String, _ info: JSON, list: String, days: [String]) throws {
+        let draft = out.begin()
+        draft.pinned = Set(info["pins"].array.compactMap { $0["id"].text })
+        for day in days {
+            try readArray(day) { try read($0, of: day, into: draft) }
+        }
+        var conversation = Conversation(
+            key: id, title: "", isDirect: list == "dms.json",
+            members: info["members"].array.compactMap(\.text).map { out.person($0) },
+            owner: info["creator"].text.map { out.person($0) })
+        // Chats of several people have names like `mpdm-ann--bo--cy-1`.
+        if !["dms.json", "mpims.json"].contains(list) {
+            conversation.title = info["name"].text ?? ""
+            let about = info["purpose"]["value"].text ?? info["topic"]["value"].text
+            conversation.description = markup(about ?? "", hasMentions: false)
+        }
+        try out.finish(draft, as: conversation)
+    }
+
+    private func read(_ entry: JSON, of day: String, into draft: Collector.Draft) throws {
+        out.place = "\(day), message \(entry["ts"].text ?? "without ts")"
+        let subtype = entry["subtype"].text
+        guard Self.spoken.contains(subtype) else {
+            return try out.omit(Self.unspoken[subtype] ?? .systemLine)
+        }
+        guard let key = entry["ts"].text, let atMs = Moment.seconds(key),
+            let author = author(of: entry)
+        else { return try out.omit(.unreadable) }
+        // Below a person's text, cards are previews of its links.
+        let hasCards = entry["text"].text == nil || entry["bot_id"].exists
+        let text = [
+            entry["text"].text, hasCards ? Markup.text(ofCards: entry["attachments"]) : nil,
+        ]
+        var message = Message(
+            key: key, author: author, atMs: atMs,
+            editedAtMs: Moment.seconds(entry["edited"]["ts"].text),
+            text: markup(text.compactMap(\.self).joined(separator: "\n"), hasMentions: true),
+            replyTo: entry["thread_ts"].text, isPinned: !entry["pinned_to"].array.isEmpty)
+        let files = entry["files"].exists ? entry["files"].array : [entry["file"]]
+        for file in files where file.exists && subtype != "file_comment" {
+            message.files += try attachment(file, of: day)
+        }
+        for reaction in entry["reactions"].array {
+            try out.react(
+                reaction["name"].text.flatMap(Emoji.named),
+                by: reaction["users"].array.compactMap(\.text).map { out.person($0) },
+                count: reaction["count"].integer, to: &message)
+        }
+        try out.add(message, to: draft)
+    }
+
+    private func author(of entry: JSON) -> String? {
+        let profile = entry["user_profile"]
+        let botName = entry["username"].text ?? entry["bot_profile"]["name"].text
+        let user = entry["user"].text ?? entry["comment"]["user"].text
+        if let user, botName == nil { return meet(user, profile, account: profile) }
+        return (user ?? entry["bot_id"].text ?? botName).map { out.person($0, name: botName) }
+    }
+
+    /// Slack's own export has only links. Tools that fetch the files put each into a folder of its
+    /// own below `__uploads`, sometimes under a simpler name, or into the channel's `attachments`.
+    private func attachment(_ file: JSON, of day: String) throws -> [Attachment] {
+        let (id, name) = (file["id"].text ?? "", file["name"].text ?? "")
+        let folder = String(day.folder.dropLast()).folder + "__uploads/\(id)/"
+        return try out.attachment(
+            [folder + name, day.folder + "attachments/\(id)-\(name)"] + (folders[folder] ?? []),
+            name: file["name"].text, type: file["mimetype"].text,
+            width: file["original_w"].integer, height: file["original_h"].integer)
+    }
+
+    /// Slack's signs for styles are Magpie's. What is left are `<…>`, entities and emoji.
+    private func markup(_ text: String, hasMentions: Bool) -> String {
+        let plain = Self.escapes.replace(in: text) { groups in
+            if let entity = groups[3] { return ["amp": "&", "lt": "<", "gt": ">"][entity] }
+            let (target, label) = (groups[1] ?? "", groups[2]?.nonEmpty.map(Self.unescape))
+            let id = String(target.dropFirst())
+            switch target.first {
+            case "@":
+                return hasMentions
+                    ? out.mention(out.person(id, fallback: label)) : "@" + (label ?? id)
+            case "#": return "#" + (label ?? channelNames[id] ?? id)
+            case "!": return id.contains("^") ? label ?? "@" + id : "@" + id
+            default: return Markup.link(label, to: Self.unescape(target))
+            }
+        }
+        return Emoji.replacingCodes(in: plain)
+    }
+
+    private static func unescape(_ text: String) -> String {
+        text.replacing("&lt;", with: "<").replacing("&gt;", with: ">").replacing("&amp;", with: "&")
+    }
+}
