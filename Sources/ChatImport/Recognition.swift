@@ -73,6 +73,7 @@ struct Recognition {
                 guard key == "messages" else { return try scanner.skipValue() }
                 try scanner.elements {
                     let first = try scanner.value()
+                    if first["author"]["nickname"].exists { throw Verdict(program: .discord) }
                     let isTelegram = first["date"].exists && first["type"].exists
                     throw Verdict(program: isTelegram ? .telegram : nil)
                 }

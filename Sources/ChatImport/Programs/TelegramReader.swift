@@ -6,8 +6,8 @@ final class TelegramReader {
         var fields: [String: String] = [:]
         var draft: Collector.Draft?
         var owner: String?
-        /// In a personal chat, the author who is not the chat's partner.
-        var exporter: String?
+        /// The first two, which in a personal chat are the exporter and the partner.
+        var authors: [String] = []
 
         var title: String { fields["name"] ?? (isNotes ? "Saved messages" : "") }
         var isNotes: Bool { fields["type"] == "saved_messages" }
@@ -75,7 +75,7 @@ final class TelegramReader {
             key: chat.fields["id"] ?? chat.title, title: chat.title, owner: chat.owner)
         if chat.isPersonal {
             // The chat's id is the partner's, so it is the same for all who write to the partner.
-            let exporter = account ?? chat.exporter
+            let exporter = account ?? chat.authors.first { $0 != chat.partner }
             conversation.key = (exporter ?? "") + "/" + conversation.key
             conversation.isDirect = true
             conversation.members = exporter.map { [out.person($0)] } ?? []
@@ -93,7 +93,7 @@ final class TelegramReader {
         guard let key = entry["id"].text, let atMs = time(entry, "date"),
             let from = Self.peer(entry["from_id"]) ?? entry["from"].text
         else { return try out.omit(.unreadable) }
-        if from != chat.partner { chat.exporter = chat.exporter ?? from }
+        if chat.authors.count < 2, !chat.authors.contains(from) { chat.authors.append(from) }
         if entry["poll"].exists { return try out.omit(.poll) }
         if entry["rich_message"].exists { return try out.omit(.unreadable) }
         var message = Message(
