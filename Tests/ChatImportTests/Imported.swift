@@ -1,0 +1,70 @@
+import Archive
+import ChatImport
+import Foundation
+import Fuzz
+
+/// All that an export yields.
+struct Imported {
+    let export: Export
+    private(set) var people: [String: Person] = [:]
+    private(set) var conversations: [Conversation] = []
+    private(set) var messages: [Message] = []
+    private(set) var reasons: [String] = []
+
+    var texts: [String] { messages.map(\.text) }
+    var authors: [String?] { messages.map { people[$0.author]?.name } }
+    /// In UTC, as `2024-03-15T11:00:00Z`.
+    var times: [String] {
+        messages.map { Date(timeIntervalSince1970: Double($0.atMs / 1000)).formatted(.iso8601) }
+    }
+
+    init(_ export: Export) throws {
+        self.export = export
+        try export.read {
+            switch $0 {
+            case .person(let person): people[person.key] = person
+            case .conversation(let conversation): conversations.append(conversation)
+            case .message(let message): messages.append(message)
+            case .omitted(let omission): reasons.append(omission.reason)
+            }
+        }
+    }
+
+    init(bytes: [UInt8], name: String = "export", zone: String = "UTC", order: DateOrder? = nil)
+        throws
+    {
+        let zone = TimeZone(identifier: zone) ?? .gmt
+        try self.init(Export(file: MemoryFile(name, bytes), timeZone: zone, dateOrder: order))
+    }
+
+    init(_ text: String, name: String = "export", zone: String = "UTC", order: DateOrder? = nil)
+        throws
+    {
+        try self.init(bytes: Array(text.utf8), name: name, zone: zone, order: order)
+    }
+
+    init(zip files: [String: String], name: String = "export.zip") throws {
+        var stream = ZipStream()
+        let entries = files.flatMap { name, text in
+            stream.begin(name: name, atMs: 0) + stream.add(Array(text.utf8)) + stream.end()
+        }
+        try self.init(bytes: entries + stream.finish(), name: name)
+    }
+
+    func contents(of file: ChatImport.Attachment) throws -> String {
+        let reader = try export.open(file)
+        var bytes: [UInt8] = []
+        while let piece = try reader.next() { bytes += piece }
+        return String(decoding: bytes, as: UTF8.self)
+    }
+}
+
+/// The sentences of the error that `body` throws.
+func complaint(_ body: () throws -> Imported) -> String {
+    do {
+        _ = try body()
+        return ""
+    } catch {
+        return (error as? ImportError)?.description ?? ""
+    }
+}
