@@ -230,7 +230,7 @@ def test_the_list_is_right_when_a_clock_was_put_right(site: Site, tabs: Tabs) ->
     def dated_ahead(route: Route) -> None:
         answer = route.fetch()
         body = answer.json()
-        for view in body["conversations"] if is_wrong else []:
+        for view in body.get("conversations", []) if is_wrong else []:
             if view["id"] == wrong:
                 late = str(int(view["lastAtMs"]) + 400 * 86_400_000)
                 view["lastAtMs"] = view["last"]["atMs"] = late

@@ -1,5 +1,6 @@
 """The web client's pages for accounts, friends, groups, own settings and operators."""
 
+import time
 from contextlib import closing
 
 from conftest import Serve
@@ -41,8 +42,8 @@ def test_devices_are_signed_out(site: Site, tabs: Tabs) -> None:
     ada = Member(site)
     page, lost = tabs.sign_in(ada), tabs.sign_in(ada)
     go_to(page, "Devices")
-    notes = ["In use now", "Today, since today", "Today, since today"]
-    expect(page.locator("#pages li small")).to_have_text(notes)
+    notes = page.locator("#pages li small")
+    expect(notes).to_contain_text(["In use now", "Signed in today at", "Signed in today at"])
     press(page, "Sign out")
     sees(lost, "This device was signed out")
     expect(page.locator("#pages li")).to_have_count(2)
@@ -51,6 +52,14 @@ def test_devices_are_signed_out(site: Site, tabs: Tabs) -> None:
     page.get_by_label("New password").fill("another sentence")
     press(page, "Change password")
     expect(page.locator("#toast")).to_contain_text("1 other device signed out")
+
+
+def test_devices_tell_their_last_use(site: Site, tabs: Tabs) -> None:
+    """Three weeks later, by the page's clock."""
+    page = tabs.sign_in(Member(site))
+    page.clock.set_fixed_time(time.time() + 21 * 86_400)
+    go_to(page, "Devices")
+    expect(page.locator("#pages li small")).to_contain_text(["In use now", "3 weeks ago, since"])
 
 
 def test_friends_and_blocks_change_while_one_looks(site: Site, tabs: Tabs) -> None:
@@ -252,5 +261,5 @@ def test_the_organisations_sign_in(serve: Serve, tabs: Tabs) -> None:
             expect(page.locator(outcome)).to_be_attached()
             assert page.url == f"{url}/"
         go_to(page, "Settings")
-        pages = ["Profile", "Notifications", "Looks", "Devices", "Privacy", "Delete account"]
+        pages = ["Profile", "Notifications", "Looks", "Devices", "Privacy", "Your data"]
         expect(page.locator("#pages nav a")).to_have_text(pages)

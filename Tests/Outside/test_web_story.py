@@ -172,7 +172,7 @@ def people_leave(olga: Page, ben: Page, eve: Page, gus: Page) -> None:
     write(ben, "Farewell")
     author = gus.locator(".msg", has_text="Farewell").locator(".who")
     expect(author).to_have_text("Ben Okri")
-    go_to(ben, "Settings", "Delete account", "Delete my account")
+    go_to(ben, "Settings", "Your data", "Delete my account")
     ben.get_by_label("Your password").fill(PASSWORD)
     confirm(ben)
     sees(ben, "Your account was deleted")

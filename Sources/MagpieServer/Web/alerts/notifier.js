@@ -17,7 +17,7 @@ export class Notifier {
       if (!this.due.size) setTimeout(() => this.notify(), GATHER_MS);
       this.due.set(entry.conversation, entry);
     });
-    store.addEventListener("erased", ({ detail }) => closeNotifications(({ tag, data }) => `${tag}-${data?.seq}` === detail));
+    store.addEventListener("erased", ({ detail }) => closeNotifications(({ tag, data }) => detail({ conversation: tag, seq: data?.seq })));
   }
 
   isWanted(entry) {

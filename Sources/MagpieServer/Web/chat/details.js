@@ -5,12 +5,14 @@ import { actionButton, actionList, avatar, button, handleOf, head, row } from ".
 import { arrange, el, icon, refill } from "../parts/dom.js";
 import { capital, momentOf } from "../parts/times.js";
 import { t } from "../parts/words.js";
+import { download } from "../people/data.js";
 import { personActions, standingOf } from "../people/person.js";
 import { linkCard } from "../people/invitations.js";
 import { editGroup, groupSections, leaveSection } from "./group.js";
 import { addPeople } from "./members.js";
 import { ownActions } from "./mine.js";
 import { presenceText } from "./pane.js";
+import { mayChangeRetention, retentionSection } from "./retention.js";
 import { Shared, tilesPart } from "./shared.js";
 
 const TILES = 4, GROUPS = 10;
@@ -40,7 +42,7 @@ function does(store, pane, c) {
 }
 
 function own(store, c) {
-  const actions = c.left ? [] : ownActions(store, c).slice(1);
+  const actions = [...(c.left ? [] : ownActions(store, c).slice(1)), { icon: "load", label: t("export"), run: () => download(store.api, c.id) }];
   return section("own", actions.map(({ label }) => label), () => [actionList(actions, "group")]);
 }
 
@@ -77,12 +79,14 @@ export function details({ store, pane, c }) {
     store.changed();
   }
   const invited = () => findInvitation().catch(() => {});
+  if (store.link.isReady) store.learn(c.id); // no entry tells of the operator's rules for retention
   store.loadAccount().then(() => c.isAdmin && store.account.mayInvite && store.link.isReady && invited());
   return {
     title: t("details"),
     paint: (node) => arrange(node, [
       face(store, c), does(store, pane, c), c.isAdmin && invitation && { key: "link", look: invitation.url, make: () => linkCard(invitation) },
-      shared(pane, found), c.isGroup && !c.left && group(store, c, invited), own(store, c), c.peer && person(store, c),
+      shared(pane, found), c.isGroup && !c.left && group(store, c, invited),
+      !c.left && section("kept", [c.retention, mayChangeRetention(store, c)], () => [retentionSection(store, c)]), own(store, c), c.peer && person(store, c),
       c.isGroup && !c.left && !store.me.guest && section("leave", 0, () => [leaveSection(store, c)]),
     ]),
   };

@@ -54,7 +54,7 @@ export class List {
     const { store } = this, all = store.sorted(), isArchived = (c) => Boolean(c.mine.archived) && !c.left, archived = all.filter(isArchived);
     if (!archived.length) this.showsArchive = false;
     this.selected = selected;
-    this.shown = all.filter((c) => (!c.left || this.showsLeft || c.id === selected) && isArchived(c) === this.showsArchive).sort((a, b) => isOnTop(b) - isOnTop(a));
+    this.shown = all.filter((c) => (!c.left || this.showsLeft || c.id === selected || store.outbox.of(c).length) && isArchived(c) === this.showsArchive).sort((a, b) => isOnTop(b) - isOnTop(a));
     const { shown } = this, first = Math.min(this.first, Math.max(0, shown.length - WINDOW)), rows = shown.slice(first, first + WINDOW);
     $("list").style.paddingBlock = `${first * this.rowPixels}px ${(shown.length - first - rows.length) * this.rowPixels}px`;
     arrange($("list"), rows.flatMap((c, i) => [

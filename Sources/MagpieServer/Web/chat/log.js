@@ -131,7 +131,7 @@ export class Log {
     this.reachesStart = needsOlder && !view.moreBefore;
     this.reachesEnd = needsNewer && !history.context;
     const hadFocus = box.contains(document.activeElement);
-    arrange(box, logParts(store, c, [...before, ...after], { previous, reachesEnd: this.reachesEnd, fresh: this.fresh, chosen: this.selection.chosen }));
+    arrange(box, logParts(store, c, [...before, ...after], { previous, reachesStart: this.reachesStart, reachesEnd: this.reachesEnd, fresh: this.fresh, chosen: this.selection.chosen }));
     if (hadFocus && !box.contains(document.activeElement)) box.focus({ preventScroll: true });
     this.restorePlace();
     if (store.link.isReady && needsOlder && view.moreBefore) history.loadOlder().catch(() => {});

@@ -41,6 +41,13 @@ export class Pane {
       if (conversation === this.current?.id) $("heard").textContent = `${store.name(from)}: ${messageLine(store, message)}`;
     });
     store.addEventListener("people", () => this.watch());
+    store.addEventListener("restored", () => {
+      if (!this.current) return;
+      this.panel.hide();
+      this.selection.clear();
+      this.log.open(this.current);
+      this.showParts();
+    });
     store.addEventListener("erased", () => $("heard").replaceChildren());
     this.showParts();
   }
@@ -110,7 +117,8 @@ export class Pane {
   paint() {
     const { store, current: c } = this;
     if (!c) return;
-    const { history } = c, isEmpty = c.peer && history.isLoaded && !history.isBehind && !history.moreBefore
+    if (!c.kind) return goToList();
+    const { history } = c, isEmpty = c.peer && !c.expiredSeq && history.isLoaded && !history.isBehind && !history.moreBefore
       && !history.entries.some((entry) => isShown(entry, c)) && !store.outbox.of(c).length && !store.whyReadOnly(c);
     $("hello").hidden = !isEmpty;
     $("entries").hidden = Boolean(isEmpty);

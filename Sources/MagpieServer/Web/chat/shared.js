@@ -10,7 +10,11 @@ export class Found {
     this.load();
   }
 
-  get entries() { return this.hits.filter((entry) => !this.store.at(entry.conversation).history.find(entry.seq)?.message?.erased); }
+  get entries() {
+    const c = this.store.at(this.fields.conversation);
+    this.hits = this.hits.filter((entry) => !c.hasExpired(entry) && !c.history.find(entry.seq)?.message?.erased);
+    return this.hits;
+  }
 
   async load() {
     try {

@@ -29,7 +29,7 @@ function tickOf(store, c, { seq }) {
 }
 
 // `previous` is the entry before the first; `fresh` the seq after which the line stands, or null.
-export function logParts(store, c, stretch, { previous, reachesEnd, fresh, chosen }) {
+export function logParts(store, c, stretch, { previous, reachesStart, reachesEnd, fresh, chosen }) {
   const { history } = c, entries = reachesEnd ? [...stretch, ...history.ahead.filter((entry) => isShown(entry, c))] : stretch;
   const messages = entries.filter(({ message }) => message), readers = readersIn(store, c, messages, reachesEnd);
   const isNew = (entry) => fresh !== null && entry?.message && entry.seq > fresh && entry.from !== store.me.id;
@@ -50,7 +50,7 @@ export function logParts(store, c, stretch, { previous, reachesEnd, fresh, chose
   });
   if (!history.isLoaded && !history.context) {
     parts.unshift(textPart("loading", "div", { class: "event" }, store.link.isReady ? t("loading") : t("needsConnection")));
-  }
+  } else if (reachesStart && c.expiredSeq) parts.unshift(textPart("expired", "div", { class: "event" }, t("earlierExpired")));
   return reachesEnd ? [...parts, ...endParts(store, c, entries.at(-1))] : parts;
 }
 

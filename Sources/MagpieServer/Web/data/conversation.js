@@ -8,7 +8,7 @@ const SETTINGS = { title: "", description: "", avatar: "", avatarUrl: "", openHi
 
 export class Conversation {
   constructor(store, id) {
-    Object.assign(this, SETTINGS, { store, id, kind: "", members: [], memberCount: 0, role: "", left: false, beganAtMs: 0 });
+    Object.assign(this, SETTINGS, { store, id, kind: "", members: [], memberCount: 0, role: "", left: false, activeAtMs: 0, retention: {}, retentionMax: {} });
     Object.assign(this, { typing: new Map(), writers: new Set(), draft: new Draft(store, this), tray: [], edit: null });
     this.reset();
   }
@@ -19,11 +19,13 @@ export class Conversation {
       head: 0, m: 0, unread: 0, delivered: 0, read: 0, told: { delivered: 0, read: 0 }, marks: new Map(), last: null, pins: [], mine: {},
       counted: 0, // `unread` has missed nothing up to this seq
       announced: 0, // messages up to this seq are no news
+      expiredSeq: 0, filesExpiredSeq: 0, // messages, and files, up to here are gone
       history: new History(this.store, this),
     });
   }
 
-  get lastAtMs() { return this.last ? this.last.atMs : this.beganAtMs; }
+  // An expiry does not move a conversation up the list.
+  get lastAtMs() { return this.last && !this.last.expiry ? this.last.atMs : this.activeAtMs; }
   get isGroup() { return this.kind === "GROUP"; }
   get isAdmin() { return this.isGroup && !this.left && this.role !== "MEMBER"; }
   get isMuted() { return number(this.mine.mutedUntilMs) > Date.now(); }
@@ -60,14 +62,16 @@ export class Conversation {
   describe(view) {
     for (const [key, absent] of Object.entries(SETTINGS)) this[key] = view[key] ?? absent;
     Object.assign(this, { kind: view.kind, role: view.role, members: view.members || [], memberCount: number(view.memberCount) });
-    this.beganAtMs = number(view.lastAtMs);
+    Object.assign(this, { activeAtMs: number(view.lastAtMs), retention: view.retention || {}, retentionMax: view.retentionMax || {} });
     if (number(view.head) >= this.head) this.pins = (view.pins || []).map(number);
     this.apply(view);
+    if (this.formerDraft) this.keepFormerDraft();
+    if (number(view.expiredSeq) > this.expiredSeq) this.expire({ expiry: { upTo: view.expiredSeq } });
   }
 
   // What `describe` takes.
   get view() {
-    const fields = [...Object.keys(SETTINGS), ..."id kind role members memberCount left head m unread delivered read last lastAtMs pins mine".split(" ")];
+    const fields = [...Object.keys(SETTINGS), ..."id kind role members memberCount left head m unread delivered read last lastAtMs pins mine retention retentionMax expiredSeq".split(" ")];
     return { ...Object.fromEntries(fields.map((key) => [key, this[key]])), marks: [...this.marks.values()] };
   }
 
@@ -86,6 +90,35 @@ export class Conversation {
     if (entry.pin && !entry.pin.remove) this.pins = [...this.pins, target].sort((a, b) => a - b);
   }
 
+  // The same expiry may come more than once, and before the entries that it is about.
+  expire({ seq, expiry: { upTo, filesOnly } }) {
+    const key = filesOnly ? "filesExpiredSeq" : "expiredSeq", isNew = number(upTo) > this[key];
+    this[key] = Math.max(this[key], number(upTo));
+    this.pins = this.pins.filter((pin) => pin > this.expiredSeq);
+    this.history.dropExpired(number(upTo), filesOnly, seq);
+    if (isNew) this.store.emit("erased", (entry) => entry.conversation === this.id && this.hasExpired(entry));
+  }
+
+  // For copies outside the history. Of a notification only the seq is known.
+  hasExpired({ seq, message }) { return seq <= this.expiredSeq || (seq <= this.filesExpiredSeq && (!message || message.media?.length > 0)); }
+
+  // The server was restored from a backup and will use seqs again, so nothing may name one. What the user wrote stays.
+  forgetEpoch() {
+    const { draft, edit } = this;
+    this.formerDraft = draft.text && { text: draft.text, revision: number(this.mine.revision) };
+    this.reset();
+    this.edit = null;
+    if (edit && !draft.text) draft.type(edit.text);
+    if (draft.replyTo) draft.answer(0);
+  }
+
+  // A draft that was saved after the backup is saved again, unless another device has saved a later one since.
+  keepFormerDraft() {
+    const { draft, formerDraft: { text, revision } } = this;
+    this.formerDraft = null;
+    if (number(this.mine.revision) < revision && !draft.isUnsaved) draft.type(text);
+  }
+
   takeMine(mine) {
     if (number(mine.revision) <= number(this.mine.revision)) return;
     this.mine = mine;
@@ -100,6 +133,7 @@ export class Conversation {
   // The server's clock can be set back. What it had dated later than the last entry was said before that.
   setLast(entry) {
     if (this.last && this.last.seq > entry.seq) return;
+    if (entry.expiry) this.activeAtMs = Math.max(this.activeAtMs, this.lastAtMs);
     if (entry.atMs < this.lastAtMs) for (const e of this.history.entries) e.atMs = Math.min(e.atMs, entry.atMs);
     this.last = entry;
   }

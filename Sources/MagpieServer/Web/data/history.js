@@ -1,6 +1,6 @@
 // The entries of a conversation that the client has. `entries` are the newest ones, without a hole.
 import { isPassing } from "./api.js";
-import { changed, entryOf, indexOf, targetOf } from "./entry.js";
+import { changed, entryOf, indexOf, number, targetOf } from "./entry.js";
 
 const PAGE = 60;
 const KEPT = 1000; // on the shelf, and in memory while nobody reads further up
@@ -42,7 +42,7 @@ export class History {
     if (this.isLoaded && entry.seq === this.have + 1) return this.append(entry);
     if (entry.seq <= this.have) return;
     if (!this.ahead.some(({ seq }) => seq === entry.seq)) this.ahead = [...this.ahead, entry].sort((a, b) => a.seq - b.seq).slice(-PAGE);
-    if (entry.erase) this.apply(entry);
+    if (entry.erase || entry.expiry) this.apply(entry);
   }
 
   append(entry) {
@@ -54,6 +54,7 @@ export class History {
   }
 
   apply(entry) {
+    if (entry.expiry) return this.conversation.expire(entry);
     for (const edit of entry.erase ? this.entries.filter((one) => one.edit && targetOf(one) === targetOf(entry)) : []) edit.edit = {};
     for (const target of this.copies(targetOf(entry))) {
       if (!target.message) continue;
@@ -62,16 +63,39 @@ export class History {
     }
   }
 
+  // Takes away messages up to a seq, or their files, and what edits repeat of them. `revision` is the seq of the expiry.
+  dropExpired(upTo, filesOnly, revision = Infinity) {
+    const { context, loose } = this;
+    for (const entry of [...this.entries, ...(context?.entries || []), ...this.ahead, ...loose.values()]) {
+      const { message, edit, seq } = entry || {};
+      if (edit && targetOf(entry) <= upTo && seq < revision) entry.edit = { target: edit.target, text: filesOnly ? edit.text : "" };
+      if (!message || seq > upTo || (filesOnly && (!message.media?.length || message.revision > revision))) continue;
+      entry.message = filesOnly && message.text ? { ...message, media: [] } : { erased: true, revision };
+      if (entry.message.erased) this.replies.get(message.replyTo)?.delete(seq);
+    }
+    for (const stretch of context ? [this, context] : [this]) Object.assign(stretch, this.unexpired(stretch));
+    if (!context?.entries.length) this.context = null;
+    this.ahead = this.unexpired({ entries: this.ahead }).entries;
+    for (const seq of loose.keys()) if (seq <= this.conversation.expiredSeq) loose.delete(seq);
+  }
+
+  // The server keeps tombstones of expired messages. They are neither shown nor paged through. What follows the last one
+  // stays: it may tell who let them expire.
+  unexpired({ entries, moreBefore }) {
+    const { expiredSeq } = this.conversation, last = entries.findLastIndex(({ seq, message }) => message && seq <= expiredSeq);
+    return { entries: entries.slice(last + 1), moreBefore: moreBefore && entries[0]?.seq > expiredSeq };
+  }
+
   note(entry) {
     const { replyTo } = entry.message || {};
     if (replyTo) this.replies.set(replyTo, (this.replies.get(replyTo) || new Set()).add(entry.seq));
     this.store.noteEntry(this.conversation, entry);
   }
 
-  replace({ entries, moreBefore }) {
-    Object.assign(this, { entries, moreBefore, isLoaded: true, replies: new Map() });
+  replace(stretch) {
+    Object.assign(this, this.unexpired(stretch), { isLoaded: true, replies: new Map() });
     this.ahead = this.ahead.filter(({ seq }) => seq > this.have);
-    for (const entry of entries) this.note(entry);
+    for (const entry of this.entries) this.note(entry);
     this.store.changed();
   }
 
@@ -93,10 +117,14 @@ export class History {
   }
 
   async pull(anchor) {
-    const { page } = await this.store.link.request({ pull: { conversation: this.conversation.id, limit: PAGE, ...anchor } });
-    const entries = (page.entries || []).map(entryOf);
+    const { conversation: c } = this, pull = { conversation: c.id, limit: PAGE, ...anchor };
+    if (pull.after < c.expiredSeq) pull.after = c.expiredSeq;
+    if (pull.around <= c.expiredSeq) pull.around = c.expiredSeq + 1;
+    const { page } = await this.store.link.request({ pull }), entries = (page.entries || []).map(entryOf);
+    const expiry = entries.findLast((entry) => entry.expiry && !entry.expiry.filesOnly);
+    if (number(expiry?.expiry.upTo) > c.expiredSeq) c.expire(expiry);
     this.store.users.learnFrom(entries);
-    return { entries, moreBefore: Boolean(page.moreBefore) };
+    return this.unexpired({ entries, moreBefore: Boolean(page.moreBefore) });
   }
 
   async restore() {
@@ -185,7 +213,7 @@ export class History {
 
   // An entry for painting: null if the user cannot read it, undefined while it is on its way.
   peek(seq) {
-    const entry = this.find(seq) || this.loose.get(seq);
+    const entry = seq <= this.conversation.expiredSeq ? null : this.find(seq) || this.loose.get(seq);
     if (entry === undefined && this.store.link.isReady && !this.running[seq]) {
       this.fetch(seq).catch((error) => isPassing(error) || this.loose.set(seq, null));
     }

@@ -50,7 +50,7 @@ export class Keeper {
     if (!store.isListed) return;
     for (const c of store.sorted().slice(0, CONVERSATIONS)) {
       const { id, history } = c;
-      if (this.differs(id, [c.head, c.read, c.unread, c.left, c.role, c.title, c.memberCount, c.mine.revision])) views.push({ ...c.view, epoch });
+      if (this.differs(id, [c.head, c.read, c.unread, c.left, c.role, c.title, c.memberCount, c.mine.revision, c.expiredSeq, JSON.stringify(c.retention)])) views.push({ ...c.view, epoch });
       // Erasures no longer reach those who have left.
       if (c.left && this.differs(`${id} history`, "left")) for (const name of ["histories", "extents"]) shelf.delete(name, id);
       if (c.left || !history.isLoaded || !this.differs(`${id} history`, [history.have, history.entries[0]?.seq])) continue;

@@ -1,7 +1,8 @@
 // Messages that the server does not have yet. They lie on the shelf until it does, and all tabs show them.
 //
 // The tab that holds the socket sends them in the order in which they were written. A retry repeats the item's id as
-// its cid. An item is {id, conversation, order, body, files, error?, triedAt?, isCancelled?}; `triedAt` is the head at its first try.
+// its cid. An item is {id, conversation, epoch, order, body, files, error?, triedAt?, isCancelled?}; `triedAt` is the head at
+// its first try.
 import { isPassing, uuid } from "./api.js";
 import { number } from "./entry.js";
 
@@ -65,7 +66,7 @@ export class Outbox {
   // `body` has the fields of a send; the files of `uploads` are added to its media.
   async add(c, body, uploads = [], id = uuid()) {
     const order = [...this.items.values()].reduce((most, item) => Math.max(most, item.order + 1), Date.now());
-    const item = { id, conversation: c.id, order, body, files: uploads.map((upload) => upload.id) };
+    const item = { id, conversation: c.id, epoch: this.store.epoch, order, body, files: uploads.map((upload) => upload.id) };
     for (const upload of uploads) this.uploads.set(upload.id, upload);
     this.items.set(id, item);
     this.unshelved.add(id);
@@ -162,18 +163,21 @@ export class Outbox {
 
   isWanted({ id }) { return this.items.has(id) && !this.items.get(id).isCancelled; }
 
+  // Since it was written the server was restored, so the seqs that it names may belong to other messages.
+  isOfLostEpoch({ epoch }) { return Boolean(epoch) && epoch !== this.store.epoch; }
+
   async send(item) {
     const media = [...(item.body.media || []), ...await Promise.all(item.files.map((id) => this.uploads.get(id).finish()))];
     if (item.triedAt === undefined) await this.amend(item.id, { triedAt: this.store.at(item.conversation).head });
     if (!this.isWanted(item)) return;
-    await this.store.write(this.store.at(item.conversation), "send", { ...item.body, media }, item.id);
+    await this.store.write(this.store.at(item.conversation), "send", { ...item.body, media, ...(this.isOfLostEpoch(item) && { replyTo: undefined }) }, item.id);
     this.settle({ cid: item.id });
   }
 
   // A send that was tried may have arrived although its answer has not. Then the message is erased.
   async takeBack(item) {
     const c = this.store.at(item.conversation);
-    for (let after = item.triedAt; after !== undefined;) {
+    for (let after = item.triedAt && this.isOfLostEpoch(item) ? 0 : item.triedAt; after !== undefined;) {
       const { entries } = await c.history.pull({ after, limit: 200 }), entry = entries.find(({ cid }) => cid === item.id);
       if (entry && !entry.message.erased) await this.store.write(c, "erase", { target: entry.seq, forAll: true });
       after = entry ? undefined : entries.at(-1)?.seq;

@@ -1,5 +1,6 @@
 // What the client knows, and what the server's frames do to it. Emits "change" for anything, "news" for a message
-// that is new and unread, "erased", "presence", and "people" when there may be new ones to watch.
+// that is new and unread, "erased" with a test for the entries that are gone, "presence", "people" when there may be new
+// ones to watch, and "restored" when the server has gone back to a backup.
 import { t } from "../parts/words.js";
 import { uuid } from "./api.js";
 import { Conversation } from "./conversation.js";
@@ -134,9 +135,9 @@ export class Store extends EventTarget {
   }
 
   async loadAll() {
-    const before = this.sorted().filter((c) => !c.left), listed = await this.loadList();
+    const before = this.sorted().filter((c) => !c.left || !c.head), listed = await this.loadList();
     this.isListed = true;
-    for (const c of before) if (!listed.has(c.id)) this.learn(c.id); // left while this device was away
+    for (const c of before) if (!listed.has(c.id)) this.learn(c.id); // left while this device was away, or lost in a restore
     for (const c of this.conversations.values()) if (c.kind) this.marks.tellSoon(c);
     this.changed();
     this.follow();
@@ -147,7 +148,10 @@ export class Store extends EventTarget {
 
   async learn(id) {
     try { await this.describe([await this.api.conversation(id)]); } catch (error) {
-      if (error.status === 404) this.at(id).left = true;
+      const c = this.at(id);
+      if (error.status === 404) c.left = true;
+      // It began after the backup. It stays in the list only for what the user has not sent.
+      if (error.status === 404 && !c.head && !c.draft.text && !this.outbox.of(c).length) c.kind = "";
     }
     this.changed();
     this.follow();
@@ -167,16 +171,16 @@ export class Store extends EventTarget {
     }, afterMs);
   }
 
-  // Keeps histories at the head: those with news, to count mentions and to be read offline, and those that are on
-  // this device anyway, so that what was erased leaves it.
+  // Keeps histories at the head: those with news, to count mentions and to be read offline; those that end in an expiry,
+  // for their preview; and those that are on this device anyway, so that what was erased leaves it.
   async follow() {
     this.isFollowDue = true;
     if (this.isFollowing) return;
     this.isFollowing = true;
     while (this.isFollowDue && this.isListed && this.link.isReady) {
       this.isFollowDue = false;
-      for (const [index, { history, unread, head }] of this.sorted().entries()) {
-        const isWanted = history.isLoaded || (history.shelved && history.shelved < head) || (unread && index < FOLLOWED);
+      for (const [index, { history, unread, head, last }] of this.sorted().entries()) {
+        const isWanted = history.isLoaded || (history.shelved && history.shelved < head) || ((unread || last?.expiry) && index < FOLLOWED);
         if (isWanted && history.isBehind) await history.load().catch(() => {});
       }
     }
@@ -203,12 +207,7 @@ export class Store extends EventTarget {
 
   async takeReady(ready) {
     const epoch = String(ready.epoch || "0");
-    if (this.epoch !== null && this.epoch !== epoch) { // the server was restored from a backup
-      Object.assign(this, { feed: 0, isListed: false });
-      this.users.renewedMs = 0;
-      this.shelf.clear();
-      for (const c of this.conversations.values()) c.reset();
-    }
+    if (this.epoch !== null && this.epoch !== epoch) this.forgetEpoch();
     Object.assign(this, { epoch, pendingFeed: number(ready.feed), usersMs: this.usersMs || number(ready.serverTimeMs) });
     this.takeChanged(ready);
     this.outbox.restore();
@@ -223,6 +222,16 @@ export class Store extends EventTarget {
     }
     await this.loadAll().catch(() => this.learnSoon(null, RETRY_MS));
     this.saveDrafts();
+  }
+
+  // The server was restored from a backup.
+  forgetEpoch() {
+    Object.assign(this, { feed: 0, isListed: false });
+    this.users.renewedMs = 0;
+    this.shelf.clear();
+    for (const c of this.conversations.values()) c.forgetEpoch();
+    this.emit("erased", () => true);
+    this.emit("restored");
   }
 
   takePong({ feed, serverTimeMs }) {
@@ -276,9 +285,10 @@ export class Store extends EventTarget {
     if (entry.membership?.change === "JOINED") {
       this.users.renew(entry.membership.user === this.me.id ? [...history.entries.map((e) => e.from), ...c.members.map((m) => m.user)] : [entry.membership.user]);
     }
-    if (entry.membership || entry.settings) this.learnSoon(c, 0);
+    if (entry.expiry) this.marks.recount(c);
+    if (entry.membership || entry.settings || entry.expiry) this.learnSoon(c, entry.expiry ? SOON_MS : 0);
     if (entry.erase) {
-      this.emit("erased", `${c.id}-${entry.erase.target}`);
+      this.emit("erased", ({ conversation, seq }) => conversation === c.id && seq === number(entry.erase.target));
       if (number(entry.erase.target) > c.read && !this.marks.recount(c)) this.learnSoon(c);
     }
     if (isOnline) this.users.learnFrom([entry]);

@@ -1,5 +1,6 @@
 // The people whom the client has heard of: their names, pictures and presence.
 import { t } from "../parts/words.js";
+import { SERVER } from "./entry.js";
 
 const PICTURES_MS = 50 * 60_000; // their addresses last an hour at least
 const PART = 50;
@@ -24,7 +25,7 @@ export class Users {
   }
 
   // Reads those who are not known yet.
-  learn(ids) { return this.read([...new Set(ids)].filter((id) => id && !this.has(id))); }
+  learn(ids) { return this.read([...new Set(ids)].filter((id) => id && id !== SERVER && !this.has(id))); }
 
   // Whoever these entries name. Offline, they stay without a name.
   learnFrom(entries) {

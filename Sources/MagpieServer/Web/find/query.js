@@ -21,7 +21,7 @@ export class Query {
   constructor(store) {
     Object.assign(this, { store, fields: null, answered: null, isAsking: false, timer: null });
     this.forget();
-    store.addEventListener("erased", ({ detail }) => { this.hits = this.hits.filter(({ key }) => key !== detail); });
+    store.addEventListener("erased", ({ detail }) => { this.hits = this.hits.filter(({ entry }) => !detail(entry)); });
     store.link.addEventListener("ready", () => this.error && this.again());
   }
 

@@ -22,6 +22,8 @@ export const who = (user) => el("b", { class: "who", style: `--h: ${hueOf(user.i
 
 export const quoted = (store, { message }) => el("blockquote", { dir: "auto" }, messageLine(store, message));
 
+const quoteLook = (store, original) => (original ? [original.message?.revision, original.message?.media?.length, store.name(original.from)] : String(original));
+
 // A part for `arrange`. All of `how` is optional:
 //   author, isNamed, isFirst (of a run), hidesTime, isPinned, isSelected
 //   sign: a key of SIGNS;  readers: ids of those who have read up to here;  replies: their number
@@ -29,8 +31,8 @@ export const quoted = (store, { message }) => el("blockquote", { dir: "auto" }, 
 export function messagePart(store, entry, how = {}) {
   const { message } = entry, { author = store.user(entry.from), original, readers = [], ...rest } = how;
   const look = [
-    entry.seq, entry.atMs, message.revision, author.displayName, author.avatarUrl, rest, readers.map((id) => store.user(id)),
-    message.erased && erasedText(store, entry), message.mentions?.map((id) => store.name(id)), original && [original.message?.revision, store.name(original.from)], original === null,
+    entry.seq, entry.atMs, message.revision, message.media?.length, author.displayName, author.avatarUrl, rest, readers.map((id) => store.user(id)),
+    message.erased && erasedText(store, entry), message.mentions?.map((id) => store.name(id)), quoteLook(store, original),
   ];
   // The user's own message keeps its node when the server takes it.
   const key = entry.from === store.me.id && entry.cid ? entry.cid : entry.seq;
@@ -77,9 +79,7 @@ function fillBubble(bubble, store, entry, { author, isNamed, original, sign, isP
   const group = (nodes) => el("div", { class: "parts" }, ...nodes);
   arrange(bubble, [
     isNamed && { key: "who", look: author.displayName, make: () => who(author) },
-    replyTo > 0 && {
-      key: "quote", look: [original && [original.message?.revision, store.name(original.from)], original === null], make: () => quote(store, entry, original),
-    },
+    replyTo > 0 && { key: "quote", look: quoteLook(store, original), make: () => quote(store, entry, original) },
     media.length > 0 && { key: "files", make: () => group(filesNodes(store, entry)) },
     ...inside,
     (text || erased) && {
@@ -102,7 +102,7 @@ function fillBubble(bubble, store, entry, { author, isNamed, original, sign, isP
 function quote(store, { conversation, message: { replyTo } }, original) {
   if (!original?.message) {
     return el("a", { class: "quote", href: addressOf(conversation, replyTo) }, el("b", { class: "who" }, t("reply")),
-      el("span", { class: "cut" }, original === undefined ? "…" : t("cannotReadOriginal")));
+      el("span", { class: "cut" }, original === undefined ? "…" : replyTo <= store.at(conversation).expiredSeq ? t("originalExpired") : t("cannotReadOriginal")));
   }
   const picture = Attachment.all(store, original).find(({ kind }) => kind === "picture");
   return el("a", { class: "quote", href: addressOf(conversation, replyTo) }, picture?.load(el("img", { alt: "", loading: "lazy" })),

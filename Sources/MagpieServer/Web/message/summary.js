@@ -1,6 +1,6 @@
 // An entry in one line of words.
-import { targetOf } from "../data/entry.js";
-import { lengthOf } from "../parts/times.js";
+import { SERVER, targetOf } from "../data/entry.js";
+import { durationOf, lengthOf } from "../parts/times.js";
 import { t } from "../parts/words.js";
 import { kindOf } from "./files.js";
 import { soundOf } from "./sound.js";
@@ -18,24 +18,39 @@ export function messageLine(store, message) {
   return message.media?.length ? filesLine(message.media, textLine(store, message)) : textLine(store, message);
 }
 
-// Who erased a message is known from the entry that did it. Between two people it can only be the author.
+// Who erased a message is known from the entry that did it. Between two people it is the author, unless files expire.
 export function erasedText(store, { conversation, from, message }) {
-  const c = store.at(conversation), cause = c.history.find(message.revision), by = cause?.erase ? cause.from : c.kind === "DIRECT" && from;
+  const c = store.at(conversation), cause = c.history.find(message.revision), by = cause?.erase ? cause.from : c.kind === "DIRECT" && !c.retention.files && from;
+  if (cause?.expiry) return t("filesExpired");
   if (!store.users.has(by)) return t("thisMessageWasErased");
   return by === store.me.id ? t("youErased") : t("erasedBy", { name: store.name(by).split(" ")[0] });
 }
 
 // {from, text} for the list; without `from` for what names its own subject.
 export function lastLine(store, c) {
-  const { history } = c, entry = c.last && (history.find(c.last.seq) || c.last);
-  if (!entry) return { text: "" };
+  const { history, last } = c, isLeft = (one) => isShown(one, c) || targetOf(one) > c.expiredSeq;
+  const entry = last?.expiry ? history.entries.findLast(isLeft) : last && (history.find(last.seq) || last);
+  if (!entry) return { text: !last ? "" : last.expiry.filesOnly ? t("filesExpired") : t("earlierExpired") };
   const { from, message, reaction, edit } = entry, target = history.find(targetOf(entry));
+  if (message?.erased && history.find(message.revision)?.expiry) return { from, text: t("filesExpired") };
   if (message) return { from, text: messageLine(store, message) };
   if (entry.erase) return { from, text: t("thisMessageWasErased") };
   if (reaction && !reaction.remove) return { from, text: t("reactedWith", { emoji: reaction.emoji }) };
   if (reaction) return { from, text: t("tookReactionBack") };
   if (edit && !entry.pin) return { from, text: messageLine(store, target?.message || edit) || t("edited") };
   return { text: eventText(store, entry, c) };
+}
+
+// Without `seconds` and `untilReceived`, there is no end.
+export function lifetimeText({ seconds, untilReceived } = {}) {
+  if (untilReceived) return t("untilRead", { time: durationOf(seconds) });
+  return seconds ? durationOf(seconds) : t("untilErased");
+}
+
+function retentionText({ text, files, exempt }, from, by) {
+  const chosen = (lifetime) => (lifetime ? lifetimeText(lifetime) : t("serverDefault"));
+  if (from === SERVER) return exempt ? t("expiryIsOff") : t("expiryIsOn");
+  return t("eventRetention", { by, text: chosen(text), files: chosen(files) });
 }
 
 function changesOf({ title, description, avatar, open, openHistory, adminsOnly }, by) {
@@ -57,7 +72,8 @@ export const isShown = (entry, c) => Boolean(entry.message || entry.settings || 
 
 export function eventText(store, entry, c) {
   const by = store.name(entry.from);
-  if (entry.settings) return changesOf(entry.settings, by).join(". ");
+  const { settings } = entry;
+  if (settings) return [...changesOf(settings, by), settings.retention && retentionText(settings.retention, entry.from, by)].filter(Boolean).join(". ");
   if (entry.pin) return entry.pin.remove ? t("eventUnpinned", { by }) : t("eventPinned", { by });
   if (!entry.membership || !c.isGroup) return "";
   const { user, change, role } = entry.membership, names = { by, whom: store.name(user) };

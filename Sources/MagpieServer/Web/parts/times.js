@@ -44,3 +44,9 @@ export const lengthOf = (seconds) => `${Math.floor(seconds / 60)}:${String(Math.
 
 // "8 hours"
 export const spanOf = (count, unit) => count.toLocaleString(language, { style: "unit", unit, unitDisplay: "long" });
+
+// In the largest unit that is exact: "1 week", "30 days".
+export function durationOf(seconds) {
+  const [unit, size] = Object.entries({ year: 31_536_000, week: 604_800, day: 86_400, hour: 3600, minute: 60, second: 1 }).find(([, one]) => seconds % one === 0);
+  return spanOf(seconds / size, unit);
+}

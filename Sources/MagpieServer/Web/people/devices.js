@@ -1,7 +1,7 @@
 // The devices on which the user is signed in.
 import { actionList, caption, row, rows, textButton, tile } from "../parts/controls.js";
 import { el } from "../parts/dom.js";
-import { capital, DAY_MS, midnightOf } from "../parts/times.js";
+import { capital, DAY_MS, midnightOf, momentOf } from "../parts/times.js";
 import { language, locale, t } from "../parts/words.js";
 
 const relative = new Intl.RelativeTimeFormat(language, { numeric: "auto" });
@@ -11,6 +11,7 @@ const usedAt = ({ usedAtMs, createdAtMs }) => Number(usedAtMs || createdAtMs);
 // The server knows the last use only to a day.
 function noteOf(device) {
   const days = daysSince(usedAt(device)), made = new Date(Number(device.createdAtMs)), age = daysSince(made);
+  if (days === age && days < 2) return t("signedInAt", { when: momentOf(made) });
   const [count, unit] = days < 14 ? [days, "day"] : days < 61 ? [Math.round(days / 7), "week"] : [Math.round(days / 30), "month"];
   const since = age < 2 ? relative.format(-age, "day") : made.toLocaleDateString(locale, age < 300 ? { day: "numeric", month: "long" } : { month: "long", year: "numeric" });
   return t("usedAndSince", { used: capital(relative.format(-count, unit)), since });

@@ -20,14 +20,15 @@ export async function readInvitation(api) {
   }
 }
 
-export function headline({ by, conversation, title }) {
+export function headline({ by, conversation, title, account }) {
+  if (account) return t("yourHistoryIsHere", { name: account.displayName });
   const names = { by: by?.displayName, place: conversation ? title || t("aGroup") : "Magpie" };
   return by ? t("invitesYou", names) : t("youAreInvited", names);
 }
 
 // The top of the first page: the group's picture and some of its people, or the one who invites.
-export function facesOf({ by, conversation, avatarUrl, members = [] }) {
-  const people = [...new Map([by, ...members].filter(Boolean).map((user) => [user.id, user])).values()].slice(0, HEADS);
+export function facesOf({ by, conversation, avatarUrl, members = [], account }) {
+  const people = [...new Map([account || by, ...members].filter(Boolean).map((user) => [user.id, user])).values()].slice(0, HEADS);
   return [
     conversation && el("div", { class: "cover", style: `--h: ${hueOf(conversation)}` },
       avatarUrl && el("img", { src: here(avatarUrl), alt: "", onerror: (event) => event.target.remove() })),
@@ -36,15 +37,16 @@ export function facesOf({ by, conversation, avatarUrl, members = [] }) {
 }
 
 // What a newcomer should know of the place.
-export function leadOf({ by, conversation, memberCount, description }) {
+export function leadOf({ by, conversation, memberCount, description, account }) {
+  if (account) return t("claimLead");
   if (!conversation) return by && t("beginsWithRequest", { name: by.displayName });
   return [Number(memberCount) > 0 && t("peopleTalkHere", { count: Number(memberCount) }), description].filter(Boolean).join(" ");
 }
 
 // A newcomer lands in the group, or with the one who invited them. That person would not see the conversation before
 // its first message, so a friend request tells them that somebody has come.
-export async function arrive(api, { by, conversation }) {
-  if (conversation || !by) return conversation;
+export async function arrive(api, { by, conversation, account }) {
+  if (conversation || account || !by) return conversation;
   const [{ value }] = await Promise.allSettled([api.direct(by.id), api.call("PUT", `v1/friends/${by.id}`)]);
   return value?.id;
 }

@@ -1,20 +1,18 @@
 // The user's own account, and what is set for this device.
 import { notificationsPage } from "../alerts/page.js";
 import { prefer, preferences } from "../data/preferences.js";
-import { avatar, checkbox, choice, field, form, handleOf, rows, switchRow, textButton } from "../parts/controls.js";
-import { attempt, toast, warn } from "../parts/dialog.js";
+import { avatar, choice, field, form, handleOf, rows, switchRow } from "../parts/controls.js";
+import { attempt, toast } from "../parts/dialog.js";
 import { el } from "../parts/dom.js";
 import { showPages } from "../parts/pages.js";
 import { LANGUAGES, t } from "../parts/words.js";
+import { dataPage, hasPassword, passwordField } from "./data.js";
 import { devicesPage } from "./devices.js";
 import { invitationsPage } from "./invitations.js";
 import { themePick } from "./own.js";
 import { pictureChoice } from "./picture.js";
 
 const CIRCLES = [["EVERYONE", t("everyone")], ["FRIENDS", t("friends")], ["NOBODY", t("nobody")]];
-
-const hasPassword = (store) => !store.me.guest && !store.account.provider;
-const passwordField = (label, autocomplete) => field(label, { type: "password", required: true, minLength: 8, maxLength: 256, autocomplete });
 
 export async function showSettings({ store, push, exit }, first) {
   await store.loadAccount();
@@ -26,7 +24,7 @@ export async function showSettings({ store, push, exit }, first) {
     hasPassword(store) && { icon: "key", label: t("password"), make: (again) => password(store, again) },
     { icon: "lock", label: t("privacy"), make: () => privacy(store) },
     store.account.mayInvite && { icon: "link", label: t("invitations"), make: () => invitationsPage(store) },
-    { icon: "bin", label: t("deleteAccount"), make: () => deletion(store, exit) },
+    { icon: "box", label: t("yourData"), make: () => dataPage(store, exit) },
   ]);
 }
 
@@ -77,19 +75,4 @@ function password(store, again) {
   const forManagers = el("input", { hidden: true, autocomplete: "username", value: store.me.username });
   return [form([t("passwordNote"), forManagers, old, next], t("changePassword"),
     () => change(store, { currentPassword: old.control.value, password: next.control.value }).then(again))];
-}
-
-function deletion(store, exit) {
-  if (store.account.operator) {
-    return [t("operatorsStay")];
-  }
-  const confirm = () => {
-    const proof = hasPassword(store) && passwordField(t("yourPassword"), "current-password"), erases = checkbox(t("alsoEraseAllMyMessages"));
-    const remove = () => store.api.call("DELETE", "v1/me", { password: proof.control?.value, eraseMessages: erases.control.checked });
-    warn(t("deleteYourAccount"), [t("thisCannotBeUndone"), proof, erases], () => exit.after(remove, t("yourAccountWasDeleted")), t("delete"));
-  };
-  return [
-    t("deletionNote"),
-    textButton(t("deleteMyAccount"), confirm, "no"),
-  ];
 }

@@ -50,16 +50,18 @@ export class Welcome {
   }
 
   choose(way) {
-    const { form } = this;
+    const { form } = this, account = way === SIGN_UP && this.invitation?.account; // an imported one, whose user name is fixed
     this.way = way;
+    if (account || form.username.readOnly) [form.username.value, form.displayName.value] = [account?.username || "", account?.displayName || ""];
+    form.username.readOnly = Boolean(account);
     for (const name of SIGN_UP.fields) form[name].disabled = form[name].parentNode.hidden = !way.fields.includes(name);
-    Object.assign($("auth-name"), { hidden: way !== SIGN_UP, textContent: "" });
+    Object.assign($("auth-name"), { hidden: way !== SIGN_UP || Boolean(account), textContent: "" });
     form.displayName.required = way === GUEST;
     form.password.autocomplete = way === SIGN_UP ? "new-password" : "current-password";
     form.username.placeholder = way === SIGN_UP ? t("userNameHint") : "";
     form.password.placeholder = way === SIGN_UP ? t("atLeast8Characters") : "";
     this.paint();
-    if (hasKeyboard) form[way.fields[0]].focus();
+    if (hasKeyboard) form[account ? "password" : way.fields[0]].focus();
   }
 
   paint() {
@@ -68,7 +70,7 @@ export class Welcome {
     say($("auth-lead"), !invitation ? open === false && !provider && t("needsInvitation")
       : [!isKnown && this.invited.leadOf(invitation), way === GUEST && t("guestLead", { when: momentOf(invitation.guestUntilMs) })].filter(Boolean).join("\n"));
     say($("auth-provider"), provider && way !== GUEST && t("signInWith", { name: provider }));
-    say($("auth-submit"), way === SIGN_UP && invitation?.title ? t("joinGroup", { name: invitation.title }) : way.verb);
+    say($("auth-submit"), way !== SIGN_UP ? way.verb : invitation?.account ? t("openMyHistory") : invitation?.title ? t("joinGroup", { name: invitation.title }) : way.verb);
     say($("auth-switch"), !isKnown ? t("iHaveAnAccount") : (open || invitation) && this.newcomersWay.offer);
     $("auth-forgotten").hidden = !isKnown;
   }

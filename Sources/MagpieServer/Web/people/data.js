@@ -1,0 +1,35 @@
+// The user's data: taking a copy of it, and deleting the account.
+import { withQuery } from "../data/api.js";
+import { checkbox, field, textButton } from "../parts/controls.js";
+import { toast, warn } from "../parts/dialog.js";
+import { el } from "../parts/dom.js";
+import { t } from "../parts/words.js";
+
+export const hasPassword = (store) => !store.me.guest && !store.account.provider;
+export const passwordField = (label, autocomplete) => field(label, { type: "password", required: true, minLength: 8, maxLength: 256, autocomplete });
+
+// Everything, or one conversation. The browser streams it to the disk; a link can't carry the token, so it has a ticket.
+export async function download(api, conversation) {
+  const { ticket } = await api.call("POST", "v1/tickets");
+  el("a", { href: withQuery("v1/export", { ticket, conversation }), download: "" }).click();
+  toast(t("downloadBegins"));
+}
+
+export const dataPage = (store, exit) => [
+  t("downloadNote"), textButton(t("downloadMyData"), () => download(store.api), "go"), el("h3", {}, t("deleteAccount")), ...deletion(store, exit),
+];
+
+function deletion(store, exit) {
+  if (store.account.operator) {
+    return [t("operatorsStay")];
+  }
+  const confirm = () => {
+    const proof = hasPassword(store) && passwordField(t("yourPassword"), "current-password"), erases = checkbox(t("alsoEraseAllMyMessages"));
+    const remove = () => store.api.call("DELETE", "v1/me", { password: proof.control?.value, eraseMessages: erases.control.checked });
+    warn(t("deleteYourAccount"), [t("thisCannotBeUndone"), proof, erases], () => exit.after(remove, t("yourAccountWasDeleted")), t("delete"));
+  };
+  return [
+    t("deletionNote"),
+    textButton(t("deleteMyAccount"), confirm, "no"),
+  ];
+}
