@@ -37,7 +37,7 @@ package enum PushEncryption {
         }
         let recordSize: [UInt8] = [0, 0, 0x10, 0]
         let lastRecordMark: [UInt8] = [2]
-        let record = try seal(
+        let record = AESGCM.seal(
             plaintext + lastRecordMark, key: derive("aes128gcm", count: 16),
             nonce: derive("nonce", count: 12))
         return salt + recordSize + [UInt8(ownPoint.count)] + ownPoint + record
@@ -79,23 +79,5 @@ package enum PushEncryption {
             EVP_PKEY_derive(context, &shared, &count) == 1, count == 32
         else { throw .libcrypto("ECDH") }
         return shared
-    }
-
-    /// AES-128-GCM: the ciphertext, then the tag.
-    private static func seal(
-        _ plaintext: [UInt8], key: [UInt8], nonce: [UInt8]
-    ) throws(CertificateError) -> [UInt8] {
-        guard let context = EVP_CIPHER_CTX_new() else { throw .libcrypto("AES-GCM") }
-        defer { EVP_CIPHER_CTX_free(context) }
-        var ciphertext = plaintext
-        var tag = [UInt8](repeating: 0, count: 16)
-        var count: Int32 = 0
-        guard let length = Int32(exactly: plaintext.count),
-            EVP_EncryptInit_ex(context, EVP_aes_128_gcm(), nil, key, nonce) == 1,
-            EVP_EncryptUpdate(context, &ciphertext, &count, plaintext, length) == 1,
-            count == length, EVP_EncryptFinal_ex(context, &tag, &count) == 1,
-            EVP_CIPHER_CTX_ctrl(context, EVP_CTRL_GCM_GET_TAG, 16, &tag) == 1
-        else { throw .libcrypto("AES-GCM") }
-        return ciphertext + tag
     }
 }

@@ -25,6 +25,8 @@ package protocol FileSystem: Sendable {
     func link(_ source: String, as target: String) throws(DiskError)
     /// Removes a name. Open handles stay usable.
     func unlink(_ path: String) throws(DiskError)
+    /// Removes an empty directory.
+    func removeDirectory(_ path: String) throws(DiskError)
     /// Makes the names in a directory durable.
     func syncDirectory(_ path: String) throws(DiskError)
     /// True when the name exists.
@@ -45,6 +47,36 @@ extension FileSystem {
     package func renameDurably(_ source: String, to target: String) throws(DiskError) {
         try rename(source, to: target)
         try syncDirectory(FilePath.parent(of: target))
+    }
+
+    /// An empty directory in memory does no harm.
+    package func removeDirectory(_ path: String) throws(DiskError) {}
+
+    /// Removes a file, or a directory with all that is in it, if it is there. Follows no link.
+    package func removeAll(_ path: String) throws(DiskError) {
+        if (try? unlink(path)) != nil { return }
+        guard try exists(path) else { return }
+        for name in try list(path) { try removeAll(path + "/" + name) }
+        try removeDirectory(path)
+    }
+
+    /// A whole file of at most `bytesMax`; more is cut off. Nil when there is none.
+    package func contents(of path: String, bytesMax: Int) throws(DiskError) -> [UInt8]? {
+        guard try exists(path) else { return nil }
+        let file = try open(path, .read)
+        defer { file.close() }
+        return try file.read(min(Int(clamping: try file.size()), bytesMax), at: 0)
+    }
+
+    /// Gives a file this content, or leaves it as it was. Its name is not durable yet.
+    package func replace(_ path: String, with bytes: [UInt8]) throws(DiskError) {
+        let temporary = path + ".new"
+        if try exists(temporary) { try unlink(temporary) }
+        let file = try open(temporary, .create)
+        defer { file.close() }
+        try file.write(bytes, at: 0)
+        try file.sync()
+        try rename(temporary, to: path)
     }
 
     /// Files in memory have no other users.

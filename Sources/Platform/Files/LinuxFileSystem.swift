@@ -99,6 +99,11 @@ package struct LinuxFileSystem: FileSystem {
         try LinuxCall.checking("unlink", path) { Glibc.unlink(path) }
     }
 
+    /// By rmdir.
+    package func removeDirectory(_ path: String) throws(DiskError) {
+        try LinuxCall.checking("rmdir", path) { rmdir(path) }
+    }
+
     /// By fsync on a descriptor of the directory.
     package func syncDirectory(_ path: String) throws(DiskError) {
         try changeNames(in: path) {}

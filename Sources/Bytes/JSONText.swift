@@ -1,8 +1,8 @@
 /// Strings in JSON whose size is counted.
-enum JSONText {
+package enum JSONText {
     /// The text in quotes. If it takes more than `bytesMax` between them, it is cut after a whole
     /// character and ends with an ellipsis.
-    static func quoted(_ text: String, bytesMax: Int = .max) -> String {
+    package static func quoted(_ text: String, bytesMax: Int = .max) -> String {
         let ellipsis = "…"
         var (whole, cut) = ("", 0)
         for character in text {
