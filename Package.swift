@@ -127,6 +127,7 @@ let package = Package(
         library("FanOut", ["Bytes", "ChatModel"]),
         library("WireProtocol", ["Bytes", "ChatModel", protobuf], exclude: ["magpie.proto"]),
         library("WebSocketCodec", [nioCore]),
+        library("ChatImport", ["Bytes", "Platform", "Archive"]),
         // Rank 3
         library(
             "ShardStore",
@@ -140,6 +141,7 @@ let package = Package(
                 nioHTTP1, nioPosix, nioSSL, logging,
             ]),
         // Rank 4
+        library("Backup", ["Bytes", "Platform", "ChatModel", "Secrets", "LSMTree", "ChatEngine"]),
         library(
             "ChatSearch",
             [
@@ -174,7 +176,7 @@ let package = Package(
                 "Bytes", "Platform", "RaftCore", "ChatModel", "Secrets", "RecordLog",
                 "SortedTable", "BlobStore", "LSMTree", "Replication", "SearchIndex", "Presence",
                 "FanOut", "ShardStore", "ChatEngine", "ChatSearch", "Session", "MediaPrivacy",
-                "ChatMedia",
+                "ChatMedia", "Archive", "Backup",
             ]),
         library(
             "MagpieClient",
@@ -188,7 +190,7 @@ let package = Package(
             [
                 "Bytes", "Platform", "ChatModel", "RecordLog", "LSMTree", "Replication",
                 "ShardStore", "ChatSearch", "ChatMedia", "ChatNode", "Session", "Secrets",
-                "Gateway", "WebPush",
+                "Gateway", "WebPush", "Backup",
                 "PeerLink", "ACME", "Outbound", "CZlib", asyncHTTPClient, configuration, yams,
                 logging, lifecycle, nioCore, nioHTTP1, nioPosix, nioSSL, signals,
             ],
@@ -196,7 +198,12 @@ let package = Package(
         .plugin(name: "EmbedWebClient", capability: .buildTool(), path: "Tools/EmbedWebClient"),
         // Rank 7
         tool(
-            "magpie", ["Bytes", "MagpieServer", argumentParser, asyncHTTPClient, logging],
+            "magpie",
+            [
+                "Bytes", "Platform", "ChatModel", "ChatImport", "Backup", "ChatNode",
+                "MagpieServer",
+                "Secrets", argumentParser, asyncHTTPClient, logging, nioHTTP1,
+            ],
             path: "Sources/magpie"),
         tool(
             "MagpieDump",
@@ -243,7 +250,7 @@ let package = Package(
             [
                 "Bytes", "Platform", "RaftCore", "ChatModel", "RecordLog", "SortedTable",
                 "LSMTree", "Replication", "SearchIndex", "ShardStore", "MediaPrivacy", "BlobStore",
-                "ChatMedia",
+                "ChatMedia", "Archive", "ChatImport",
             ], path: "Tests/Fuzz"),
         library("TestSupport", ["Bytes", "LSMTree", "Simulation"], path: "Tests/TestSupport"),
         tests(
@@ -283,6 +290,7 @@ let package = Package(
             "SearchIndex", ["Bytes", "Platform", "Simulation", "TestSupport", "Fuzz"],
             copies: ["Golden"]),
         tests("Presence", ["Bytes", "ChatModel"]),
+        tests("ChatImport", ["Bytes", "Archive", "Fuzz"]),
         tests("FanOut", ["Bytes", "ChatModel"]),
         tests("WireProtocol", ["Bytes", "ChatModel", protobuf]),
         tests("WebSocketCodec", ["Bytes", nioCore]),

@@ -36,6 +36,9 @@ final class Compactor: @unchecked Sendable {
         site.upkeep.submit(after: wait) { [weak self] in self?.run() }
     }
 
+    /// Has the next step be a purge.
+    func purge() { purgeAtMs = 0 }
+
     /// Nil when there is nothing to look for.
     private var effort: BlobStore.Effort? {
         let report = site.report.withLock { $0 }

@@ -201,6 +201,9 @@ package final class MediaKeeper: Sendable {
         }
     }
 
+    /// Has the bytes of deleted files leave the volumes now.
+    package func purge() { site.upkeep.submit { [compactor] in compactor.purge() } }
+
     // MARK: Other nodes
 
     /// Each second when there is news, and every fifth otherwise.

@@ -26,7 +26,8 @@ extension ByteWriter {
         if let value { write(varint: value) }
     }
 
-    mutating func write<Kind>(optionalID id: Identifier<Kind>?) {
+    /// Appends a flag, and the identifier if there is one.
+    package mutating func write<Kind>(optionalID id: Identifier<Kind>?) {
         write(flag: id != nil)
         if let id { write(id: id) }
     }

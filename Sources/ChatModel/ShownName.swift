@@ -16,6 +16,16 @@ package enum ShownName {
         String(String.UnicodeScalarView(text.unicodeScalars.filter(isPlain)))
     }
 
+    /// A name that every file system takes and that leads into no other folder. A long one keeps
+    /// its end, which says the type.
+    package static func fileName(_ text: String) -> String {
+        let unsafe = #"/\:*?"<>|"#.unicodeScalars
+        var name = cleaned(text).unicodeScalars.map { unsafe.contains($0) ? "_" : $0 }
+        if name.count > 50 { name.removeSubrange(40..<name.count - 10) }
+        while name.last == "." || name.last == " " { name.removeLast() }
+        return String(String.UnicodeScalarView(name))
+    }
+
     private static func isPlain(_ scalar: Unicode.Scalar) -> Bool {
         switch scalar.value {
         // What turns the direction of everything behind it.

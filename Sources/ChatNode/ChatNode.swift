@@ -58,6 +58,9 @@ package final class ChatNode: NodePort {
     let hashers: FairLanes
     let blobLanes: LanePool
     let searchers: FairLanes
+    /// For retention and backups.
+    let upkeep: LanePool
+    let backupPins = Mutex<[UInt64: BackupPin]>([:])
     private let directory: DataDirectory
     private let lanes: NodeLanes
     let shards: ShardMap
@@ -172,6 +175,7 @@ package final class ChatNode: NodePort {
         searchers = FairLanes(
             name: "search-read", count: configuration.readLanes, limit: SearchLimits.searchesMax,
             isSerial: configuration.limits.isRateLimited, scheduler: seams.scheduler)
+        upkeep = LanePool(name: "upkeep", count: 1, limit: 256, scheduler: seams.scheduler)
         media = opening.keeper(store, blobs, disk) { [machine] command, answer in
             machine.node?.propose(command, answer: answer)
         }
@@ -269,6 +273,8 @@ package final class ChatNode: NodePort {
         repeatedly(every: .milliseconds(2 * configuration.media.purgeMs)) { [resumables, blobs] in
             resumables.forgetCancelled(in: blobs)
         }
+        repeatedly(every: .seconds(60)) { [weak self] in self?.dropIdleBackupPins() }
+        RetentionPass.schedule(on: self)
         lookAfterDisk()
         for shard in shards.all where shard != ShardMap.meta { lookAfterAccounts(of: shard) }
         if !cluster.isAlone {
@@ -368,6 +374,8 @@ package final class ChatNode: NodePort {
         readers.stop()
         searchers.stop()
         blobLanes.stop()
+        upkeep.stop()
+        backupPins.withLock { $0 = [:] }
         media.stop()
         // As in ``markBlobs()``. If it fails, the next start checks the last blobs page by page.
         try? blobs.mark()

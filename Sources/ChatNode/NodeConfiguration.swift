@@ -16,6 +16,10 @@ package struct NodeConfiguration: Sendable {
     package var media = MediaOptions()
     /// Sizes of their volumes.
     package var volumes = BlobStoreOptions()
+    /// The shortest pause between two searches for messages that are due to expire.
+    package var retentionPauseMs: Milliseconds = 10_000
+    /// So long what is to go once everybody has received it stays after that.
+    package var receivedGraceMs: Milliseconds = 3_600_000
     /// Public URL, or nil to follow the request's Host.
     package var publicURL: String?
     /// Whether it follows the log for Web Push; see ``ChatNode/startPushing(through:)``.
@@ -95,6 +99,13 @@ package struct NodeSeams: Sendable {
         self.random = random
         self.scheduler = scheduler
         self.peers = peers
+    }
+
+    /// Those of this machine, without peers.
+    package static var linux: NodeSeams {
+        NodeSeams(
+            fileSystem: LinuxFileSystem(), clock: LinuxClock(), random: SystemRandom(),
+            scheduler: ThreadScheduler())
     }
 }
 

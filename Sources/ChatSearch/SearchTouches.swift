@@ -90,6 +90,9 @@ package final class SearchTouches: Sendable {
         unlisted.note(events)
         state.withLock { state in
             for event in events {
+                if case .entries(let conversation, let seqs, _) = event {
+                    for seq in seqs { state.batch.add(shard, conversation, seq) }
+                }
                 guard case .entry(let entry, _) = event else { continue }
                 switch entry.body {
                 case .message: state.batch.add(shard, entry.conversation, entry.seq)

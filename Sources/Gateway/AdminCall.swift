@@ -24,13 +24,17 @@ package enum AdminCall: Equatable, Sendable {
     case newKey
     /// Make an account; the answer has its first password.
     case addUser(name: String, displayName: String?)
+    /// Look for a text in this node's raw files.
+    case searchFiles(text: String)
+    /// Have what was erased leave this node's disk now.
+    case purge
 
     /// Operators' accounts may ask it, too. The cluster and its key need the operator's token.
     var isOpenToAccounts: Bool {
         switch self {
         case .server, .addUser: true
         case .nodes, .shards, .transfer, .addNode, .replaceNode, .removeNode, .newKey, .media,
-            .verifyMedia:
+            .verifyMedia, .searchFiles, .purge:
             false
         }
     }
@@ -39,7 +43,9 @@ package enum AdminCall: Equatable, Sendable {
     var isQuestion: Bool {
         switch self {
         case .server, .nodes, .shards, .media: true
-        case .transfer, .addNode, .replaceNode, .removeNode, .addUser, .newKey, .verifyMedia: false
+        case .transfer, .addNode, .replaceNode, .removeNode, .addUser, .newKey, .verifyMedia,
+            .searchFiles, .purge:
+            false
         }
     }
 }
@@ -60,6 +66,8 @@ extension AdminCall: CustomStringConvertible {
         case .removeNode(let number): "remove node \(number)"
         case .addUser(let name, _): "add user \(name)"
         case .newKey: "make a new key"
+        case .searchFiles: "search the raw files"
+        case .purge: "purge what was erased"
         }
     }
 }

@@ -29,9 +29,25 @@ extension Audit {
             case .closeReport(let id): "close report \(id)"
             case .settings(let changes):
                 changes.isEmpty ? nil : changes.map(setting).joined(separator: ", ")
+            case .handOver(let name): "make an invitation to take over \(account(name))"
+            case .retention(let policy):
+                policy.map {
+                    "set retention: default \(Self.words(for: $0.standard)), "
+                        + "maximum \(Self.words(for: $0.maximum))"
+                }
+            case .exempt(let conversation, let isOn):
+                "\(isOn ? "exempt" : "end the exemption of") conversation \(conversation)"
             case .accounts, .account, .invitations, .reports: nil
             }
         return words.map { "operator: \($0)" }
+    }
+
+    static func words(for retention: Retention) -> String {
+        zip(["text", "files"], [retention.text, retention.files]).map { name, lifetime in
+            guard let lifetime else { return "\(name) unset" }
+            return "\(name) " + (lifetime.ms.map { "\($0 / 1_000) s" } ?? "kept")
+                + (lifetime.endsWhenReceived ? " or until received" : "")
+        }.joined(separator: ", ")
     }
 
     private static func account(_ text: String) -> String {

@@ -67,7 +67,7 @@ final class Audit: Sendable {
     /// Whether a change is worth a line: not what people write, nor what they have read.
     static func concerns(_ change: ChangeRequest) -> Bool {
         switch change {
-        case .changeMember, .createGroup, .setRule: true
+        case .changeMember, .createGroup, .setRule, .setRetention: true
         case .message(let message): if case .erase = message.change { true } else { false }
         case .mark, .createDirect, .setTitle, .setGroupProfile: false
         }
@@ -104,6 +104,11 @@ final class Audit: Sendable {
                 case .adminsOnly(let isOn): isOn ? "only admins write" : "all members write"
                 }
             details = ["conversation": "\(conversation)"]
+        case .setRetention(let conversation, let choice):
+            what = "retention chosen"
+            details = [
+                "conversation": "\(conversation)", "retention": "\(Self.words(for: choice))",
+            ]
         case .mark, .createDirect, .setTitle, .setGroupProfile:
             return
         }

@@ -180,7 +180,7 @@ public enum ChatEvent: Equatable, Sendable {
         case .edit(let target, let content):
             self = .edited(conversation: conversation, seq: target, text: content.text)
         case .erase(let target): self = .erased(conversation: conversation, seq: target)
-        case .membership, .settings, .groupProfile:
+        case .membership, .settings, .groupProfile, .retention, .expiry:
             self = .changed(conversation: conversation, head: entry.seq, unread: 0)
         }
     }

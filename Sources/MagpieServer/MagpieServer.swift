@@ -76,7 +76,9 @@ package struct MagpieServer: Sendable {
         case .opened(.success(let node)):
             let host = NodeHost(
                 node: node, seams: opener.seams, gateway: gateway, certificate: certificate,
-                outsideURL: configuration.outsideURL, providerWarning: { provider.trouble.warning })
+                outsideURL: configuration.outsideURL,
+                nightly: NightlyBackup(node, configuration.backup, opener.seams, logger),
+                providerWarning: { provider.trouble.warning })
             host.keepOperatorToken(in: configuration.data, logger)
             let checking = provider.start(for: node)
             push.start(for: node, clock: opener.seams.clock, logger: logger)

@@ -19,6 +19,7 @@ final class NodeHost: GatewayHost {
     private let gateway: Gateway
     private let certificate: TLSCertificates?
     let outsideURL: String?
+    private let nightly: NightlyBackup?
     private let providerWarning: @Sendable () -> String?
     private var operatorToken: String { Base64URL.encode(node.secret(for: "operator")) }
     private let startedMs: Milliseconds
@@ -26,7 +27,8 @@ final class NodeHost: GatewayHost {
     /// `outsideURL` is where people reach the server from elsewhere, when that is known.
     init(
         node: ChatNode, seams: NodeSeams, gateway: Gateway, certificate: TLSCertificates? = nil,
-        outsideURL: String? = nil, providerWarning: @escaping @Sendable () -> String? = { nil }
+        outsideURL: String? = nil, nightly: NightlyBackup? = nil,
+        providerWarning: @escaping @Sendable () -> String? = { nil }
     ) {
         self.node = node
         clock = seams.clock
@@ -34,6 +36,7 @@ final class NodeHost: GatewayHost {
         self.gateway = gateway
         self.certificate = certificate
         self.outsideURL = outsideURL
+        self.nightly = nightly
         self.providerWarning = providerWarning
         startedMs = clock.wallMilliseconds()
     }
@@ -109,6 +112,10 @@ final class NodeHost: GatewayHost {
             return try await addUser(name, displayName)
         case .newKey:
             try await answer { node.changeKey(answer: $0) }
+        case .searchFiles(let text): return try await searchFiles(for: text)
+        case .purge:
+            node.store.purge()
+            node.media.purge()
         }
         return #"{"done":true}"#
     }
@@ -119,7 +126,25 @@ final class NodeHost: GatewayHost {
             nowMs: wallMilliseconds(), registration: registration, nodes: node.nodeReports(),
             disk: storage.disk, corruptTables: storage.quarantined.count,
             lastBackupMs: await ServerOverview.lastBackupMs(in: node.configuration.directory),
-            certificate: certificate?.shown.validity, providerWarning: providerWarning())
+            certificate: certificate?.shown.validity, providerWarning: providerWarning(),
+            nightly: nightly?.status, outsideURL: outsideURL)
+    }
+
+    private func searchFiles(for text: String) async throws -> String {
+        guard ErasureSearch.bytesRange.contains(text.utf8.count) else {
+            throw ServiceError(.invalidArgument, "the text must have 8 to 1,024 bytes")
+        }
+        let directory = node.configuration.directory
+        return try await Blocking.run {
+            let search = ErasureSearch(for: text, in: directory, files: LinuxFileSystem())
+            let lists = [search.found, search.failures].map {
+                $0.map(ClusterStatus.text).joined(separator: ",")
+            }
+            return """
+                {"files":\(search.fileCount),"bytes":"\(search.bytes)","found":[\(lists[0])],\
+                "failures":[\(lists[1])]}
+                """
+        }
     }
 
     /// An account whose owner is to change the password. The device that comes with it is nobody's.
@@ -249,6 +274,9 @@ final class NodeHost: GatewayHost {
             "peer_frames_dropped_total",
             "Frames of other nodes dropped because the node could not keep up.",
             store.peerFramesDropped)
+        lines.add(
+            "backup_failed", "1 when the last nightly backup failed or lacks files.",
+            nightly?.status.failure == nil ? 0 : 1)
         lines.add("ready", "1 when the node serves.", isReady() ? 1 : 0)
         return lines.text
     }

@@ -31,9 +31,7 @@ final class NodeOpener: Sendable {
         self.configuration = node
         self.logger = logger
         self.onFailure = onFailure
-        var seams = NodeSeams(
-            fileSystem: LinuxFileSystem(), clock: LinuxClock(), random: SystemRandom(),
-            scheduler: ThreadScheduler())
+        var seams = NodeSeams.linux
         if let cluster = configuration.cluster {
             let link = PeerLink(
                 try cluster.link(seed: seams.random.word()), group: group, logger: logger)
@@ -50,12 +48,17 @@ final class NodeOpener: Sendable {
     /// then; one of a cluster may wait for others, and says so to whoever asks.
     func open(onReady: @escaping @Sendable () -> Void) async -> Result<ChatNode, any Error> {
         do {
+            let upgrade = UpgradeWatch(
+                directory: configuration.directory, seams: seams, logger: logger)
+            try await Blocking.run(upgrade.takeCheckpoint)
             try await withCheckedThrowingContinuation { continuation in
                 ClusterFormation.run(
                     configuration, seams: seams, progress: note, notice: notice,
                     done: { continuation.resume(with: $0) })
             }
-            return .success(try await openFormed(onReady: onReady))
+            let node = try await openFormed(onReady: onReady)
+            upgrade.removeCheckpointInTime(on: starter)
+            return .success(node)
         } catch {
             return .failure(error)
         }

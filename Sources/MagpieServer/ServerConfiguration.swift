@@ -36,6 +36,8 @@ package struct ServerConfiguration: Sendable, Equatable {
     var provider: ProviderSettings
     /// Web Push.
     var push: PushSettings
+    /// Nightly backups.
+    var backup: BackupSettings
     /// The certificate for clients with its chain, a PEM file; nil: they speak plain HTTP, or the
     /// server gets certificates for `domains`.
     package var tlsCertificate: String?
@@ -118,6 +120,7 @@ extension ServerConfiguration {
         jitsiURL = values.string(forKey: "jitsiUrl")
         provider = try ProviderSettings(values)
         push = try PushSettings(values)
+        backup = try BackupSettings(values)
         tlsCertificate = values.string(forKey: "tlsCertificate")
         tlsKey = values.string(forKey: "tlsKey")
         domains = try values.requiredStringArray(forKey: "domains")

@@ -1,6 +1,6 @@
 import Bytes
 package import Platform
-import RaftCore
+package import RaftCore
 package import RecordLog
 
 extension Replicator {
@@ -30,6 +30,48 @@ extension Replicator {
     ) throws(LogError) -> Replicator {
         precondition(
             options.raft.entryBytesMax <= 8 << 20, "an entry must fit into a record of 16 MiB")
+        let (recovered, positions, extents, writer, log) = try recover(
+            fileSystem, directory, starts, options, fileLane)
+        writer.attach(log)
+        let replicas = recovered.map { group in
+            (
+                id: group.start.group,
+                replica: Replica(
+                    id: group.start.replica,
+                    configuration: group.start.configuration,
+                    options: options.raft, hardState: group.hardState, log: group.log,
+                    applied: group.start.appliedIndex,
+                    seed: SplitMix64.mix(options.seed ^ UInt64(group.start.group)))
+            )
+        }
+        return Replicator(
+            options: options, replicas: replicas, positions: positions,
+            extents: extents, writer: writer, lane: lane, readLane: readLane ?? lane,
+            complete: complete)
+    }
+
+    /// The entries of each group above its start, decided or not. For a node that is to go on
+    /// without its cluster.
+    package static func entries(
+        _ fileSystem: any FileSystem, _ directory: String, groups starts: [GroupStart]
+    ) throws(LogError) -> [GroupID: [Entry]] {
+        let (groups, _, _, _, log) = try recover(
+            fileSystem, directory, starts, ReplicatorOptions(), nil)
+        log.close()
+        var entries: [GroupID: [Entry]] = [:]
+        for group in groups {
+            entries[group.start.group] = (group.log.baseIndex..<group.log.lastIndex).map {
+                group.log.entry(at: $0 + 1)
+            }
+        }
+        return entries
+    }
+
+    private static func recover(
+        _ fileSystem: any FileSystem, _ directory: String, _ starts: [GroupStart],
+        _ options: ReplicatorOptions, _ fileLane: (any Lane)?
+    ) throws(LogError) -> ([GroupRecovery.Group], [GroupID: Int], LogExtents, LogWriter, SegmentLog)
+    {
         let starts = starts.sorted { $0.group < $1.group }
         var positions: [GroupID: Int] = [:]
         for (position, start) in starts.enumerated() {
@@ -51,21 +93,6 @@ extension Replicator {
         let recovered = try recovery.finish(directory)
         recovery.extents.note(segment: log.end.segment)
         writer.restate(recovered.map(\.state))
-        writer.attach(log)
-        let replicas = recovered.map { group in
-            (
-                id: group.start.group,
-                replica: Replica(
-                    id: group.start.replica,
-                    configuration: group.start.configuration,
-                    options: options.raft, hardState: group.hardState, log: group.log,
-                    applied: group.start.appliedIndex,
-                    seed: SplitMix64.mix(options.seed ^ UInt64(group.start.group)))
-            )
-        }
-        return Replicator(
-            options: options, replicas: replicas, positions: positions,
-            extents: recovery.extents, writer: writer, lane: lane, readLane: readLane ?? lane,
-            complete: complete)
+        return (recovered, positions, recovery.extents, writer, log)
     }
 }

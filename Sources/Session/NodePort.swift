@@ -122,6 +122,15 @@ package protocol NodePort: Sendable {
     @discardableResult
     func charge(_ user: UserID, microseconds: Int) -> Milliseconds?
 
+    // The data as a whole; the caller has checked that an operator asks, or the export's reader
+    /// The answer is the bytes of a `BackupAnswer`.
+    func backUp(_ request: BackupRequest, answer: @escaping Answer<[UInt8]>)
+    func take(_ request: ImportRequest, answer: @escaping Answer<ImportAnswer>)
+    /// One conversation or all, as a user may read them, or (nil) whole.
+    func export(
+        _ conversation: ConversationID?, for reader: UserID?,
+        answer: @escaping Answer<any ExportPort>)
+
     // Media
     func beginUpload(
         _ request: UploadRequest, by identity: Identity, answer: @escaping Answer<any UploadPort>)
@@ -133,6 +142,14 @@ package protocol NodePort: Sendable {
     func openBlob(_ access: BlobAccess, answer: @escaping Answer<any BlobPort>)
     /// Signs media URLs.
     var links: any MediaLinks { get }
+}
+
+/// A ZIP archive that is made while it is read. Calls come one at a time.
+package protocol ExportPort: Sendable {
+    /// What to call the file.
+    var name: String { get }
+    /// The next bytes, which may be none; nil at the end.
+    func next(answer: @escaping Answer<[UInt8]?>)
 }
 
 /// What a node says about itself.

@@ -260,6 +260,9 @@ package final class ShardStore: Sendable {
     @discardableResult
     package func cut() -> Bool { parts.withLock { $0?.apply }?.cut() ?? false }
 
+    /// Has what was erased so far leave log and tables now, instead of within hours.
+    package func purge() { applyBox.putCompletion(.purge) }
+
     /// Makes `directory`, on the same volume, a copy of everything applied so far that costs no
     /// space: a cut, then `directory/tree` by hard links. A store opens there, with an empty log,
     /// as a node that knows these replicas as its own (`isOwn`): replay starts behind the

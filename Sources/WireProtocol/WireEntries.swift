@@ -40,6 +40,10 @@ extension WireWriter {
                 wire.settings.avatarURL = links.url(for: picture, in: .group(entry.conversation))
             }
             if let description = change.description { wire.settings.description_p = description }
+        case .retention(let retention): wire.settings.retention = WireRetention(retention)
+        case .expiry(let expiry):
+            (wire.expiry.upTo, wire.expiry.filesOnly) = (expiry.upTo, expiry.isOfFiles)
+            wire.edit = WireEditEntry()
         case .annotation(let target, .reaction(let emoji, let isRemoved)):
             wire.reaction.target = target
             wire.reaction.emoji = emoji
@@ -99,6 +103,9 @@ extension WireViews {
         if wire.hasPin {
             return .annotation(target: wire.pin.target, .pin(isRemoved: wire.pin.remove))
         }
+        if wire.hasExpiry {
+            return .expiry(Expiry(upTo: wire.expiry.upTo, isOfFiles: wire.expiry.filesOnly))
+        }
         switch wire.body {
         // A kind of later versions changes no message that this one knows.
         case nil: return .edit(target: 0, content: MessageContent(text: ""))
@@ -121,6 +128,8 @@ extension WireViews {
             return .membership(
                 user: try FieldReader.identifier(membership.user, "membership.user"),
                 change: change, role: Role(membership.role) ?? .member)
+        case .settings(let settings) where settings.hasRetention:
+            return .retention(settings.retention.retention)
         case .settings(let settings) where settings.hasAvatar || settings.hasDescription_p:
             return .groupProfile(
                 GroupProfile(

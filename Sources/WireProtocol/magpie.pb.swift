@@ -509,6 +509,16 @@ nonisolated struct WireEntry: @unchecked Sendable {
   /// Clears the value of `pin`. Subsequent reads from it will return its default value.
   mutating func clearPin() {_uniqueStorage()._pin = nil}
 
+  /// And this.
+  var expiry: WireExpiryEntry {
+    get {_storage._expiry ?? WireExpiryEntry()}
+    set {_uniqueStorage()._expiry = newValue}
+  }
+  /// Returns true if `expiry` has been explicitly set.
+  var hasExpiry: Bool {_storage._expiry != nil}
+  /// Clears the value of `expiry`. Subsequent reads from it will return its default value.
+  mutating func clearExpiry() {_uniqueStorage()._expiry = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_Body: Equatable, Sendable {
@@ -661,6 +671,71 @@ nonisolated struct WirePinEntry: Sendable {
   init() {}
 }
 
+/// All messages up to a seq are erased, or only their files. One with nothing but files goes too.
+nonisolated struct WireExpiryEntry: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var upTo: UInt64 = 0
+
+  var filesOnly: Bool = false
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+/// How long something is kept; empty: until somebody erases it.
+nonisolated struct WireLifetime: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var seconds: UInt32 = 0
+
+  /// It ends earlier once every member has received it, and after 30 days at the latest.
+  var untilReceived: Bool = false
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WireRetention: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var text: WireLifetime {
+    get {_text ?? WireLifetime()}
+    set {_text = newValue}
+  }
+  /// Returns true if `text` has been explicitly set.
+  var hasText: Bool {self._text != nil}
+  /// Clears the value of `text`. Subsequent reads from it will return its default value.
+  mutating func clearText() {self._text = nil}
+
+  var files: WireLifetime {
+    get {_files ?? WireLifetime()}
+    set {_files = newValue}
+  }
+  /// Returns true if `files` has been explicitly set.
+  var hasFiles: Bool {self._files != nil}
+  /// Clears the value of `files`. Subsequent reads from it will return its default value.
+  mutating func clearFiles() {self._files = nil}
+
+  /// An operator has decided that nothing expires here; clients can't set it.
+  var exempt: Bool = false
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _text: WireLifetime? = nil
+  fileprivate var _files: WireLifetime? = nil
+}
+
 nonisolated struct WireMembershipEntry: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -742,6 +817,16 @@ nonisolated struct WireSettingsEntry: Sendable {
   /// Loads the picture as long as it is the group's.
   var avatarURL: String = String()
 
+  /// As chosen; where a part is absent, the server's default holds.
+  var retention: WireRetention {
+    get {_retention ?? WireRetention()}
+    set {_retention = newValue}
+  }
+  /// Returns true if `retention` has been explicitly set.
+  var hasRetention: Bool {self._retention != nil}
+  /// Clears the value of `retention`. Subsequent reads from it will return its default value.
+  mutating func clearRetention() {self._retention = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -752,6 +837,7 @@ nonisolated struct WireSettingsEntry: Sendable {
   fileprivate var _adminsOnly: Bool? = nil
   fileprivate var _avatar: String? = nil
   fileprivate var _description_p: String? = nil
+  fileprivate var _retention: WireRetention? = nil
 }
 
 /// A blob in a message. In a send only `blob` and `name` count.
@@ -1283,6 +1369,32 @@ nonisolated struct WireConversation: @unchecked Sendable {
   var description_p: String {
     get {_storage._description_p}
     set {_uniqueStorage()._description_p = newValue}
+  }
+
+  /// What is in force; where a part is absent, nothing expires.
+  var retention: WireRetention {
+    get {_storage._retention ?? WireRetention()}
+    set {_uniqueStorage()._retention = newValue}
+  }
+  /// Returns true if `retention` has been explicitly set.
+  var hasRetention: Bool {_storage._retention != nil}
+  /// Clears the value of `retention`. Subsequent reads from it will return its default value.
+  mutating func clearRetention() {_uniqueStorage()._retention = nil}
+
+  /// The operator's limit.
+  var retentionMax: WireRetention {
+    get {_storage._retentionMax ?? WireRetention()}
+    set {_uniqueStorage()._retentionMax = newValue}
+  }
+  /// Returns true if `retentionMax` has been explicitly set.
+  var hasRetentionMax: Bool {_storage._retentionMax != nil}
+  /// Clears the value of `retentionMax`. Subsequent reads from it will return its default value.
+  mutating func clearRetentionMax() {_uniqueStorage()._retentionMax = nil}
+
+  /// All messages up to here have expired.
+  var expiredSeq: UInt64 {
+    get {_storage._expiredSeq}
+    set {_uniqueStorage()._expiredSeq = newValue}
   }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -2992,12 +3104,22 @@ nonisolated struct WireNewConversation: Sendable {
   /// Clears the value of `cid`. Subsequent reads from it will return its default value.
   mutating func clearCid() {self._cid = nil}
 
+  var retention: WireRetention {
+    get {_retention ?? WireRetention()}
+    set {_retention = newValue}
+  }
+  /// Returns true if `retention` has been explicitly set.
+  var hasRetention: Bool {self._retention != nil}
+  /// Clears the value of `retention`. Subsequent reads from it will return its default value.
+  mutating func clearRetention() {self._retention = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
   fileprivate var _title: String? = nil
   fileprivate var _cid: String? = nil
+  fileprivate var _retention: WireRetention? = nil
 }
 
 /// Absent keeps, empty clears.
@@ -3061,6 +3183,16 @@ nonisolated struct WireConversationPatch: Sendable {
   /// Clears the value of `description_p`. Subsequent reads from it will return its default value.
   mutating func clearDescription_p() {self._description_p = nil}
 
+  /// Replaces the choice; where a part is absent, the server's default holds.
+  var retention: WireRetention {
+    get {_retention ?? WireRetention()}
+    set {_retention = newValue}
+  }
+  /// Returns true if `retention` has been explicitly set.
+  var hasRetention: Bool {self._retention != nil}
+  /// Clears the value of `retention`. Subsequent reads from it will return its default value.
+  mutating func clearRetention() {self._retention = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -3071,6 +3203,7 @@ nonisolated struct WireConversationPatch: Sendable {
   fileprivate var _adminsOnly: Bool? = nil
   fileprivate var _avatar: String? = nil
   fileprivate var _description_p: String? = nil
+  fileprivate var _retention: WireRetention? = nil
 }
 
 nonisolated struct WireConversations: Sendable {
@@ -3569,6 +3702,16 @@ nonisolated struct WireInvite: @unchecked Sendable {
     set {_uniqueStorage()._description_p = newValue}
   }
 
+  /// The imported account that it gives to whoever uses it.
+  var account: WireUser {
+    get {_storage._account ?? WireUser()}
+    set {_uniqueStorage()._account = newValue}
+  }
+  /// Returns true if `account` has been explicitly set.
+  var hasAccount: Bool {_storage._account != nil}
+  /// Clears the value of `account`. Subsequent reads from it will return its default value.
+  mutating func clearAccount() {_uniqueStorage()._account = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -3769,6 +3912,40 @@ nonisolated struct WireServerSettings: Sendable {
   init() {}
 
   fileprivate var _membersMayInvite: Bool? = nil
+}
+
+nonisolated struct WireRetentionPolicy: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var standard: WireRetention {
+    get {_standard ?? WireRetention()}
+    set {_standard = newValue}
+  }
+  /// Returns true if `standard` has been explicitly set.
+  var hasStandard: Bool {self._standard != nil}
+  /// Clears the value of `standard`. Subsequent reads from it will return its default value.
+  mutating func clearStandard() {self._standard = nil}
+
+  var maximum: WireRetention {
+    get {_maximum ?? WireRetention()}
+    set {_maximum = newValue}
+  }
+  /// Returns true if `maximum` has been explicitly set.
+  var hasMaximum: Bool {self._maximum != nil}
+  /// Clears the value of `maximum`. Subsequent reads from it will return its default value.
+  mutating func clearMaximum() {self._maximum = nil}
+
+  /// Only in answers: the first 1,000 conversations that are exempt.
+  var exempt: [String] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _standard: WireRetention? = nil
+  fileprivate var _maximum: WireRetention? = nil
 }
 
 nonisolated struct WireServerSettingsPatch: Sendable {
@@ -3979,7 +4156,7 @@ nonisolated extension WireFriendState.Value: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Entry"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}conversation\0\u{1}seq\0\u{1}m\0\u{1}cid\0\u{1}from\0\u{3}at_ms\0\u{1}message\0\u{1}edit\0\u{1}erase\0\u{1}reaction\0\u{1}membership\0\u{1}settings\0\u{1}pin\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}conversation\0\u{1}seq\0\u{1}m\0\u{1}cid\0\u{1}from\0\u{3}at_ms\0\u{1}message\0\u{1}edit\0\u{1}erase\0\u{1}reaction\0\u{1}membership\0\u{1}settings\0\u{1}pin\0\u{1}expiry\0")
 
   fileprivate class _StorageClass {
     var _conversation: String = String()
@@ -3991,6 +4168,7 @@ nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     var _body: WireEntry.OneOf_Body?
     var _reaction: WireReactionEntry? = nil
     var _pin: WirePinEntry? = nil
+    var _expiry: WireExpiryEntry? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -4010,6 +4188,7 @@ nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       _body = source._body
       _reaction = source._reaction
       _pin = source._pin
+      _expiry = source._expiry
     }
   }
 
@@ -4101,6 +4280,7 @@ nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
           }
         }()
         case 13: try { try decoder.decodeSingularMessageField(value: &_storage._pin) }()
+        case 14: try { try decoder.decodeSingularMessageField(value: &_storage._expiry) }()
         default: break
         }
       }
@@ -4163,6 +4343,9 @@ nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       try { if let v = _storage._pin {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
       } }()
+      try { if let v = _storage._expiry {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -4181,6 +4364,7 @@ nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         if _storage._body != rhs_storage._body {return false}
         if _storage._reaction != rhs_storage._reaction {return false}
         if _storage._pin != rhs_storage._pin {return false}
+        if _storage._expiry != rhs_storage._expiry {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -4458,6 +4642,120 @@ nonisolated extension WirePinEntry: SwiftProtobuf.Message, SwiftProtobuf._Messag
   }
 }
 
+nonisolated extension WireExpiryEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".ExpiryEntry"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}up_to\0\u{3}files_only\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.upTo) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.filesOnly) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.upTo != 0 {
+      try visitor.visitSingularUInt64Field(value: self.upTo, fieldNumber: 1)
+    }
+    if self.filesOnly != false {
+      try visitor.visitSingularBoolField(value: self.filesOnly, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireExpiryEntry, rhs: WireExpiryEntry) -> Bool {
+    if lhs.upTo != rhs.upTo {return false}
+    if lhs.filesOnly != rhs.filesOnly {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireLifetime: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".Lifetime"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}seconds\0\u{3}until_received\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.seconds) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.untilReceived) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.seconds != 0 {
+      try visitor.visitSingularUInt32Field(value: self.seconds, fieldNumber: 1)
+    }
+    if self.untilReceived != false {
+      try visitor.visitSingularBoolField(value: self.untilReceived, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireLifetime, rhs: WireLifetime) -> Bool {
+    if lhs.seconds != rhs.seconds {return false}
+    if lhs.untilReceived != rhs.untilReceived {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireRetention: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".Retention"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}text\0\u{1}files\0\u{1}exempt\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._text) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._files) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.exempt) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._text {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._files {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if self.exempt != false {
+      try visitor.visitSingularBoolField(value: self.exempt, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireRetention, rhs: WireRetention) -> Bool {
+    if lhs._text != rhs._text {return false}
+    if lhs._files != rhs._files {return false}
+    if lhs.exempt != rhs.exempt {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension WireMembershipEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".MembershipEntry"
   static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}change\0\u{1}role\0")
@@ -4500,7 +4798,7 @@ nonisolated extension WireMembershipEntry: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireSettingsEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".SettingsEntry"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}avatar\0\u{4}\u{3}open_history\0\u{1}open\0\u{3}admins_only\0\u{1}description\0\u{3}avatar_url\0\u{b}retention\0\u{b}encryption\0\u{c}\u{3}\u{1}\u{c}\u{4}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}avatar\0\u{1}retention\0\u{4}\u{2}open_history\0\u{1}open\0\u{3}admins_only\0\u{1}description\0\u{3}avatar_url\0\u{b}encryption\0\u{c}\u{4}\u{1}")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4510,6 +4808,7 @@ nonisolated extension WireSettingsEntry: SwiftProtobuf.Message, SwiftProtobuf._M
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self._title) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self._avatar) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._retention) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self._openHistory) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self._open) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self._adminsOnly) }()
@@ -4530,6 +4829,9 @@ nonisolated extension WireSettingsEntry: SwiftProtobuf.Message, SwiftProtobuf._M
     } }()
     try { if let v = self._avatar {
       try visitor.visitSingularStringField(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._retention {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
     } }()
     try { if let v = self._openHistory {
       try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
@@ -4557,6 +4859,7 @@ nonisolated extension WireSettingsEntry: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs._avatar != rhs._avatar {return false}
     if lhs._description_p != rhs._description_p {return false}
     if lhs.avatarURL != rhs.avatarURL {return false}
+    if lhs._retention != rhs._retention {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -5093,7 +5396,7 @@ nonisolated extension WireRelation: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Conversation"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}kind\0\u{1}title\0\u{1}avatar\0\u{3}member_count\0\u{1}members\0\u{1}role\0\u{1}head\0\u{1}m\0\u{1}floor\0\u{1}unread\0\u{1}delivered\0\u{1}read\0\u{1}marks\0\u{1}last\0\u{3}last_at_ms\0\u{2}\u{3}left\0\u{3}open_history\0\u{1}pins\0\u{1}open\0\u{3}admins_only\0\u{1}mine\0\u{3}avatar_url\0\u{1}description\0\u{b}retention\0\u{b}encryption\0\u{c}\u{11}\u{1}\u{c}\u{12}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}kind\0\u{1}title\0\u{1}avatar\0\u{3}member_count\0\u{1}members\0\u{1}role\0\u{1}head\0\u{1}m\0\u{1}floor\0\u{1}unread\0\u{1}delivered\0\u{1}read\0\u{1}marks\0\u{1}last\0\u{3}last_at_ms\0\u{1}retention\0\u{2}\u{2}left\0\u{3}open_history\0\u{1}pins\0\u{1}open\0\u{3}admins_only\0\u{1}mine\0\u{3}avatar_url\0\u{1}description\0\u{3}retention_max\0\u{3}expired_seq\0\u{b}encryption\0\u{c}\u{12}\u{1}")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -5120,6 +5423,9 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _avatar: String = String()
     var _avatarURL: String = String()
     var _description_p: String = String()
+    var _retention: WireRetention? = nil
+    var _retentionMax: WireRetention? = nil
+    var _expiredSeq: UInt64 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -5154,6 +5460,9 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
       _avatar = source._avatar
       _avatarURL = source._avatarURL
       _description_p = source._description_p
+      _retention = source._retention
+      _retentionMax = source._retentionMax
+      _expiredSeq = source._expiredSeq
     }
   }
 
@@ -5188,6 +5497,7 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 14: try { try decoder.decodeRepeatedMessageField(value: &_storage._marks) }()
         case 15: try { try decoder.decodeSingularMessageField(value: &_storage._last) }()
         case 16: try { try decoder.decodeSingularUInt64Field(value: &_storage._lastAtMs) }()
+        case 17: try { try decoder.decodeSingularMessageField(value: &_storage._retention) }()
         case 19: try { try decoder.decodeSingularBoolField(value: &_storage._left) }()
         case 20: try { try decoder.decodeSingularBoolField(value: &_storage._openHistory) }()
         case 21: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._pins) }()
@@ -5196,6 +5506,8 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 24: try { try decoder.decodeSingularMessageField(value: &_storage._mine) }()
         case 25: try { try decoder.decodeSingularStringField(value: &_storage._avatarURL) }()
         case 26: try { try decoder.decodeSingularStringField(value: &_storage._description_p) }()
+        case 27: try { try decoder.decodeSingularMessageField(value: &_storage._retentionMax) }()
+        case 28: try { try decoder.decodeSingularUInt64Field(value: &_storage._expiredSeq) }()
         default: break
         }
       }
@@ -5256,6 +5568,9 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
       try { if let v = _storage._lastAtMs {
         try visitor.visitSingularUInt64Field(value: v, fieldNumber: 16)
       } }()
+      try { if let v = _storage._retention {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
+      } }()
       if _storage._left != false {
         try visitor.visitSingularBoolField(value: _storage._left, fieldNumber: 19)
       }
@@ -5279,6 +5594,12 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
       }
       if !_storage._description_p.isEmpty {
         try visitor.visitSingularStringField(value: _storage._description_p, fieldNumber: 26)
+      }
+      try { if let v = _storage._retentionMax {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 27)
+      } }()
+      if _storage._expiredSeq != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._expiredSeq, fieldNumber: 28)
       }
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -5313,6 +5634,9 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._avatar != rhs_storage._avatar {return false}
         if _storage._avatarURL != rhs_storage._avatarURL {return false}
         if _storage._description_p != rhs_storage._description_p {return false}
+        if _storage._retention != rhs_storage._retention {return false}
+        if _storage._retentionMax != rhs_storage._retentionMax {return false}
+        if _storage._expiredSeq != rhs_storage._expiredSeq {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -8005,7 +8329,7 @@ nonisolated extension WireUsers: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
 
 nonisolated extension WireNewConversation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".NewConversation"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}members\0\u{1}title\0\u{1}cid\0\u{b}retention\0\u{b}encryption\0\u{c}\u{5}\u{1}\u{c}\u{6}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}members\0\u{1}title\0\u{1}cid\0\u{1}retention\0\u{b}encryption\0\u{c}\u{6}\u{1}")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -8017,6 +8341,7 @@ nonisolated extension WireNewConversation: SwiftProtobuf.Message, SwiftProtobuf.
       case 2: try { try decoder.decodeRepeatedStringField(value: &self.members) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self._title) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self._cid) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._retention) }()
       default: break
       }
     }
@@ -8039,6 +8364,9 @@ nonisolated extension WireNewConversation: SwiftProtobuf.Message, SwiftProtobuf.
     try { if let v = self._cid {
       try visitor.visitSingularStringField(value: v, fieldNumber: 4)
     } }()
+    try { if let v = self._retention {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -8047,6 +8375,7 @@ nonisolated extension WireNewConversation: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.members != rhs.members {return false}
     if lhs._title != rhs._title {return false}
     if lhs._cid != rhs._cid {return false}
+    if lhs._retention != rhs._retention {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -8054,7 +8383,7 @@ nonisolated extension WireNewConversation: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireConversationPatch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ConversationPatch"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}avatar\0\u{4}\u{3}open_history\0\u{1}open\0\u{3}admins_only\0\u{1}description\0\u{b}retention\0\u{b}encryption\0\u{c}\u{3}\u{1}\u{c}\u{4}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}avatar\0\u{1}retention\0\u{4}\u{2}open_history\0\u{1}open\0\u{3}admins_only\0\u{1}description\0\u{b}encryption\0\u{c}\u{4}\u{1}")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -8064,6 +8393,7 @@ nonisolated extension WireConversationPatch: SwiftProtobuf.Message, SwiftProtobu
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self._title) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self._avatar) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._retention) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self._openHistory) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self._open) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self._adminsOnly) }()
@@ -8083,6 +8413,9 @@ nonisolated extension WireConversationPatch: SwiftProtobuf.Message, SwiftProtobu
     } }()
     try { if let v = self._avatar {
       try visitor.visitSingularStringField(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._retention {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
     } }()
     try { if let v = self._openHistory {
       try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
@@ -8106,6 +8439,7 @@ nonisolated extension WireConversationPatch: SwiftProtobuf.Message, SwiftProtobu
     if lhs._adminsOnly != rhs._adminsOnly {return false}
     if lhs._avatar != rhs._avatar {return false}
     if lhs._description_p != rhs._description_p {return false}
+    if lhs._retention != rhs._retention {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -8812,7 +9146,7 @@ nonisolated extension WireFriends: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension WireInvite: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Invite"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}code\0\u{1}url\0\u{1}by\0\u{1}conversation\0\u{1}title\0\u{1}uses\0\u{1}used\0\u{3}expires_ms\0\u{3}guest_until_ms\0\u{3}member_count\0\u{1}members\0\u{3}avatar_url\0\u{1}description\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}code\0\u{1}url\0\u{1}by\0\u{1}conversation\0\u{1}title\0\u{1}uses\0\u{1}used\0\u{3}expires_ms\0\u{3}guest_until_ms\0\u{3}member_count\0\u{1}members\0\u{3}avatar_url\0\u{1}description\0\u{1}account\0")
 
   fileprivate class _StorageClass {
     var _code: String = String()
@@ -8828,6 +9162,7 @@ nonisolated extension WireInvite: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     var _members: [WireUser] = []
     var _avatarURL: String = String()
     var _description_p: String = String()
+    var _account: WireUser? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -8851,6 +9186,7 @@ nonisolated extension WireInvite: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       _members = source._members
       _avatarURL = source._avatarURL
       _description_p = source._description_p
+      _account = source._account
     }
   }
 
@@ -8882,6 +9218,7 @@ nonisolated extension WireInvite: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         case 11: try { try decoder.decodeRepeatedMessageField(value: &_storage._members) }()
         case 12: try { try decoder.decodeSingularStringField(value: &_storage._avatarURL) }()
         case 13: try { try decoder.decodeSingularStringField(value: &_storage._description_p) }()
+        case 14: try { try decoder.decodeSingularMessageField(value: &_storage._account) }()
         default: break
         }
       }
@@ -8933,6 +9270,9 @@ nonisolated extension WireInvite: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       if !_storage._description_p.isEmpty {
         try visitor.visitSingularStringField(value: _storage._description_p, fieldNumber: 13)
       }
+      try { if let v = _storage._account {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -8955,6 +9295,7 @@ nonisolated extension WireInvite: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         if _storage._members != rhs_storage._members {return false}
         if _storage._avatarURL != rhs_storage._avatarURL {return false}
         if _storage._description_p != rhs_storage._description_p {return false}
+        if _storage._account != rhs_storage._account {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -9314,6 +9655,50 @@ nonisolated extension WireServerSettings: SwiftProtobuf.Message, SwiftProtobuf._
   static func ==(lhs: WireServerSettings, rhs: WireServerSettings) -> Bool {
     if lhs._membersMayInvite != rhs._membersMayInvite {return false}
     if lhs.defaultGroups != rhs.defaultGroups {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireRetentionPolicy: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".RetentionPolicy"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}standard\0\u{1}maximum\0\u{1}exempt\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._standard) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._maximum) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.exempt) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._standard {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._maximum {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if !self.exempt.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.exempt, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireRetentionPolicy, rhs: WireRetentionPolicy) -> Bool {
+    if lhs._standard != rhs._standard {return false}
+    if lhs._maximum != rhs._maximum {return false}
+    if lhs.exempt != rhs.exempt {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -1,6 +1,7 @@
 import AsyncHTTPClient
 import Foundation
 import NIOCore
+import NIOHTTP1
 import NIOSSL
 
 /// Small HTTP calls of the operator's commands.
@@ -15,11 +16,14 @@ enum Fetch {
 
     static let usualSeconds: Int64 = 10
 
-    /// Throws when nobody answers. `body` is JSON. Redirects are answers: a token is not
-    /// carried elsewhere. `address` is where to connect instead of looking the host up.
+    /// Throws when nobody answers. Redirects are answers: a token is not
+    /// carried elsewhere. `address` is where to connect instead of looking the host up. `take`
+    /// gets the body of a good answer as it comes.
     static func ask(
-        _ url: URL, method: String = "GET", body: Data? = nil, token: String? = nil,
-        trust: Trust = .certified, address: String? = nil, seconds: Int64 = usualSeconds
+        _ url: URL, method: String = "GET", body: HTTPClientRequest.Body? = nil,
+        type: String? = nil,
+        token: String? = nil, trust: Trust = .certified, address: String? = nil,
+        seconds: Int64 = usualSeconds, take: ((Data) throws -> Void)? = nil
     ) async throws -> (status: Int, body: Data) {
         var security = TLSConfiguration.makeClientConfiguration()
         if trust == .anybody { security.certificateVerification = .none }
@@ -29,31 +33,23 @@ enum Fetch {
         configuration.connectionPool.retryConnectionEstablishment = false
         if let address, let host = url.host() { configuration.dnsOverride = [host: address] }
         var request = HTTPClientRequest(url: url.absoluteString)
-        request.method = named(method) ?? request.method
-        request.headers = fields(token: token)
+        request.method = HTTPMethod(rawValue: method)
+        // Each call has a client of its own, which keeps no connection.
+        request.headers = ["connection": "close"]
+        if let token { request.headers.add(name: "authorization", value: "Bearer \(token)") }
         // Without a Content-Type the server reads JSON.
-        request.body = body.map { .bytes(ByteBuffer(bytes: $0)) }
+        if let type { request.headers.add(name: "content-type", value: type) }
+        request.body = body
         let call = request
         return try await HTTPClient.withHTTPClient(configuration: configuration) { client in
             let response = try await client.execute(call, timeout: .seconds(seconds))
+            let status = Int(response.status.code)
+            if let take, status == 200 {
+                for try await piece in response.body { try take(Data(piece.readableBytesView)) }
+                return (status, Data())
+            }
             // Far above the status of the largest cluster.
-            let body = try await response.body.collect(upTo: 64 << 20)
-            let status = "\(response.status)".prefix { $0.isNumber }
-            return (status: Int(status) ?? 0, body: Data(body.readableBytesView))
+            return (status, Data(try await response.body.collect(upTo: 64 << 20).readableBytesView))
         }
-    }
-
-    // The client's methods, headers and statuses are types of NIOHTTP1, which this target does not
-    // import. All can be made of text, or read as text.
-    private static func named<Method: RawRepresentable<String>>(_ name: String) -> Method? {
-        Method(rawValue: name)
-    }
-
-    /// Each call has a client of its own, which keeps no connection.
-    private static func fields<Headers: ExpressibleByDictionaryLiteral>(
-        token: String?
-    ) -> Headers where Headers.Key == String, Headers.Value == String {
-        guard let token else { return ["connection": "close"] }
-        return ["connection": "close", "authorization": "Bearer \(token)"]
     }
 }

@@ -36,15 +36,13 @@ struct MagpieCommand: AsyncParsableCommand {
               magpie serve --data ./data --listen 127.0.0.1:8080
               magpie cluster --nodes 3 --data ./cluster --port 8081
               magpie admin status --url http://127.0.0.1:8081
+              magpie backup --out /mnt/backup/magpie
+              magpie import "WhatsApp Chat with Family.zip"
               magpie serve --data /srv/magpie --domain chat.example.org
             """,
         version: Release.version,
         subcommands: [
             Serve.self, Setup.self, Config.self, Cluster.self, Admin.self, Certificates.self,
+            BackUp.self, Restore.self, Recover.self, RollBack.self, Import.self, ExportCommand.self,
         ])
-}
-
-/// Progress and questions go to standard error: standard output has the result.
-func say(_ message: String) {
-    FileHandle.standardError.write(Data("\(message)\n".utf8))
 }

@@ -1,6 +1,8 @@
 import ArgumentParser
+import AsyncHTTPClient
 import Foundation
 import MagpieServer
+import NIOCore
 
 /// Where an operator's calls go, and the proof that its operator makes them.
 ///
@@ -70,7 +72,7 @@ struct OperatorAccess: Sendable {
                 ?? access
         }
 
-        private var directory: String? {
+        var directory: String? {
             data ?? ProcessInfo.processInfo.environment["MAGPIE_DATA"]
         }
 
@@ -96,6 +98,11 @@ struct OperatorAccess: Sendable {
         self.url = url
         self.token = token
         self.isProven = isProven
+    }
+
+    /// Access to another node of the same cluster.
+    func at(_ other: String) throws -> OperatorAccess {
+        try OperatorAccess(url: other, token: token, servers: RunningServer.all())
     }
 
     /// Access to a server of this machine; nil when it does not answer yet.
@@ -165,6 +172,16 @@ struct OperatorAccess: Sendable {
     func answer(
         _ path: String, method: String, body: Data? = nil, seconds: Int64 = Fetch.usualSeconds
     ) async throws -> (status: Int, body: Data) {
+        try await call(
+            path, method: method, body: body.map { .bytes(ByteBuffer(bytes: $0)) }, seconds: seconds
+        )
+    }
+
+    /// The same for any body; `take` gets that of a good answer as it comes.
+    func call(
+        _ path: String, method: String, body: HTTPClientRequest.Body?, type: String? = nil,
+        seconds: Int64, take: ((Data) throws -> Void)? = nil
+    ) async throws -> (status: Int, body: Data) {
         guard let address = URL(string: url + path) else {
             throw ValidationError("--url \(url): expected http://HOST:PORT")
         }
@@ -172,9 +189,11 @@ struct OperatorAccess: Sendable {
             // The name may have a second address, where somebody else listens.
             let isLocalhost = isProven && address.host() == "localhost"
             return try await Fetch.ask(
-                address, method: method, body: body, token: token,
+                address, method: method, body: body, type: type, token: token,
                 trust: isProven ? .anybody : .certified,
-                address: isLocalhost ? "127.0.0.1" : nil, seconds: seconds)
+                address: isLocalhost ? "127.0.0.1" : nil, seconds: seconds, take: take)
+        } catch let error as CocoaError {
+            throw CommandFailure(error.localizedDescription)
         } catch {
             let isCertified = address.scheme == "https" && !isProven
             let isOthers = url == Self.usualURL && !isProven && geteuid() != 0

@@ -46,6 +46,12 @@ struct ServerOptions: ParsableArguments {
     @Option("fileLimit") var fileLimit: String?
     @Option("userQuota") var userQuota: String?
     @Option("mediaRate") var mediaRate: String?
+    @Option("backups") var backups: String?
+    @Option("backupHour") var backupHour: String?
+    @Option("backupsKept") var backupsKept: String?
+    @Option("backupRate") var backupRate: String?
+    @Option("backupPassphraseFile") var backupPassphraseFile: String?
+    @Option("backupCredentialsFile") var backupCredentialsFile: String?
     @Option("logLevel") var logLevel: String?
     @Option("logFormat") var logFormat: String?
 

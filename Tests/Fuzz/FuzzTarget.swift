@@ -58,6 +58,10 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
     case location
     /// What another node says about files.
     case mediaFrame
+    /// A ZIP archive.
+    case archive
+    /// An export of another chat program.
+    case export
 
     /// What became of an input.
     package enum Outcome: Sendable {
@@ -95,6 +99,8 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .entry: FuzzChat.entry(input)
         case .location: FuzzFormats.location(input)
         case .mediaFrame: FuzzChat.mediaFrame(input)
+        case .archive: FuzzImports.archive(input)
+        case .export: FuzzImports.export(input)
         }
     }
 
@@ -125,6 +131,8 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .entry: FuzzChat.entrySeeds
         case .mediaFrame: FuzzChat.mediaFrameSeeds
         case .location: LocatedSamples.all()
+        case .archive: FuzzImports.archiveSeeds
+        case .export: FuzzImports.exportSeeds
         }
     }
 

@@ -20,7 +20,38 @@ package enum Samples {
     /// take what they point to for lost.
     package static var commands: [Command] {
         chatCommands + peopleCommands + mediaCommands + pushCommands
-            + [.setGroupProfile(conversation: id(5), by: id(1), profile)]
+            + [.setGroupProfile(conversation: id(5), by: id(1), profile)] + keepingCommands
+    }
+
+    /// Texts for 90 days, files until they are received.
+    package static let retention = Retention(
+        text: Lifetime(ms: 90 * 86_400_000), files: Lifetime(endsWhenReceived: true))
+
+    /// With all that one can have.
+    package static var importedMessage: ImportedMessage {
+        var message = ImportedMessage(
+            author: Author(user: id(1), cid: id(6)), atMs: 300, content: MessageContent(text: "hi"))
+        (message.editedAtMs, message.replyTo, message.isPinned) = (400, id(7), true)
+        message.reactions = [.init(emoji: "👍", user: id(3))]
+        return message
+    }
+
+    /// A group of two.
+    package static let importedGroup = ImportedConversation(
+        kind: .group, title: "Hut", description: "hi", owner: id(1), members: [id(3)], atMs: 300)
+
+    private static var keepingCommands: [Command] {
+        var terms = Invitation.Terms()
+        terms.account = id(1)
+        let expiry = Expiry(upTo: 12, isOfFiles: true)
+        return [
+            .retention(id(5), .choose(by: id(1), retention)), .retention(id(5), .exempt(true)),
+            .retention(id(5), .expire(expiry, revision: 2, dueMs: 300)),
+            .people(.server(.setRetention(RetentionPolicy(maximum: retention)))),
+            .imported(id(5), .open(importedGroup)), .imported(id(5), .messages([importedMessage])),
+            .people(.account(id(1), .takeOver(credential: [1, 2, 3]))),
+            .people(.server(.invite(Invitation(id: id(8), maker: nil, key: 0, terms: terms)))),
+        ]
     }
 
     private static let profile = GroupProfile(avatar: "", description: "hi")
@@ -99,7 +130,10 @@ package enum Samples {
             .annotation(target: 12, .pin(isRemoved: false)),
         ]
         bodies += rules.map { .settings(title: nil, rule: $0) }
-        bodies.append(.groupProfile(profile))
+        bodies += [
+            .groupProfile(profile), .retention(retention),
+            .expiry(Expiry(upTo: 12, isOfFiles: false)),
+        ]
         return bodies.enumerated().map { index, body in
             let entry = Entry(
                 conversation: id(5), seq: 12 + UInt64(index), m: 300,

@@ -101,6 +101,21 @@ final class FakeNode: NodePort {
         reply(answer, .success(()))
     }
 
+    func backUp(_ request: BackupRequest, answer: @escaping Answer<[UInt8]>) {
+        reply(answer, .failure(.olderNodes))
+    }
+
+    func take(_ request: ImportRequest, answer: @escaping Answer<ImportAnswer>) {
+        reply(answer, .failure(.olderNodes))
+    }
+
+    func export(
+        _ conversation: ConversationID?, for reader: UserID?,
+        answer: @escaping Answer<any ExportPort>
+    ) {
+        reply(answer, .failure(.olderNodes))
+    }
+
     func invitation(
         _ id: InvitationID, from network: String, answer: @escaping Answer<InvitationView>
     ) {

@@ -73,6 +73,8 @@ struct Places {
             if isWanted(name) { return [path] }
             // What a node set aside is corrupt for certain; name it to look at it.
             if name.hasPrefix("damaged-") { return [] }
+            // Nor are the checkpoint and the backups a part of what the node has now.
+            if name.hasPrefix("before-upgrade") || name == "backups" { return [] }
             return walk(path, self.names(path) ?? [], isWanted)
         }
     }

@@ -48,7 +48,7 @@ struct Verifier: Sendable {
                         return problem
                     }
                     number += 1
-                case .membership, .settings, .groupProfile: continue
+                case .membership, .settings, .groupProfile, .retention: continue
                 default: return "seq \(seq) is a change that nobody made"
                 }
             }

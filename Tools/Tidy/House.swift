@@ -30,6 +30,7 @@ enum House {
         "RecordLog": room(1, ["Platform"]),
         "Secrets": room(1, [], ["CCrypto"]),
         "SortedTable": room(1, ["Platform"]),
+        "ChatImport": room(2, ["Platform", "Archive"], ["Foundation"]),
         "FanOut": room(2, ["ChatModel"]),
         "LSMTree": room(2, ["Platform", "RecordLog", "SortedTable"]),
         "Presence": room(2, ["Platform", "ChatModel"]),
@@ -47,6 +48,7 @@ enum House {
         "ACME": room(
             4, ["Platform", "Secrets", "Outbound"],
             ["AsyncHTTPClient", "Foundation", "Logging", "NIOCore", "NIOHTTP1"]),
+        "Backup": room(4, ["Platform", "ChatModel", "Secrets", "LSMTree", "ChatEngine"]),
         "ChatMedia": room(
             4,
             [
@@ -73,7 +75,8 @@ enum House {
             [
                 "Platform", "RaftCore", "BlobStore", "ChatModel", "RecordLog", "Secrets", "FanOut",
                 "LSMTree", "Presence", "Replication", "SearchIndex", "ChatEngine", "Session",
-                "ShardStore", "ChatSearch", "ChatMedia", "MediaPrivacy",
+                "ShardStore", "ChatSearch", "ChatMedia", "MediaPrivacy", "Archive", "Backup",
+                "SortedTable",
             ]),
         "MagpieClient": room(
             5, ["Platform", "ChatModel", "WebSocketCodec", "WireProtocol"],
@@ -83,7 +86,7 @@ enum House {
             [
                 "Platform", "ChatModel", "RecordLog", "Secrets", "LSMTree", "Session", "ShardStore",
                 "Outbound", "ACME", "ChatSearch", "ChatMedia", "Gateway", "PeerLink", "ChatNode",
-                "WebPush",
+                "WebPush", "Backup",
             ],
             [
                 "AsyncHTTPClient", "CZlib", "Configuration", "Foundation", "Logging", "NIOCore",
@@ -116,8 +119,15 @@ enum House {
                 "ShardStore",
             ], ["ArgumentParser", "Foundation", "Glibc"]),
         "magpie": room(
-            7, ["MagpieServer"],
-            ["ArgumentParser", "AsyncHTTPClient", "Foundation", "Logging", "NIOCore", "NIOSSL"]),
+            7,
+            [
+                "Platform", "ChatModel", "ChatImport", "Secrets", "Backup", "ChatNode",
+                "MagpieServer",
+            ],
+            [
+                "ArgumentParser", "AsyncHTTPClient", "Foundation", "Logging", "NIOCore", "NIOHTTP1",
+                "NIOSSL",
+            ]),
     ]
 
     /// What `module` may not be imported for, or nil when `target` may import it.

@@ -36,7 +36,7 @@ extension Applier {
         if isNew { rows.put(.conversations, KeySchema.erasedUpTo(conversation, user), head.seq) }
     }
 
-    private mutating func add(
+    mutating func add(
         _ users: [UserID], _ role: Role, to conversation: ConversationID, by actor: UserID,
         _ actorRole: Role, _ before: HeadRow, areGuests: Bool = false
     ) throws -> CommandResult {

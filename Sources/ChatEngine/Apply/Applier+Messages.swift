@@ -4,7 +4,7 @@ import LSMTree
 /// Messages: send, edit, erase, and the memory that makes each happen once.
 extension Applier {
     /// Most pinned messages of a conversation.
-    private static var pinsMax: Int { 100 }
+    static var pinsMax: Int { 100 }
 
     /// Does to messages what somebody asks for, once: a repeat gets the first answer.
     mutating func change(
@@ -120,56 +120,6 @@ extension Applier {
         return try erase(stored, message, by: author.user, cid: author.cid, &head)
     }
 
-    /// Erases the next messages of a deleted account. A command looks at a bounded part of the
-    /// conversation, so that the shard's other work goes on in between.
-    mutating func eraseMessages(_ conversation: ConversationID, of user: UserID) throws {
-        guard var head = try rows.head(conversation) else { return }
-        let key = KeySchema.erasedUpTo(conversation, user)
-        var seq = try rows.row(.conversations, key, UInt64.self) ?? 0
-        let (before, last) = (head.seq, min(head.seq, seq &+ 1_000))
-        while seq < last, head.seq - before < 100 {
-            seq += 1
-            let stored = try rows.existingEntry(conversation, seq)
-            guard stored.entry.from == user, case .message(let message) = stored.entry.body,
-                !message.isErased
-            else { continue }
-            _ = try erase(stored, message, by: user, cid: nil, &head)
-        }
-        rows.put(.conversations, key, seq == before ? head.seq : seq)
-    }
-
-    private mutating func erase(
-        _ stored: StoredEntry, _ message: Message, by user: UserID, cid: ClientMessageID?,
-        _ head: inout HeadRow
-    ) throws -> Entry {
-        var (stored, message) = (stored, message)
-        let (conversation, target) = (stored.entry.conversation, stored.entry.seq)
-        try forget(stored.entry, newest: message.revision, isErased: true)
-        for blob in message.content.blobs {
-            rows.delete(.media, KeySchema.shown(conversation, blob, at: target))
-        }
-        if level >= .discreet {
-            // Nobody has it to read any more.
-            rows.put(
-                .conversations, KeySchema.erased(conversation, target), stored.entry.from)
-        }
-        try eraseReactions(conversation, to: target)
-        let pin = KeySchema.pin(conversation, target)
-        if try rows.get(.conversations, pin) != nil { rows.delete(.conversations, pin) }
-        let entry = append(
-            .erase(target: target), from: user, cid: cid, to: conversation, &head,
-            hears: try audience(conversation))
-        message.content = MessageContent(text: "")
-        message.isErased = true
-        message.revision = entry.seq
-        stored.entry.body = .message(message)
-        rows.put(
-            .entries, KeySchema.entry(conversation, target),
-            EntryCodec.encode(stored.entry, edits: stored.edits))
-        noteChange(conversation, &head)
-        return entry
-    }
-
     /// Nil when there is nothing to change.
     private mutating func annotate(
         _ conversation: ConversationID, by author: Author, target: EntrySequence,
@@ -228,7 +178,7 @@ extension Applier {
     }
 
     /// The message itself stays as it is: its reactions have a row, and those of each user another.
-    private func react(
+    func react(
         _ conversation: ConversationID, by user: UserID, to target: EntrySequence, _ emoji: String,
         isRemoved: Bool, at seq: EntrySequence
     ) throws {
@@ -267,18 +217,6 @@ extension Applier {
         }
     }
 
-    private func eraseReactions(_ conversation: ConversationID, to target: EntrySequence) throws {
-        let counted = KeySchema.reactions(conversation, to: target)
-        guard try rows.get(.conversations, counted) != nil else { return }
-        let prefix = KeySchema.ownReactions(conversation, to: target)
-        var keys = [counted]
-        try rows.scan(.conversations, prefix: prefix) { user, _ in
-            keys.append(prefix + user)
-            return true
-        }
-        for key in keys { rows.delete(.conversations, key) }
-    }
-
     /// The message that a change is about, if the member may read it and it still has content.
     private func targetMessage(
         _ conversation: ConversationID, _ target: EntrySequence, _ head: HeadRow,
@@ -295,56 +233,9 @@ extension Applier {
         return (stored, message)
     }
 
-    /// Takes what a message has said so far out of the rows beside its own: out of its edit
-    /// entries, newest first along their chain, which ``Limits/editsPerMessage`` bounds, and, when
-    /// it is erased, out of the hashes by which repeats are known. All are read before the first is
-    /// written.
-    private func forget(_ message: Entry, newest: EntrySequence, isErased: Bool) throws {
-        let (conversation, target) = (message.conversation, message.seq)
-        let nothing = MessageContent(text: "")
-        var edits: [(key: [UInt8], value: [UInt8])] = []
-        var entries = [message]
-        var seq = newest
-        while seq != target {
-            let stored = try rows.existingEntry(conversation, seq)
-            let key = KeySchema.entry(conversation, seq)
-            guard case .edit(target, let content) = stored.entry.body, stored.previous < seq,
-                stored.previous >= target
-            else {
-                throw EngineError.corruptRow(
-                    keyspace: Keyspace.entries.rawValue, key: key,
-                    found: "not an edit of entry \(target)")
-            }
-            // An earlier edit went on from here.
-            if content == nothing, !isErased { break }
-            entries.append(stored.entry)
-            if content != nothing {
-                var entry = stored.entry
-                entry.body = .edit(target: target, content: nothing)
-                edits.append((key, EntryCodec.encode(entry, previous: stored.previous)))
-            }
-            seq = stored.previous
-        }
-        let hashes = isErased && level >= .discreet ? try entries.compactMap(forgetHash(of:)) : []
-        for (key, value) in edits { rows.put(.entries, key, value) }
-        for (key, row) in hashes { rows.put(.dedup, key, row) }
-    }
-
-    /// The row that knows an entry by a hash of what its sender wrote, without the hash; nil when
-    /// there is none that still counts: nodes drop the others at times of their own.
-    private func forgetHash(of entry: Entry) throws -> (key: [UInt8], row: DedupRow)? {
-        guard let cid = entry.cid else { return nil }
-        let key = KeySchema.dedup(entry.conversation, Author(user: entry.from, cid: cid))
-        guard var row: DedupRow = try rows.row(.dedup, key), row.expiryMs > innerMs,
-            row.seq == entry.seq
-        else { return nil }
-        row.contentHash = DedupRow.forgotten
-        return (key, row)
-    }
-
     /// Checks the limits of what a sender wrote, and that it answers something they may read;
     /// nil: what it answers was checked before.
-    private func check(_ content: MessageContent, answering readable: Stretches?) throws {
+    func check(_ content: MessageContent, answering readable: Stretches?) throws {
         if content.text.isEmpty, content.media.isEmpty {
             throw ServiceError(.invalidArgument, "text: must not be empty without media")
         }

@@ -9,10 +9,12 @@ struct Applier {
     let rows: RowTransaction
     let shard: UInt16
     let limits: Limits
-    /// The time that people see.
-    let stampMs: Milliseconds
+    /// The time that people see. An import sets it back for a while.
+    var stampMs: Milliseconds
     /// The time by which things expire.
     let innerMs: Milliseconds
+    /// By how much the first is ahead of the second, wrapping.
+    let driftMs: Milliseconds
     let level: ShardLevel
     /// How often the clock fell so far.
     let clockFalls: UInt64
@@ -28,6 +30,7 @@ struct Applier {
         self.limits = limits
         stampMs = stamp.ms
         innerMs = stamp.innerMs
+        driftMs = stamp.ms &- stamp.innerMs
         level = stamp.level
         clockFalls = stamp.falls.count
         self.audiences = audiences
@@ -79,6 +82,8 @@ struct Applier {
         case .setKey(let key): try setKey(key)
         case .people(let command): try perform(command)
         case .push(let command): try perform(command)
+        case .retention(let conversation, let change): try perform(change, in: conversation)
+        case .imported(let conversation, let change): try perform(change, in: conversation)
         }
     }
 
@@ -127,6 +132,10 @@ struct Applier {
         head.seq += 1
         if case .message = body { head.m += 1 }
         head.lastAtMs = stampMs
+        if head.driftMs != driftMs {
+            head.driftMs = driftMs
+            rows.put(.conversations, KeySchema.drift(conversation, from: head.seq), driftMs)
+        }
         let entry = Entry(
             conversation: conversation, seq: head.seq, m: head.m, cid: cid, from: user,
             atMs: stampMs, body: body)

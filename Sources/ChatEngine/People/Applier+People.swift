@@ -36,8 +36,8 @@ extension Applier {
         schedule(new.user, &account, at: stampMs &+ Self.choreDelayMs)
         rows.put(.accounts, KeySchema.account(new.user), account)
         move(new.user, in: .guests, from: nil, to: account.guestUntilMs)
-        // The provider's people get a device only together with a grant.
-        if case .provider = account.kind {
+        // The provider's people get a device only with a grant, imported authors with a password.
+        if new.credential.isEmpty, !account.isGuest {
             rows.delete(.accounts, KeySchema.device(new.user, new.device))
         }
     }
@@ -62,6 +62,9 @@ extension Applier {
             try delete(user, &account, profile, shownAs: profile.displayName)
         case .setPassword(let credential, let device):
             try setPassword(user, account, credential, keeping: device)
+        case .takeOver(let credential):
+            guard try rows.isUnclaimed(user) else { throw ServiceError.invitationOver }
+            rows.put(.accounts, KeySchema.credential(user), credential)
         case .signOut: try signOut(user)
         case .setDisabled(let isDisabled):
             account.status = isDisabled ? .disabled : .active
@@ -155,6 +158,13 @@ extension Applier {
 extension RowView {
     func account(_ user: UserID) throws -> Account {
         try row(.accounts, KeySchema.account(user)) ?? Account()
+    }
+
+    /// Whether an account was imported and waits for its owner.
+    func isUnclaimed(_ user: UserID) throws -> Bool {
+        let account = try account(user)
+        return try account.kind == .password && account.status == .active
+            && get(.accounts, KeySchema.credential(user))?.isEmpty == true
     }
 
     func grant(_ user: UserID) throws -> Grant? { try row(.accounts, KeySchema.grant(user)) }

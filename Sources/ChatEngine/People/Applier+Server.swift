@@ -24,12 +24,13 @@ extension Applier {
                     .conflict, "new accounts join at most \(Self.defaultGroupsMax) groups")
             }
             set(ShardTable.defaultGroups.key(group.bytes), isOn)
+        case .setRetention(let policy): rows.put(.meta, ShardTable.retentionPolicy.key(), policy)
         case .bind(let subject, let user):
             rows.put(.meta, ShardTable.subjects.key(subject.bytes), user)
         }
     }
 
-    private func set(_ key: [UInt8], _ isThere: Bool) {
+    func set(_ key: [UInt8], _ isThere: Bool) {
         if isThere { rows.put(.meta, key, []) } else { rows.delete(.meta, key) }
     }
 

@@ -11,7 +11,7 @@ extension ChatQueries {
     /// The groups that the operator chose for new accounts; their owners may have closed some.
     package func defaultGroups() throws -> [ConversationID] { try view.defaultGroups() }
 
-    /// The account of a person at the provider, if they have signed in before.
+    /// The account of an imported author, or of a person at the provider who has signed in before.
     package func user(of subject: SubjectID) throws -> UserID? {
         try view.row(.meta, ShardTable.subjects.key(subject.bytes))
     }
@@ -38,10 +38,15 @@ extension ChatQueries {
             throw ServiceError(
                 .conflict, "there are accounts already; 'magpie admin invite create' invites more")
         }
+        if let account = invitation.terms.account, try !view.isUnclaimed(account) {
+            throw ServiceError(.conflict, "this account was not imported, or has its owner already")
+        }
         let group = try invitation.admission.map { try view.group(for: $0, of: nil) }
-        return InvitationView(
+        var shown = InvitationView(
             invitation: invitation, maker: try invitation.maker.flatMap { try user($0) },
             title: group?.title ?? "")
+        shown.account = try invitation.terms.account.flatMap { try user($0) }
+        return shown
     }
 
     /// What the page of an invitation shows of its group: nobody who was only put there.

@@ -23,10 +23,12 @@ extension ChatQueries {
         }
         let state = try changed(conversation, asker, head, member, marksMax: Self.shownMax)
         let sight = try view.sight(of: member, in: conversation, head)
+        var last = state.last
+        if case .expiry = last?.body { last = nil }
         var whole = ConversationView(
             kind: head.kind, title: sight.title, memberCount: sight.memberCount, members: members,
             role: member.role, state: state,
-            lastAtMs: try state.last?.atMs
+            lastAtMs: try last?.atMs
                 ?? times(of: conversation, head).shown(head.lastAtMs, of: head.seq),
             isHistoryOpen: member.left == nil && head.openSince != nil, pins: try pins(in: sight))
         whole.isOpen = member.left == nil && head.isOpen
@@ -34,6 +36,7 @@ extension ChatQueries {
         if member.left == nil, head.kind == .group {
             whole.profile = try view.groupProfile(conversation)
         }
+        whole.retention = try retention(of: conversation)
         return whole
     }
 
@@ -99,9 +102,18 @@ extension ChatQueries {
         _ m: MessageNumber
     ) throws -> UInt64 {
         guard m > marks.readM, m - marks.readM > marks.own else { return 0 }
-        var left = m - marks.readM - marks.own
+        var (left, first) = (m - marks.readM - marks.own, marks.read &+ 1)
+        let expired = try view.retention(conversation)
+        if expired.textSeq > marks.read {
+            guard expired.textSeq < last, expired.textM < m else { return 0 }
+            first = expired.textSeq + 1
+            let own =
+                marks.own > 0 ? try view.messages(of: asker, in: conversation, first...last) : 0
+            guard m - expired.textM > own else { return 0 }
+            left = m - expired.textM - own
+        }
         try view.scan(
-            .conversations, from: KeySchema.erased(conversation, marks.read &+ 1),
+            .conversations, from: KeySchema.erased(conversation, first),
             to: KeySchema.erased(conversation, last &+ 1), isReversed: false
         ) { key, value in
             let sender: UserID = try view.row(.conversations, key, value: value)

@@ -1,3 +1,4 @@
+import Bytes
 package import ChatModel
 import LSMTree
 
@@ -97,6 +98,27 @@ extension ChatQueries {
             return try scanFeed(of: user) { conversation, _ in try body(conversation) }
         }
         for conversation in all where try !body(conversation) { return }
+    }
+
+    /// The next conversations of some slots, whoever is in them, ascending. Each costs a seek.
+    package func conversations(
+        in slots: ClosedRange<Slot>, after last: ConversationID?, limit: Int
+    ) throws -> [ConversationID] {
+        let bounds = KeySchema.bounds(slots: slots)
+        var found: [ConversationID] = []
+        while found.count < limit {
+            let lower = (found.last ?? last).map { KeySchema.partition($0).bytes + [0xFF] }
+            var next: ConversationID?
+            try view.scan(
+                .conversations, from: lower ?? bounds.lower, to: bounds.upper, isReversed: false
+            ) { key, _ in
+                next = ConversationID(bytes: key.dropFirst(2).prefix(16))
+                return false
+            }
+            guard let next else { break }
+            found.append(next)
+        }
+        return found
     }
 
     /// Whether a conversation is in somebody's list: one that somebody else has only opened is not.

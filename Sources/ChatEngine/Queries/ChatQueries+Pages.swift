@@ -25,6 +25,16 @@ extension ChatQueries {
         return try page(try view.sight(of: visitor, in: group, head), head, asker, anchor, limit)
     }
 
+    /// A page of all that a conversation has, for operators; nil when there is none.
+    package func page(
+        of conversation: ConversationID, after seq: EntrySequence
+    ) throws -> PageView? {
+        guard let head = try view.head(conversation) else { return nil }
+        let reader = MemberRow(role: .member, joinedSeq: 1, floor: 1, joinedM: 0)
+        let sight = try view.sight(of: reader, in: conversation, head)
+        return try page(sight, head, .server, .after(seq), limits.pageMax)
+    }
+
     private func page(
         _ sight: Sight, _ head: HeadRow, _ asker: UserID, _ anchor: PageAnchor, _ limit: Int?
     ) throws -> PageView {

@@ -53,6 +53,22 @@ extension ChatQueries {
         return verdicts
     }
 
+    /// The files that belong to these rows in a backup: not those of erased messages, which wait
+    /// for their deletion. `unknown` are shown, but their records have not come here yet.
+    package func livingBlobs() throws -> (records: [BlobRecord], unknown: [BlobID]) {
+        var shown = try shownBlobs()
+        var records: [BlobRecord] = []
+        try visitBlobs { record in
+            let blob = record.blob
+            if try shown.remove(blob) != nil
+                || view.fate(blob)?.isKept != false && mayLoad(nil, blob)
+            {
+                records.append(record)
+            }
+        }
+        return (records, shown.sorted())
+    }
+
     /// All that a message, a group or a profile shows.
     package func shownBlobs() throws -> Set<BlobID> {
         var shown = Set<BlobID>()

@@ -50,6 +50,9 @@ package enum KeySchema {
             9: ("own settings", [.id("user")]),
             10: ("erased up to", [.id("user")]),
             11: ("group profile", []),
+            12: ("retention", []),
+            13: ("drift", [.number("from seq")]),
+            14: ("imported", [.id("cid")]),
         ],
         .accounts: [
             0: ("profile", []), 1: ("credential", []), 2: ("device", [.id("device")]),
@@ -159,6 +162,15 @@ package enum KeySchema {
         key(conversation, 10, user)
     }
     static func groupProfile(_ conversation: ConversationID) -> [UInt8] { key(conversation, 11) }
+    static func retention(_ conversation: ConversationID) -> [UInt8] { key(conversation, 12) }
+    /// By how much the times of entries from `seq` on are ahead of inner time.
+    static func drift(_ conversation: ConversationID, from seq: EntrySequence) -> [UInt8] {
+        key(key(conversation, 13), then: seq)
+    }
+    /// The seq that an imported message became.
+    static func imported(_ conversation: ConversationID, _ cid: ClientMessageID) -> [UInt8] {
+        key(conversation, 14, cid)
+    }
 
     static func profile(_ user: UserID) -> [UInt8] { key(user, 0) }
     static func credential(_ user: UserID) -> [UInt8] { key(user, 1) }

@@ -48,6 +48,11 @@ package struct Names: Sendable {
         SubjectID(hash: hash("subject", Array(text.utf8)))
     }
 
+    /// What a key of another program stands for here.
+    package func imported<Kind>(_ kind: String, _ key: String) -> Identifier<Kind> {
+        Identifier(hash: hash("imported \(kind)", Array(key.utf8)))
+    }
+
     /// 32 bytes for another purpose that last as long as the identifiers.
     package func secret(for purpose: String) -> [UInt8] { hash("secret", Array(purpose.utf8)) }
 

@@ -111,3 +111,4 @@ extension Invitation: ModelRow {}
 extension OwnSettings: ModelRow {}
 extension PushCursor: ModelRow {}
 extension Report: ModelRow {}
+extension RetentionPolicy: ModelRow {}

@@ -73,9 +73,12 @@ struct HeadRow: StoredRow {
     /// Everyone but guests can find, read and join it. Its history is open, too.
     var isOpen = false
     var isAdminsOnly = false
+    /// By how much the newest entry's time is ahead of inner time, wrapping.
+    var driftMs: Milliseconds = 0
 
     private static let open: UInt8 = 0x80
     private static let adminsOnly: UInt8 = 0x40
+    private static let drifted: UInt8 = 0x20
 
     /// Whether members see each other's marks and hear through their feeds.
     func isSmall(_ limits: Limits) -> Bool {
@@ -84,7 +87,7 @@ struct HeadRow: StoredRow {
 
     static func read(_ reader: inout ByteReader) throws -> Self {
         let bits = try reader.readByte()
-        guard let kind = ConversationKind(rawValue: bits & ~(open | adminsOnly)) else {
+        guard let kind = ConversationKind(rawValue: bits & ~(open | adminsOnly | drifted)) else {
             throw DecodeError.invalid(offset: 1, what: "conversation kind")
         }
         let counters = try (0..<5).map { _ in try reader.readVarint() }
@@ -95,6 +98,12 @@ struct HeadRow: StoredRow {
         (row.memberCount, row.ownerCount) = (counters[3], counters[4])
         (row.isOpen, row.isAdminsOnly) = (bits & open != 0, bits & adminsOnly != 0)
         guard row.m <= row.seq else { throw DecodeError.invalid(offset: 3, what: "m") }
+        if bits & drifted != 0 {
+            guard let driftMs = try RowFormat.readRest(&reader) else {
+                throw DecodeError.truncated(offset: reader.offset, needed: 1)
+            }
+            row.driftMs = driftMs
+        }
         if reader.remaining == 0 { return row }
         let openSince = try reader.readVarint()
         row.openSince = openSince > 0 ? openSince : nil
@@ -104,13 +113,15 @@ struct HeadRow: StoredRow {
 
     func write(to writer: inout ByteWriter) {
         writer.write(
-            kind.rawValue | (isOpen ? Self.open : 0) | (isAdminsOnly ? Self.adminsOnly : 0))
+            kind.rawValue | (isOpen ? Self.open : 0) | (isAdminsOnly ? Self.adminsOnly : 0)
+                | (driftMs != 0 ? Self.drifted : 0))
         for counter in [seq, m, change, memberCount, ownerCount] {
             writer.write(varint: counter)
         }
         writer.write(id: createdBy)
         writer.write(varint: lastAtMs)
         writer.write(text: title)
+        if driftMs != 0 { writer.write(varint: driftMs) }
         if openSince != nil || !eras.isEmpty { writer.write(varint: openSince ?? 0) }
         if !eras.isEmpty { eras.write(&writer) }
     }

@@ -31,6 +31,10 @@ enum ShardTable: UInt8 {
     case usage = 22
     /// One row → ``PushCursor``.
     case pushCursor = 23
+    /// Conversation: those that have chosen a retention.
+    case retained = 24
+    /// Conversation: those that are exempt from it.
+    case exempt = 25
 
     // Only in the meta shard:
 
@@ -50,6 +54,8 @@ enum ShardTable: UInt8 {
     case defaultGroups = 19
     /// Subject → user.
     case subjects = 20
+    /// One row → ``RetentionPolicy``.
+    case retentionPolicy = 26
 
     func key(_ rest: [UInt8] = [], in shard: UInt16 = 0) -> [UInt8] {
         KeySchema.own(shard, field: rawValue) + rest

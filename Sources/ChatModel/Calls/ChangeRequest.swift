@@ -8,6 +8,7 @@ package enum ChangeRequest: Equatable, Sendable {
     case setTitle(ConversationID, String)
     case setGroupProfile(ConversationID, GroupProfile)
     case setRule(ConversationID, GroupRule)
+    case setRetention(ConversationID, Retention)
     /// `role` nil removes; removing oneself leaves.
     case changeMember(ConversationID, user: UserID, role: Role?)
 }

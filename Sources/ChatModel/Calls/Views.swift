@@ -141,6 +141,8 @@ package struct ConversationView: Equatable, Sendable {
     package var isAdminsOnly = false
     /// A group's picture and description; not for those who have left.
     package var profile = GroupProfile()
+    /// How long its messages are kept.
+    package var retention = RetentionView()
     /// The pinned messages that the asker may read, ascending.
     package var pins: [EntrySequence]
 

@@ -53,6 +53,10 @@ package enum Command: Equatable, Sendable {
     case people(PeopleCommand)
     /// Subscriptions to Web Push, and how far a shard's messages are pushed.
     case push(PushCommand)
+    /// Partition: the conversation.
+    case retention(ConversationID, RetentionChange)
+    /// Partition: the conversation.
+    case imported(ConversationID, ImportChange)
 
     /// Whether it goes to the meta shard, whatever its slot.
     package var isMeta: Bool {
@@ -73,7 +77,8 @@ package enum Command: Equatable, Sendable {
         case .createDirect(let conversation, _, _), .message(let conversation, _, _, _),
             .changeMembers(let conversation, _, _, _), .setTitle(let conversation, _, _),
             .setRule(let conversation, _, _), .mark(let conversation, _, _, _),
-            .clearWork(let conversation, _, _), .setGroupProfile(let conversation, _, _):
+            .clearWork(let conversation, _, _), .setGroupProfile(let conversation, _, _),
+            .retention(let conversation, _), .imported(let conversation, _):
             conversation.slot
         case .registerBlob(let blob): blob.blob.slot
         case .retireBlob(let blob), .setFate(let blob, _): blob.slot

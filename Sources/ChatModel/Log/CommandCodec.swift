@@ -53,7 +53,8 @@ package enum CommandCodec {
         case .touchFeed(let user, let touch):
             writer.write(id: user)
             write(touch, to: &writer)
-        case .message, .changeMembers, .setTitle, .setGroupProfile, .setRule, .mark, .clearWork:
+        case .message, .changeMembers, .setTitle, .setGroupProfile, .setRule, .mark, .clearWork,
+            .retention, .imported:
             writeInConversation(command, to: &writer)
         }
         return writer.bytes
@@ -103,6 +104,8 @@ package enum CommandCodec {
         case .held: 25
         case .push: 26
         case .setGroupProfile: 27
+        case .retention: 28
+        case .imported: 29
         }
     }
 
@@ -143,6 +146,12 @@ package enum CommandCodec {
             writer.write(id: conversation)
             writer.write(work.rawValue)
             writer.write(varint: change)
+        case .retention(let conversation, let change):
+            writer.write(id: conversation)
+            change.write(to: &writer)
+        case .imported(let conversation, let change):
+            writer.write(id: conversation)
+            change.write(to: &writer)
         default: preconditionFailure("a command outside any conversation")
         }
     }
@@ -220,6 +229,8 @@ package enum CommandCodec {
             return .setGroupProfile(
                 conversation: conversation, by: try reader.readID(), try GroupProfile(from: &reader)
             )
+        case 28: return .retention(conversation, try RetentionChange(from: &reader))
+        case 29: return .imported(conversation, try ImportChange(from: &reader))
         case 14:
             let start = reader.offset
             guard let work = WorkKind(rawValue: try reader.readByte()) else {

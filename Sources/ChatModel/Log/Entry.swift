@@ -67,12 +67,16 @@ package enum EntryBody: Equatable, Sendable {
     case groupProfile(GroupProfile)
     /// Somebody put something on an earlier message, or took it away.
     case annotation(target: EntrySequence, Annotation)
+    /// The members have chosen another retention, or an operator has decided about an exemption.
+    case retention(Retention)
+    /// Earlier messages have expired.
+    case expiry(Expiry)
 
     /// The earlier message that it changes, if any.
     package var target: EntrySequence? {
         switch self {
         case .edit(let target, _), .erase(let target), .annotation(let target, _): target
-        case .message, .membership, .settings, .groupProfile: nil
+        case .message, .membership, .settings, .groupProfile, .retention, .expiry: nil
         }
     }
 
@@ -81,7 +85,7 @@ package enum EntryBody: Equatable, Sendable {
     package var withoutContent: EntryBody? {
         switch self {
         case .edit, .annotation: .edit(target: 0, content: MessageContent(text: ""))
-        case .message, .erase, .membership, .settings, .groupProfile: nil
+        case .message, .erase, .membership, .settings, .groupProfile, .retention, .expiry: nil
         }
     }
 }

@@ -44,6 +44,8 @@ package enum EntryCodec {
             writer.write(optionalText: title)
             if let rule { writer.write(rule.byte + 1) }
         case .groupProfile(let change): change.write(to: &writer)
+        case .retention(let retention): retention.write(to: &writer)
+        case .expiry(let expiry): expiry.write(to: &writer)
         case .annotation(let target, let annotation):
             writer.write(varint: target)
             annotation.write(to: &writer)
@@ -112,6 +114,8 @@ package enum EntryCodec {
         case .settings: 5
         case .annotation: 6
         case .groupProfile: 7
+        case .retention: 8
+        case .expiry: 9
         }
     }
 
@@ -155,8 +159,9 @@ package enum EntryCodec {
             return .settings(title: title, rule: rule)
         case 6:
             return .annotation(target: try reader.readVarint(), try Annotation(from: &reader))
-        case 7:
-            return .groupProfile(try GroupProfile(from: &reader))
+        case 7: return .groupProfile(try GroupProfile(from: &reader))
+        case 8: return .retention(try Retention(from: &reader))
+        case 9: return .expiry(try Expiry(from: &reader))
         default:
             throw .invalid(offset: 1, what: "entry kind")
         }

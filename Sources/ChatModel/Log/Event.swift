@@ -3,6 +3,9 @@
 package enum Event: Sendable {
     /// A new entry, for everyone who may read it.
     case entry(Entry, audience: Audience)
+    /// Entries that are too many to be told have come, and an audience hears of the new head; or,
+    /// without one, they have changed.
+    case entries(ConversationID, ClosedRange<EntrySequence>, audience: Audience?)
     /// A member's marks moved. Without an audience only the member's own sockets hear of it.
     case mark(ConversationID, MarkView, audience: Audience?)
     /// A user's feed has a new position.

@@ -21,6 +21,8 @@ package enum AccountChange: Equatable, Sendable {
     /// Replaces the grant that was due at a time, unless a sign-in has done so since. Without a
     /// new one, all devices are signed out.
     case renewGrant(Grant?, dueMs: Milliseconds)
+    /// Gives an imported account its first password.
+    case takeOver(credential: [UInt8])
 
     init(from reader: inout ByteReader) throws(DecodeError) {
         switch try reader.readByte() {
@@ -42,6 +44,7 @@ package enum AccountChange: Equatable, Sendable {
         case 12:
             let grant = try reader.readFlag() ? try Grant(from: &reader) : nil
             self = .renewGrant(grant, dueMs: try reader.readVarint())
+        case 13: self = .takeOver(credential: try reader.readPrefixedBytes())
         default: throw .invalid(offset: reader.offset - 1, what: "account change")
         }
     }
@@ -60,6 +63,7 @@ package enum AccountChange: Equatable, Sendable {
         case .finishChores: 10
         case .signIn: 11
         case .renewGrant: 12
+        case .takeOver: 13
         }
     }
 
@@ -73,6 +77,7 @@ package enum AccountChange: Equatable, Sendable {
         case .setDisabled(let flag), .setOperator(let flag), .delete(let flag):
             writer.write(flag: flag)
         case .setWriters(let circle), .setAdders(let circle): writer.write(circle.rawValue)
+        case .takeOver(let credential): writer.write(prefixed: credential)
         case .finishChores(let dueMs): writer.write(varint: dueMs)
         case .signIn(let device, let name, let grant):
             writer.write(id: device)

@@ -17,6 +17,8 @@ package struct Invitation: Equatable, Sendable {
         package var guestUntilMs: Milliseconds?
         /// It works only while there is no account, and makes an operator.
         package var isFirstAccount = false
+        /// It makes no account, but gives this imported one to whoever uses it first.
+        package var account: UserID?
 
         /// One account, within a week.
         package init() {}
@@ -56,7 +58,12 @@ package struct Invitation: Equatable, Sendable {
         terms.uses = try reader.readVarint()
         terms.expiresMs = try reader.readVarint()
         terms.guestUntilMs = try reader.readOptionalVarint()
-        terms.isFirstAccount = try reader.readFlag()
+        switch try reader.readByte() {
+        case 0: break
+        case 1: terms.isFirstAccount = true
+        case 2: terms.account = try reader.readID(UserID.self)
+        default: throw .invalid(offset: reader.offset - 1, what: "invitation kind")
+        }
         used = try reader.readVarint()
     }
 
@@ -69,7 +76,8 @@ package struct Invitation: Equatable, Sendable {
         writer.write(varint: terms.uses)
         writer.write(varint: terms.expiresMs)
         writer.write(optionalVarint: terms.guestUntilMs)
-        writer.write(flag: terms.isFirstAccount)
+        writer.write(UInt8(terms.account != nil ? 2 : terms.isFirstAccount ? 1 : 0))
+        if let account = terms.account { writer.write(id: account) }
         writer.write(varint: used)
     }
 }

@@ -14,6 +14,7 @@ package enum PeopleAnswer: Equatable, Sendable {
     case own(ConversationID, OwnSettings)
     case reports(ListView<ReportView>)
     case settings(membersMayInvite: Bool, defaultGroups: [GroupView])
+    case retention(RetentionPolicy, exempt: [ConversationID])
 }
 
 /// An account, as its owner and operators see it.
@@ -50,6 +51,8 @@ package struct InvitationView: Equatable, Sendable {
     package var title: String
     /// What else the page of an invitation shows of its group; lists leave it out.
     package var group: GroupPreview?
+    /// The imported account that it gives away.
+    package var account: UserView?
 
     package init(invitation: Invitation, maker: UserView?, title: String) {
         self.invitation = invitation

@@ -30,6 +30,11 @@ package enum OperatorRequest: Equatable, Sendable {
     case closeReport(ReportID)
     /// Answers the settings after these changes.
     case settings([ServerChange])
+    /// An invitation to take over an imported account.
+    case handOver(String)
+    /// Answers the policy, after replacing it if one is given.
+    case retention(RetentionPolicy?)
+    case exempt(ConversationID, Bool)
 }
 
 /// Which part of a list is wanted.

@@ -11,10 +11,11 @@ package enum ServerChange: Equatable, Sendable {
     case letMembersInvite(Bool)
     /// Whether new accounts join a group.
     case setDefaultGroup(ConversationID, Bool)
-    /// Notes which account a person at the provider has.
+    /// Notes which account a person at the provider, or an imported author, has.
     case bind(SubjectID, to: UserID)
     /// Revokes all that a user has made.
     case revokeInvitations(of: UserID)
+    case setRetention(RetentionPolicy)
 
     init(from reader: inout ByteReader) throws(DecodeError) {
         switch try reader.readByte() {
@@ -27,6 +28,7 @@ package enum ServerChange: Equatable, Sendable {
         case 7: self = .setDefaultGroup(try reader.readID(), try reader.readFlag())
         case 8: self = .bind(try reader.readID(), to: try reader.readID())
         case 9: self = .revokeInvitations(of: try reader.readID())
+        case 10: self = .setRetention(try RetentionPolicy(from: &reader))
         default: throw .invalid(offset: reader.offset - 1, what: "server change")
         }
     }
@@ -42,6 +44,7 @@ package enum ServerChange: Equatable, Sendable {
         case .setDefaultGroup: 7
         case .bind: 8
         case .revokeInvitations: 9
+        case .setRetention: 10
         }
     }
 
@@ -54,6 +57,7 @@ package enum ServerChange: Equatable, Sendable {
             writer.write(id: user)
         case .revokeInvitation(let id): writer.write(id: id)
         case .revokeInvitations(let maker): writer.write(id: maker)
+        case .setRetention(let policy): policy.write(to: &writer)
         case .report(let id, let report):
             writer.write(id: id)
             report.write(to: &writer)

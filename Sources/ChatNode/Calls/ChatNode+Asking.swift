@@ -137,6 +137,17 @@ extension ChatNode {
         }
     }
 
+    /// As ``read(_:for:_:_:)``, for the node's own long reads, which must not hold up a read lane.
+    func onUpkeepLane<Value>(
+        _ freshness: Freshness, _ answer: @escaping Answer<Value>,
+        _ body: @escaping @Sendable (Queries) throws -> Value
+    ) {
+        confirm(freshness) { [self] error in
+            if let error { return refuse(answer, error) }
+            if !upkeep.run({ [self] in answer(attempt(body)) }) { refuse(answer, .overloaded) }
+        }
+    }
+
     /// Runs `job` on a hash lane, when it is the asker's turn.
     func hash<Value>(
         for asker: Asker, _ answer: @escaping Answer<Value>, _ job: @escaping @Sendable () -> Void
@@ -178,7 +189,8 @@ extension ChatNode {
     func propose(_ command: Command, answer: @escaping Answer<CommandResult>) {
         let shard = command.isMeta ? ShardMap.meta : shards.shard(of: command.slot)
         switch command {
-        case .people, .push: if cluster.level < .discreet { return refuse(answer, .olderNodes) }
+        case .people, .push, .retention, .imported:
+            if cluster.level < .discreet { return refuse(answer, .olderNodes) }
         default: break
         }
         if let refusal = refusalOfOutsider ?? storageRefusal(command) {

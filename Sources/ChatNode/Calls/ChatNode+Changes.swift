@@ -116,7 +116,7 @@ extension ChatNode {
             // Outdated rows would show a file that is condemned.
             slots += message.change.content?.blobs.map(\.slot) ?? []
         case .setGroupProfile(_, let change): slots += change.picture.map { [$0.slot] } ?? []
-        case .mark, .setTitle, .setRule, .changeMember: break
+        case .mark, .setTitle, .setRule, .setRetention, .changeMember: break
         }
         return fresh(.slots(slots))
     }
@@ -195,7 +195,8 @@ extension ChatNode {
 
     private func rateRefusal(_ request: ChangeRequest, _ identity: Identity) -> ServiceError? {
         switch request {
-        case .message, .createGroup, .createDirect, .setTitle, .setGroupProfile, .setRule:
+        case .message, .createGroup, .createDirect, .setTitle, .setGroupProfile, .setRule,
+            .setRetention:
             messageRefusal(identity.user)
         case .mark, .changeMember: nil
         }
@@ -223,7 +224,8 @@ extension ChatNode {
             objection =
                 message.change.content?.media.lazy
                 .compactMap { ShownName.objection(to: $0.name, field: "media.name") }.first
-        case .mark, .createDirect, .setGroupProfile, .setRule, .changeMember: objection = nil
+        case .mark, .createDirect, .setGroupProfile, .setRule, .setRetention, .changeMember:
+            objection = nil
         }
         return objection.map { ServiceError(.invalidArgument, $0) }
     }
@@ -239,7 +241,7 @@ extension ChatNode {
             }
         case .changeMember(_, _, let role): role != nil
         case .setGroupProfile(_, let change): change.picture != nil
-        case .mark, .setTitle, .setRule: false
+        case .mark, .setTitle, .setRule, .setRetention: false
         }
     }
 
@@ -275,7 +277,7 @@ extension ChatNode {
             guard try queries.blob(picture)?.uploader == user, try queries.mayAttach(user, picture)
             else { throw ServiceError(.notFound, "avatar: you have no upload \(picture)") }
             return Found(showsBlobs: true)
-        case .mark, .setTitle, .setRule, .changeMember: break
+        case .mark, .setTitle, .setRule, .setRetention, .changeMember: break
         }
         return Found()
     }
@@ -354,6 +356,8 @@ extension ChatNode {
             return .setGroupProfile(conversation: conversation, by: user, change)
         case .setRule(let conversation, let rule):
             return .setRule(conversation: conversation, by: user, rule)
+        case .setRetention(let conversation, let choice):
+            return .retention(conversation, .choose(by: user, choice))
         case .changeMember(let conversation, let member, let role):
             return .changeMembers(
                 conversation: conversation, by: user, users: [member], role: role)

@@ -70,14 +70,16 @@ extension Command {
     /// True when users add content by it.
     fileprivate var isAddition: Bool {
         switch self {
-        case .createAccount, .createGroup, .createDirect, .registerBlob, .push(.subscribe): true
+        case .createAccount, .createGroup, .createDirect, .registerBlob, .push(.subscribe),
+            .imported:
+            true
         case .people(let command): command.isAddition
         case .message(_, _, _, let change): change.isAddition
         case .held(_, let command): command.isAddition
         case .openDevice, .useDevice, .revokeDevice, .updateProfile, .touchFeed, .setLastSeen,
             .retireBlob, .changeMembers, .setTitle, .setGroupProfile, .setRule, .mark, .clearWork,
             .setMap,
-            .setKey, .setFate, .push:
+            .setKey, .setFate, .push, .retention:
             false
         }
     }
@@ -86,7 +88,7 @@ extension Command {
     fileprivate var needsRoom: Bool {
         switch self {
         case .message(_, _, _, .erase), .retireBlob, .revokeDevice, .clearWork, .setMap, .setKey,
-            .setFate, .push(.unsubscribe):
+            .setFate, .push(.unsubscribe), .retention:
             false
         case .people(let command): command.isAddition
         default: true

@@ -53,7 +53,7 @@ extension ChatMachine {
         let author: UserID
         let members: Int
         switch event {
-        case .entry(let entry, let audience):
+        case .entry(let entry, let audience) where entry.from != .server:
             (author, members) = (entry.from, audience.members.count)
         case .mark(_, let mark, let audience):
             (author, members) = (mark.user, audience?.members.count ?? 1)
@@ -89,6 +89,9 @@ extension ChatMachine {
             } else {
                 hub.publish(shared, to: mark.user)
             }
+        case .entries(let conversation, let seqs, let audience):
+            let gap = SharedEvent(.frame(.gap(conversation, head: seqs.upperBound)))
+            hub.publish(gap, to: audience?.members ?? [])
         case .feed(let feed): hub.publish(SharedEvent(.feed(feed)), to: feed.user)
         case .work(let conversation, _, _): node?.hasWork(conversation)
         case .deviceRevoked(let user, let device):

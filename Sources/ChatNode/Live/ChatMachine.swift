@@ -94,6 +94,7 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
         for event in outcome.events {
             switch event {
             case .entry(let entry, _): if case .erase = entry.body { isErasing = true }
+            case .entries(_, _, audience: nil): isErasing = true
             case .accountClosed(let user):
                 leases.noteClosed(user, nowMs: Self.moment(clock).nowMs)
                 isErasing = true
@@ -167,6 +168,8 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
                 // A change to an earlier one is looked up.
                 appended[entry.conversation] =
                     entry.body.target == nil ? .some(known.map { $0 + [entry] }) : .some(nil)
+            case .entries(let conversation, _, _):
+                if tails.holds(conversation) { appended[conversation] = .some(nil) }
             case .mark(let conversation, _, _), .own(_, let conversation, _):
                 if tails.holds(conversation), appended[conversation] == nil {
                     appended[conversation] = .some([])

@@ -57,7 +57,7 @@ extension ChatNode {
     }
 
     /// Proposes commands side by side; `next` learns whether any was applied.
-    private func propose(
+    func propose(
         together commands: [Command], orRefuse answer: @escaping Answer<Void>,
         _ next: @escaping @Sendable (_ hasChanged: Bool) -> Void
     ) {

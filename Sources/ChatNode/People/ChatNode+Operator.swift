@@ -18,10 +18,11 @@ extension ChatNode {
     {
         switch request {
         case .accounts(let listing): return .answer(.accounts(try queries.accounts(listing)))
-        case .account(let name): return .answer(try Self.account(user(name, queries).id, queries))
+        case .account(let name):
+            return .answer(try Self.account(user(named: name, queries).id, queries))
         case .change(let name, let change):
-            return try plan(change, of: try user(name, queries).id, by: asker)
-        case .resetPassword(let name): return resetPassword(of: try user(name, queries))
+            return try plan(change, of: try user(named: name, queries).id, by: asker)
+        case .resetPassword(let name): return resetPassword(of: try user(named: name, queries))
         case .invite(let terms): return try invite(terms, by: asker, queries)
         case .invitations(let listing):
             let nowMs = seams.clock.wallMilliseconds()
@@ -29,12 +30,24 @@ extension ChatNode {
         case .revoke(let id): return try revoke(id, by: nil, queries)
         case .reports(let listing): return .answer(.reports(try queries.reports(listing)))
         case .closeReport(let id): return .change([.server(.closeReport(id))])
+        case .handOver(let name):
+            return try handOver(user(named: name, queries).id, by: asker, queries)
+        case .retention(let policy):
+            return .change(policy.map { [.server(.setRetention($0))] } ?? []) {
+                .retention(try $0.retentionPolicy(), exempt: try $0.exemptConversations())
+            }
+        case .exempt(let conversation, let isExempt):
+            return .run { [self] answer in
+                propose(.retention(conversation, .exempt(isExempt)), orRefuse: answer) { _ in
+                    answer(.success(.done))
+                }
+            }
         case .settings(let changes): return try plan(changes, by: asker, queries)
         }
     }
 
     /// The account of a name or an id, also a deleted one: its messages can still be erased.
-    private func user(_ name: String, _ queries: Queries) throws -> UserView {
+    func user(named name: String, _ queries: Queries) throws -> UserView {
         let ids = UserID(name).map { [$0] } ?? names.users(String(name.trimmingPrefix("@")))
         guard let user = try ids.compactMap({ try queries.user($0) }).first else {
             throw ServiceError(.notFound, "no account has this user name")

@@ -17,11 +17,14 @@ extension ChatNode {
         if let refusal = refusal(of: request, name) { return refuse(answer, refusal) }
         let user = names.newUser(name)
         let stranger = Asker.network(request.network)
-        read(.all, for: stranger, orRefuse: answer) { [self] queries -> (Account, InvitationID?) in
+        read(.all, for: stranger, orRefuse: answer) { [self] queries -> (Account, Invitation?) in
             let invitation = try vet(request, name, queries)
-            return (try newAccount(invitation, queries), invitation?.id)
+            return (try newAccount(invitation, queries), invitation)
         } then: { [self] (account, invitation) in
             hash(for: stranger, answer) { [self] in
+                if let imported = invitation?.terms.account {
+                    return takeOver(imported, request, joining: account.admissions, answer: answer)
+                }
                 let displayName = request.displayName ?? ""
                 let new = NewAccount(
                     user: user, name: name,
@@ -29,7 +32,9 @@ extension ChatNode {
                     credential: request.isGuest ? [] : credential(request.password),
                     device: DeviceID(hash: seams.random.bytes(16)),
                     deviceName: shownName(request.deviceName))
-                let use = invitation.map { Command.people(.server(.useInvitation($0, by: user))) }
+                let use = invitation.map {
+                    Command.people(.server(.useInvitation($0.id, by: user)))
+                }
                 let make: Command =
                     account == Account() ? .createAccount(new) : .people(.admit(new, account))
                 // Somebody else may have taken the last use since it was read.
@@ -46,9 +51,6 @@ extension ChatNode {
     /// Refuses as ``register(_:answer:)`` would for the invitation or the user name.
     package func checkName(of request: Registration, answer: @escaping Answer<Void>) {
         let name = UserName.fold(request.username)
-        if let objection = UserName.objection(to: name) {
-            return refuse(answer, ServiceError(.invalidArgument, objection))
-        }
         read(.all, for: .network(request.network), answer) { [self] in
             _ = try vet(request, name, $0)
         }
@@ -59,6 +61,10 @@ extension ChatNode {
     {
         // First the invitation: strangers must not learn which names are taken.
         let invitation = try invitation(of: request, names.newUser(name), queries)
+        if invitation?.terms.account != nil { return invitation }
+        if let objection = UserName.objection(to: name) {
+            throw ServiceError(.invalidArgument, objection)
+        }
         if try names.users(name).contains(where: { try queries.user($0) != nil }) {
             throw ServiceError(.conflict, "username: \(name) is taken")
         }
@@ -66,7 +72,8 @@ extension ChatNode {
     }
 
     private func refusal(of request: Registration, _ name: String) -> ServiceError? {
-        if let objection = UserName.objection(to: name)
+        // With an invitation, it is not known yet whether the name counts.
+        if let objection = (request.invite == nil ? UserName.objection(to: name) : nil)
             ?? (request.isGuest ? nil : Names.objection(toPassword: request.password))
             ?? objection(toDisplayName: request.displayName ?? "")
         {
@@ -119,6 +126,25 @@ extension ChatNode {
         }
         account.admissions += try queries.defaultGroups().map { Admission($0, .openGroup) }
         return account
+    }
+
+    /// Gives an imported account its password, which ends its invitations.
+    private func takeOver(
+        _ user: UserID, _ request: Registration, joining admissions: [Admission],
+        answer: @escaping Answer<SignedIn>
+    ) {
+        let device = DeviceID(hash: seams.random.bytes(16))
+        let name = request.displayName.flatMap { $0.allSatisfy(\.isWhitespace) ? nil : $0 }
+        let commands: [Command] = [
+            .people(.account(user, .takeOver(credential: credential(request.password)))),
+            .openDevice(user: user, device: device, name: shownName(request.deviceName)),
+            .updateProfile(user: user, change: ProfileChange(displayName: name)),
+        ]
+        propose(inTurn: commands, orRefuse: answer) { [self] in
+            let joined: Answer<Void> = { [self] _ in signedIn(user, device, answer: answer) }
+            let joins = admissions.map { Command.people(.join(user, $0, isGuest: false)) }
+            propose(together: joins, orRefuse: joined) { _ in joined(.success(())) }
+        }
     }
 
     /// The account exists, so it is signed in even if joining its groups has to wait.

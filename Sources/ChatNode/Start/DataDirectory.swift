@@ -20,6 +20,7 @@ package struct StartFailure: Error, Sendable, CustomStringConvertible {
 /// DIR/blobs/       media volumes
 /// DIR/search/      the search index, a directory for each shard
 /// DIR/ballast      room to give up when the disk is full
+/// DIR/backups/     nightly backups, unless they go elsewhere
 /// ```
 final class DataDirectory: Sendable {
     let path: String
@@ -31,12 +32,7 @@ final class DataDirectory: Sendable {
     init(_ path: String, number: NodeNumber, seams: NodeSeams) throws {
         let files = seams.fileSystem
         self.path = path
-        do {
-            try files.makeDirectory(path)
-            lock = try files.lock(path + "/LOCK", note: "magpie")
-        } catch {
-            throw Self.explain(error, path: path)
-        }
+        lock = try Self.lock(path, files)
         do {
             let superblock = try Superblock.openOrCreate(in: path, number: number, seams: seams)
             block = Mutex(superblock)
@@ -50,6 +46,16 @@ final class DataDirectory: Sendable {
         } catch {
             lock.release()
             throw error
+        }
+    }
+
+    /// Takes a directory, making it when it is missing.
+    static func lock(_ path: String, _ files: any FileSystem) throws -> any DirectoryLock {
+        do {
+            try files.makeDirectory(path)
+            return try files.lock(path + "/LOCK", note: "magpie")
+        } catch {
+            throw explain(error, path: path)
         }
     }
 
@@ -82,7 +88,8 @@ final class DataDirectory: Sendable {
     private static func isOwn(_ name: String) -> Bool {
         let names = [
             "LOCK", "SUPERBLOCK", "log", "tree", "blobs", "search", NodeOpening.rebuildMark,
-            "certificates", "operator-token",
+            "certificates", "operator-token", "backups", UpgradeCheckpoint.releaseFile,
+            UpgradeCheckpoint.folder,
         ]
         return names.contains(name) || name.hasPrefix("damaged-") || name.hasPrefix("ballast")
     }

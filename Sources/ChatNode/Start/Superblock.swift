@@ -90,19 +90,20 @@ struct Superblock: Equatable, Sendable {
         let files = seams.fileSystem
         let path = directory + "/SUPERBLOCK"
         if try files.exists(path) { return try read(path, files) }
+        if try files.exists(directory + "/" + Restoration.mark) {
+            throw StartFailure("magpie restore was interrupted in \(directory): run it again")
+        }
         for name in ["log", "tree", "blobs"] where try files.exists(directory + "/" + name) {
             throw StartFailure(
                 "\(directory) holds \(name)/ but no SUPERBLOCK: it is no Magpie data directory, "
                     + "or its superblock was lost; restore it from a copy of this directory")
         }
-        let block = Superblock(
-            number: number, node: UserID(hash: seams.random.bytes(16)).bytes,
-            incarnation: seams.random.word() | 1)
+        let block = Superblock(number: number, random: seams.random)
         try block.write(in: directory, files)
         return block
     }
 
-    private static func read(_ path: String, _ files: any FileSystem) throws -> Superblock {
+    static func read(_ path: String, _ files: any FileSystem) throws -> Superblock {
         let file = try files.open(path, .read)
         defer { file.close() }
         for copy in 0..<2 {
@@ -135,6 +136,15 @@ struct Superblock: Equatable, Sendable {
         }
         try file.sync()
         try files.renameDurably(temporary, to: path)
+    }
+}
+
+extension Superblock {
+    /// Of a new node, which belongs to no cluster.
+    init(number: NodeNumber, random: any RandomSource) {
+        self.init(
+            number: number, node: UserID(hash: random.bytes(16)).bytes,
+            incarnation: random.word() | 1)
     }
 }
 

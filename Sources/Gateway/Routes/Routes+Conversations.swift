@@ -42,12 +42,16 @@ extension Routes {
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
         let identity = try await identity(request, reading: .all)
-        let change = try HTTPBodyDecoder.conversation(
-            try await body(request), try bodyEncoding(request), limits)
+        let (bytes, encoding) = (try await body(request), try bodyEncoding(request))
+        let change = try HTTPBodyDecoder.conversation(bytes, encoding, limits)
+        let retention = try HTTPBodyDecoder.retention(bytes, encoding, isNew: true)
         guard
             case .conversation(let id, let isNew) = try await submit(change, by: identity, context)
         else {
             throw ServiceError(.internal, "the node answered something else")
+        }
+        if isNew, let retention {
+            _ = try await submit(.setRetention(id, retention), by: identity, context)
         }
         let view = try await answer { node.conversation(id, for: identity, answer: $0) }
         return reply(request, isNew ? .created : .ok, by: identity) { $0.conversation(view) }
@@ -67,8 +71,9 @@ extension Routes {
     ) async throws -> Response {
         let (identity, id): (_, ConversationID) = try await identity(
             request, context, reading: "conversation")
-        let patch = try HTTPBodyDecoder.conversationPatch(
-            try await body(request), try bodyEncoding(request), limits)
+        let (bytes, encoding) = (try await body(request), try bodyEncoding(request))
+        let patch = try HTTPBodyDecoder.conversationPatch(bytes, encoding, limits)
+        let retention = try HTTPBodyDecoder.retention(bytes, encoding, isNew: false)
         // A refusal leaves everything as it was: so first what owners alone may do.
         if let objection = patch.title.flatMap({ ShownName.objection(to: $0, field: "title") }) {
             throw ServiceError(.invalidArgument, objection)
@@ -82,6 +87,9 @@ extension Routes {
         }
         if patch.profile != GroupProfile() {
             _ = try await submit(.setGroupProfile(id, patch.profile), by: identity, context)
+        }
+        if let retention {
+            _ = try await submit(.setRetention(id, retention), by: identity, context)
         }
         let view = try await answer { node.conversation(id, for: identity, answer: $0) }
         return reply(request, by: identity) { $0.conversation(view) }

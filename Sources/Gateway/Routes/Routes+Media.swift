@@ -11,7 +11,9 @@ import WireProtocol
 extension Routes {
     var mediaCalls: [Call] {
         [
-            Call(.post, "/v1/media", upload),
+            Call(.post, "/v1/media") { request, _ in
+                try await upload(request, by: identity(request))
+            },
             Call(.get, "/media/:blob", blob),
         ]
     }
@@ -19,10 +21,7 @@ extension Routes {
     /// Bytes handed to the node, or read from it, at a time.
     private static let mediaPieceBytes = 256 << 10
 
-    @Sendable private func upload(
-        _ request: Request, _ context: GatewayContext
-    ) async throws -> Response {
-        let identity = try await identity(request)
+    func upload(_ request: Request, by identity: Identity) async throws -> Response {
         let size = request.headers[.contentLength].flatMap(UInt64.init)
         guard (size ?? 0) <= limits.mediaBytes else { throw Self.tooLarge(limits) }
         let announced = UploadRequest(

@@ -21,6 +21,12 @@ extension Routes {
             Call(.get, "/admin/shards", { try await self.administer(.shards, $0, $1) }),
             Call(.get, "/admin/media", { try await self.administer(.media, $0, $1) }),
             Call(.post, "/admin/media/verify", { try await self.administer(.verifyMedia, $0, $1) }),
+            Call(.post, "/admin/erasure/search") { request, context in
+                _ = try await requireOperator(request, context, orAccount: false)
+                let text = String(decoding: try await body(request), as: UTF8.self)
+                return try await administer(.searchFiles(text: text), request, context)
+            },
+            Call(.post, "/admin/erasure/purge", { try await self.administer(.purge, $0, $1) }),
             Call(.post, "/admin/transfer", transfer),
             Call(.post, "/admin/nodes", addNode),
             Call(.put, "/admin/nodes", replaceNode),

@@ -34,6 +34,17 @@ extension Routes {
             },
             operate(.get, "/admin/invites") { request, _ in .invitations(try listing(request)) },
             operate(.delete, "/admin/invites/:code") { .revoke(try $1.identifier("code")) },
+            operate(.post, "/admin/users/:name/invite", orAccount: false) { .handOver($1.name) },
+            operate(.get, "/admin/retention") { _, _ in .retention(nil) },
+            operate(.put, "/admin/retention", orAccount: false) { request, _ in
+                .retention(try await peopleBody(request).retentionPolicy())
+            },
+            operate(.put, "/admin/retention/exempt/:conversation") {
+                .exempt(try $1.identifier("conversation"), true)
+            },
+            operate(.delete, "/admin/retention/exempt/:conversation") {
+                .exempt(try $1.identifier("conversation"), false)
+            },
             operate(.get, "/admin/reports") { request, _ in .reports(try listing(request)) },
             operate(.delete, "/admin/reports/:report") {
                 .closeReport(try $1.identifier("report"))
@@ -46,11 +57,11 @@ extension Routes {
     }
 
     private func operate(
-        _ method: HTTPRequest.Method, _ path: RouterPath,
+        _ method: HTTPRequest.Method, _ path: RouterPath, orAccount: Bool = true,
         _ read: @escaping @Sendable (Request, GatewayContext) async throws -> OperatorRequest
     ) -> Call {
         Call(method, path) { request, context in
-            let identity = try await requireOperator(request, context, orAccount: true)
+            let identity = try await requireOperator(request, context, orAccount: orAccount)
             let asked = try await read(request, context)
             let found = try await audited(Audit.words(for: asked), by: identity, context) {
                 try await answer { node.operate(asked, by: identity, answer: $0) }

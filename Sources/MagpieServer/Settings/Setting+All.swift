@@ -5,7 +5,7 @@ import Logging
 extension Setting {
     /// All settings, in the order in which people see them.
     package static let all: [Setting] = [
-        clients, provider, push, certificates, resources, files, logs, [cluster],
+        clients, provider, push, certificates, resources, files, backups, logs, [cluster],
     ].flatMap(\.self)
 
     private static let clients = [
@@ -157,6 +157,30 @@ extension Setting {
             "mediaRate", flag: "media-rate", .number(1...10_000, of: "megabytes a second"),
             \.mediaRateMegabytes, default: 32,
             "Megabytes a second at which missing files are fetched and space is freed."),
+    ]
+
+    private static let backups = [
+        Setting(
+            "backups", flag: "backups", .text, \.backup.address, sample: "/mnt/backup/magpie",
+            "Where nightly backups go: a directory, s3://BUCKET/FOLDER, or off. Without it, the "
+                + "folder backups in the data directory."),
+        Setting(
+            "backupHour", flag: "backup-hour", .number(0...23, of: "hours"), \.backup.hour,
+            default: 3, "The hour at which they begin, in the machine's time zone."),
+        Setting(
+            "backupsKept", flag: "backups-kept", .number(1...1_000, of: "backups"), \.backup.kept,
+            default: 7, "How many are kept."),
+        Setting(
+            "backupRate", flag: "backup-rate", .number(1...10_000, of: "megabytes a second"),
+            \.backup.rateMegabytes, default: 32, "Megabytes a second that they read."),
+        Setting(
+            "backupPassphraseFile", flag: "backup-passphrase-file", .path, \.backup.passphraseFile,
+            sample: "/etc/magpie/backup-passphrase",
+            "A file with the passphrase that encrypts them; S3 needs one."),
+        Setting(
+            "backupCredentialsFile", flag: "backup-credentials-file", .path,
+            \.backup.credentialsFile, sample: "/etc/magpie/s3-credentials",
+            "A file that sets AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, instead of variables."),
     ]
 
     private static let logs = [

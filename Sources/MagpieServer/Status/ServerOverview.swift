@@ -9,7 +9,6 @@ import NIOPosix
 /// certificate and backup are those of the node that answers.
 struct ServerOverview {
     private static let daySeconds: Int64 = 86_400
-    private static let backupDaysMax: Int64 = 7
 
     var nowMs: Milliseconds
     var registration: Registration.Mode
@@ -21,11 +20,16 @@ struct ServerOverview {
     var certificate: (from: Int64, until: Int64)?
     /// What is wrong with sign-in by OpenID Connect.
     var providerWarning: String?
+    /// Nil when nightly backups are off.
+    var nightly: NightlyBackup.Status?
+    /// Where people reach the server from elsewhere, when that is known.
+    var outsideURL: String?
 
-    /// The time of the file `last-backup`, which the operator's backup touches when it succeeds.
+    /// The time of the file `last-backup`, which each complete backup renews.
     static func lastBackupMs(in directory: String) async -> Milliseconds? {
         try? await NIOThreadPool.singleton.runIfActive {
-            let file = try FileManager.default.attributesOfItem(atPath: directory + "/last-backup")
+            let file = try FileManager.default.attributesOfItem(
+                atPath: "\(directory)/\(ChatNode.backupMark)")
             return (file[.modificationDate] as? Date).flatMap {
                 Milliseconds(exactly: ($0.timeIntervalSince1970 * 1_000).rounded())
             }
@@ -34,8 +38,9 @@ struct ServerOverview {
 
     var json: String {
         let backup = lastBackupMs.map { #""lastBackupMs":"\#($0)","# } ?? ""
+        let url = outsideURL.map { #""url":\#(ClusterStatus.text($0)),"# } ?? ""
         return """
-            {"version":"\(Release.version)","usedBytes":"\(disk.usedBytes)",\
+            {"version":"\(Release.version)",\(url)"usedBytes":"\(disk.usedBytes)",\
             "freeBytes":"\(disk.freeBytes)",\(backup)"nodes":\(nodes.count),\
             "nodesReady":\(nodes.count(where: \.isReady)),\
             "warnings":[\(warnings.map(ClusterStatus.text).joined(separator: ","))]}
@@ -45,8 +50,8 @@ struct ServerOverview {
     /// Each says what is wrong and what to do; the most urgent come first.
     var warnings: [String] {
         let urgent = [diskWarning, corruptionWarning, lostFilesWarning] + nodes.map(Self.warning)
-        return (urgent + [certificateWarning, providerWarning, registrationWarning, backupWarning])
-            .compactMap(\.self)
+        let rest = [certificateWarning, providerWarning, registrationWarning, backupWarning]
+        return (urgent + rest + [backupPlaceWarning]).compactMap(\.self)
     }
 
     private var diskWarning: String? {
@@ -65,8 +70,8 @@ struct ServerOverview {
 
     private var corruptionWarning: String? {
         guard corruptTables > 0 else { return nil }
-        return "Stored data is damaged, so some messages or accounts cannot be read. Restore the "
-            + "files that the server's log names from a backup."
+        return "Stored data is damaged, so some messages or accounts cannot be read. The "
+            + "server's log names the files; 'magpie restore' brings a backup back."
     }
 
     private var lostFilesWarning: String? {
@@ -103,9 +108,22 @@ struct ServerOverview {
     }
 
     private var backupWarning: String? {
-        let remedy = "Back up the data directory, then run 'touch last-backup' in it."
-        guard let lastBackupMs else { return "No backup is recorded. \(remedy)" }
+        if let failure = nightly?.failure { return failure }
+        let remedy =
+            nightly == nil
+            ? "Nightly backups are off: switch them on, or run 'magpie backup'."
+            : "The server must run for a while after the backup's hour; its log says more."
+        guard let lastBackupMs else {
+            return nightly == nil ? "No backup is recorded. \(remedy)" : nil
+        }
         let days = (Int64(nowMs / 1_000) - Int64(lastBackupMs / 1_000)) / Self.daySeconds
-        return days > Self.backupDaysMax ? "The last backup is \(days) days old. \(remedy)" : nil
+        return days > (nightly == nil ? 7 : 1)
+            ? "The last backup is \(days) days old. \(remedy)" : nil
+    }
+
+    private var backupPlaceWarning: String? {
+        guard nightly?.isOnDataDisk == true else { return nil }
+        return "The backups lie on the same disk as the data, and would be lost with it. Set "
+            + "\"backups\" in the settings file to another disk or an S3 address."
     }
 }

@@ -55,6 +55,8 @@ final class ApplyLoop: @unchecked Sendable {
         case compare(NodeNumber, [StateMarks.Mark])
         /// A cut with these positions is durable.
         case installed([ShardPosition])
+        /// What was erased is to leave the tables now.
+        case purge
         case tick
     }
 
@@ -92,6 +94,9 @@ final class ApplyLoop: @unchecked Sendable {
     /// Since when something erased may stand in older tables; an earlier run may have left some.
     private var erasedSinceMs: Milliseconds?
     private var lastErasedMs: Milliseconds?
+    private var isPurgeWanted = false
+    /// The positions of the cut for which a purge waits.
+    private var purgeCut: [ShardPosition]?
 
     init(
         files: StoreFiles, shards: [ShardPlacement], erasableKeyspaces: [Keyspace],
@@ -125,6 +130,7 @@ final class ApplyLoop: @unchecked Sendable {
             case .resume(let shard): resume(shard)
             case .compare(let node, let marks): compare(marks, of: node)
             case .installed(let positions): noteInstalled(positions)
+            case .purge: isPurgeWanted = true
             case .tick: tick()
             }
         }
@@ -266,6 +272,7 @@ final class ApplyLoop: @unchecked Sendable {
 
     private func tick() {
         lookAtTables()
+        if isPurgeWanted, cut() { (isPurgeWanted, purgeCut) = (false, files.positions) }
         purgeErased()
         let led = files.positions.map(\.shard).filter { leadership.leads($0) }
             .compactMap { marks.newest(of: $0) }
@@ -283,6 +290,10 @@ final class ApplyLoop: @unchecked Sendable {
     }
 
     private func noteInstalled(_ positions: [ShardPosition]) {
+        if let cut = purgeCut, zip(positions, cut).allSatisfy({ $0.index >= $1.index }) {
+            purgeCut = nil
+            purge()
+        }
         guard let sample = timeSample,
             zip(positions, sample.positions).allSatisfy({ $0.index >= $1.index })
         else { return }
@@ -301,6 +312,10 @@ final class ApplyLoop: @unchecked Sendable {
         guard let since = erasedSinceMs, nowMs >= since + StoreLimits.erasedMsMax else { return }
         // The last one may not be in tables yet: it gets another round.
         erasedSinceMs = lastErasedMs.flatMap { $0 + StoreLimits.erasedSettleMs > nowMs ? $0 : nil }
+        purge()
+    }
+
+    private func purge() {
         for keyspace in erasableKeyspaces { files.tree.requestCompaction(keyspace) }
         machine.didPurge()
     }

@@ -30,6 +30,9 @@ enum WireViews {
         (view.isOpen, view.isAdminsOnly) = (wire.open, wire.adminsOnly)
         if !wire.avatar.isEmpty { view.profile.avatar = wire.avatar }
         if !wire.description_p.isEmpty { view.profile.description = wire.description_p }
+        view.retention.inForce = wire.retention.retention
+        view.retention.maximum = wire.retentionMax.retention
+        view.retention.expiredSeq = wire.expiredSeq
         view.state.own = wire.hasMine ? wire.mine.settings : nil
         return view
     }

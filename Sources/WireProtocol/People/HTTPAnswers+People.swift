@@ -60,12 +60,23 @@ extension HTTPAnswerEncoder {
             wire.reports = list.items.map(report)
             if let cursor = list.cursor { wire.cursor = cursor }
             return wire
+        case .retention(let policy, let exempt): return retention(policy, exempt)
         case .settings(let membersMayInvite, let groups):
             var wire = WireServerSettings()
             wire.membersMayInvite = membersMayInvite
             wire.defaultGroups = groups.map(group)
             return wire
         }
+    }
+
+    private func retention(
+        _ policy: RetentionPolicy, _ exempt: [ConversationID]
+    ) -> WireRetentionPolicy {
+        var wire = WireRetentionPolicy()
+        wire.standard = WireRetention(policy.standard)
+        wire.maximum = WireRetention(policy.maximum)
+        wire.exempt = exempt.map(\.description)
+        return wire
     }
 
     private func account(_ view: AccountView) -> WireAccount {
@@ -95,6 +106,7 @@ extension HTTPAnswerEncoder {
         wire.used = UInt32(clamping: view.invitation.used)
         wire.expiresMs = terms.expiresMs
         if let untilMs = terms.guestUntilMs { wire.guestUntilMs = untilMs }
+        if let account = view.account { wire.account = writer.user(account) }
         guard let group = view.group, let id = terms.conversation else { return wire }
         wire.memberCount = group.memberCount
         wire.members = group.members.map(writer.user)

@@ -83,6 +83,14 @@ package struct PeopleBody: Sendable {
         return wire.settings
     }
 
+    /// `PUT /admin/retention`.
+    package func retentionPolicy() throws(ServiceError) -> RetentionPolicy {
+        let wire = try parse(WireRetentionPolicy.self)
+        return RetentionPolicy(
+            standard: try wire.standard.choice("standard"),
+            maximum: try wire.maximum.choice("maximum"))
+    }
+
     /// `PATCH /admin/settings`.
     package func serverChanges() throws(ServiceError) -> [ServerChange] {
         let wire = try parse(WireServerSettingsPatch.self)

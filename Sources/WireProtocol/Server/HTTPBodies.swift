@@ -120,6 +120,19 @@ package enum HTTPBodyDecoder {
         }
     }
 
+    /// The retention in the body of `POST /v1/conversations` (`isNew`) or of its `PATCH`.
+    package static func retention(
+        _ bytes: [UInt8], _ encoding: WireEncoding, isNew: Bool
+    ) throws(ServiceError) -> Retention? {
+        if isNew {
+            let wire = try FieldReader.parse(
+                WireNewConversation.self, bytes, encoding, what: "body")
+            return wire.hasRetention ? try wire.retention.choice("retention") : nil
+        }
+        let wire = try FieldReader.parse(WireConversationPatch.self, bytes, encoding, what: "body")
+        return wire.hasRetention ? try wire.retention.choice("retention") : nil
+    }
+
     /// The body of `PATCH /v1/conversations/{id}`: title and profile, where empty clears and
     /// nil keeps, and the switches in the order in which they are to be set.
     package static func conversationPatch(

@@ -50,6 +50,10 @@ struct WireWriter {
             wire.avatarURL = links.url(for: picture, in: .group(view.state.conversation))
         }
         wire.description_p = view.profile.description ?? ""
+        let (inForce, maximum) = (view.retention.inForce, view.retention.maximum)
+        if inForce != Retention() { wire.retention = WireRetention(inForce) }
+        if maximum != Retention() { wire.retentionMax = WireRetention(maximum) }
+        wire.expiredSeq = view.retention.expiredSeq
         if let own = view.state.own { wire.mine = WireMine(own, in: view.state.conversation) }
         return wire
     }

@@ -23,7 +23,7 @@ struct Admin: AsyncParsableCommand {
         subcommands: [
             Server.self, User.self, Invite.self, Report.self, Settings.self, Status.self,
             Nodes.self, Shards.self, Transfer.self, AddNode.self, RemoveNode.self, ReplaceNode.self,
-            NewKey.self, Media.self,
+            NewKey.self, Media.self, Retention.self, Erasure.self,
         ])
 
     struct NodeLine: Decodable {

@@ -53,7 +53,7 @@ extension Admin.Invite {
 
         func run() async throws {
             try await target.show(
-                Invitation.self, "/admin/invites", method: "POST",
+                ShownInvitation.self, "/admin/invites", method: "POST",
                 fields: [
                     "uses": uses, "expiresMs": expires?.milliseconds,
                     "conversation": conversation?.description, "guestUntilMs": guests?.milliseconds,
@@ -71,7 +71,7 @@ extension Admin.Invite {
         @OptionGroup var target: Admin.Target
 
         func run() async throws {
-            try await target.list(Invitation.self, "/admin/invites", key: "invites")
+            try await target.list(ShownInvitation.self, "/admin/invites", key: "invites")
         }
     }
 
@@ -95,9 +95,11 @@ extension Admin.Invite {
     }
 }
 
-private struct Invitation: ShownAnswer {
+/// An invitation in an answer.
+struct ShownInvitation: ShownAnswer {
     let url: String
     let by: ShownUser?
+    let account: ShownUser?
     let conversation: String?
     let title: String?
     let uses: Int
@@ -110,6 +112,7 @@ private struct Invitation: ShownAnswer {
             uses == 0 ? "used by \(used), no limit" : "used by \(used) of \(uses)",
             "expires \(expiresMs)", guestUntilMs.map { "for guests until \($0)" },
             by.map { "made by \($0)" }, conversation.map { "leads to \(title ?? $0)" },
+            account.map { "gives away the account \($0)" },
         ]
         return [url, "  " + terms.compactMap(\.self).joined(separator: ", ")]
     }

@@ -67,8 +67,6 @@ extension Admin {
     }
 }
 
-private func fileCount(_ count: UInt64) -> String { count == 1 ? "1 file" : "\(count) files" }
-
 /// How one node's files stand.
 struct MediaStock: Decodable {
     let compared: Bool
@@ -89,10 +87,10 @@ struct MediaStock: Decodable {
         let (missing, lost) = (missingFiles.value, lostFiles.value)
         if missing == 0 { return nil }
         if missing == lost {
-            return "lacks \(fileCount(lost)) that no node can read; see its log"
+            return "lacks \(counted(lost, "file")) that no node can read; see its log"
         }
         let percent = bytes.value * 100 / max(1, bytes.value + missingBytes.value)
-        return "fetches \(fileCount(missing)), \(megabytes(missingBytes.value)); "
+        return "fetches \(counted(missing, "file")), \(megabytes(missingBytes.value)); "
             + "it has \(percent) %"
     }
 }
@@ -147,7 +145,8 @@ private struct Stocks: ShownAnswer {
             guard let stock = node.media else { return "node \(node.node): away, not verified" }
             let damaged = stock.damagedFiles.value
             let found =
-                "\(fileCount(stock.files.value)), \(damaged == 0 ? "none" : "\(damaged)") damaged"
+                counted(stock.files.value, "file")
+                + ", \(damaged == 0 ? "none" : "\(damaged)") damaged"
             let unread = stock.unverifiedBytes.value > 0 ? "has not read them all yet" : nil
             let rest = stock.lack ?? unread ?? (damaged > 0 ? "all mended" : nil)
             return "node \(node.node): \(found)" + (rest.map { "; \($0)" } ?? "")

@@ -14,7 +14,7 @@ extension Admin {
                 """,
             subcommands: [
                 List.self, Show.self, Add.self, ResetPassword.self, SignOut.self, Disable.self,
-                Enable.self, Delete.self, MakeAdmin.self, RemoveAdmin.self,
+                Enable.self, Delete.self, MakeAdmin.self, RemoveAdmin.self, Invite.self,
             ])
     }
 }
@@ -34,6 +34,23 @@ extension Admin.User {
         func change(_ action: String, saying result: String) async throws {
             try await target.change(
                 "\(path)/\(action)", method: "POST", saying: "\(name) \(result)")
+        }
+    }
+
+    struct Invite: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Print a link with which somebody takes over an imported account.",
+            discussion: """
+                Whoever opens it within 30 days gets the account and its conversations.
+
+                Example:
+                  magpie admin user invite bea
+                """)
+        @OptionGroup var account: Named
+
+        func run() async throws {
+            try await account.target.show(
+                ShownInvitation.self, account.path + "/invite", method: "POST")
         }
     }
 

@@ -1,0 +1,107 @@
+import ChatModel
+import LSMTree
+
+/// History from other programs. Entries get the times that they had there.
+extension Applier {
+    mutating func perform(
+        _ change: ImportChange, in conversation: ConversationID
+    ) throws -> CommandResult {
+        guard level >= .discreet else { throw ServiceError.olderNodes }
+        let nowMs = stampMs
+        defer { stampMs = nowMs }
+        switch change {
+        case .open(let imported):
+            stampMs = min(max(imported.atMs, 1), nowMs)
+            try open(conversation, imported)
+        case .messages(let messages): try take(messages, into: conversation)
+        }
+        return .done
+    }
+
+    private mutating func open(
+        _ conversation: ConversationID, _ imported: ImportedConversation
+    ) throws {
+        try checkUsersOfCall(imported.members)
+        let owner = imported.owner
+        if let head = try rows.head(conversation) {
+            let new = try unique([owner] + imported.members).filter {
+                try rows.anyMember(conversation, $0) == nil
+            }
+            guard head.kind == .group, head.ownerCount > 0, !new.isEmpty else { return }
+            stampMs = max(stampMs, head.lastAtMs)
+            _ = try add(new, .member, to: conversation, by: owner, .admin, head)
+        } else if imported.kind == .direct {
+            try openDirect(conversation, by: owner, peer: imported.members.first ?? owner)
+        } else {
+            _ = try createGroup(
+                NewGroup(
+                    conversation: conversation, creator: owner, members: imported.members,
+                    title: imported.title))
+            let profile = GroupProfile(description: imported.description)
+            _ = try setGroupProfile(conversation, by: owner, profile)
+        }
+    }
+
+    /// The row that says that a message has come stays for ever: a second import must not bring
+    /// back what was erased.
+    private mutating func take(
+        _ messages: [ImportedMessage], into conversation: ConversationID
+    ) throws {
+        guard var head = try rows.head(conversation) else {
+            throw ServiceError(.notFound, "no such conversation")
+        }
+        for message in messages { try check(message.content, answering: nil) }
+        let (first, told, nowMs) = (head.seq + 1, events.count, stampMs)
+        let audience = try audience(conversation)
+        for message in messages where try rows.imported(conversation, message.author.cid) == nil {
+            var content = message.content
+            content.replyTo = try message.replyTo.flatMap { try rows.imported(conversation, $0) }
+            let body = Message(
+                content: content, editedAtMs: message.editedAtMs.map { min($0, nowMs) },
+                revision: head.seq + 1)
+            stampMs = min(max(message.atMs, 1), nowMs)
+            let entry = append(
+                .message(body), from: message.author.user, cid: message.author.cid,
+                to: conversation, &head, hears: audience)
+            try surround(entry, message, head)
+        }
+        guard head.seq >= first else { return }
+        // Old messages are no news: nobody is notified.
+        events.removeSubrange(told...)
+        events.append(.entries(conversation, first...head.seq, audience: audience))
+        noteChange(conversation, &head)
+    }
+
+    /// The rows beside a message's own.
+    private func surround(_ entry: Entry, _ message: ImportedMessage, _ head: HeadRow) throws {
+        let (conversation, seq) = (entry.conversation, entry.seq)
+        rows.put(.conversations, KeySchema.imported(conversation, message.author.cid), seq)
+        if let member = try rows.member(conversation, entry.from) {
+            if !member.hasTakenPart { takePart(entry.from, member, in: conversation, head) }
+            var marks = try rows.marks(conversation, entry.from, member)
+            marks.own += 1
+            rows.put(.conversations, KeySchema.marks(conversation, entry.from), marks)
+        }
+        for blob in message.content.blobs {
+            rows.put(.media, KeySchema.shown(conversation, blob, at: seq), [])
+        }
+        for reaction in message.reactions {
+            do {
+                try react(
+                    conversation, by: reaction.user, to: seq, reaction.emoji, isRemoved: false,
+                    at: seq)
+            } catch is ServiceError {
+                continue
+            }
+        }
+        if message.isPinned, try rows.pins(conversation).count < Self.pinsMax {
+            rows.put(.conversations, KeySchema.pin(conversation, seq), [])
+        }
+    }
+}
+
+extension RowView {
+    func imported(_ conversation: ConversationID, _ cid: ClientMessageID) throws -> EntrySequence? {
+        try row(.conversations, KeySchema.imported(conversation, cid))
+    }
+}

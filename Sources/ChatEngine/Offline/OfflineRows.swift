@@ -1,0 +1,112 @@
+package import ChatModel
+package import LSMTree
+
+/// The rows of a node that does not run, on their way to becoming a new cluster. There is no log:
+/// changes go straight into the tree, by the rules and at the time at which each shard stopped.
+package struct OfflineRows {
+    private let tree: Tree
+    private let shards: ShardMap
+
+    /// The rows in `tree`, which only the caller writes to.
+    package init(_ tree: Tree, shards: ShardMap) { (self.tree, self.shards) = (tree, shards) }
+
+    /// Over the rows as they are now.
+    package var queries: ChatQueries<Snapshot> {
+        ChatQueries(tree.snapshot(), shard: { [shards] in UInt16(shards.shard(of: $0)) })
+    }
+
+    /// How many messages were ever sent, and when the last one was.
+    package func messages() throws -> (count: UInt64, lastMs: Milliseconds) {
+        var (count, lastMs): (UInt64, Milliseconds) = (0, 0)
+        let view = tree.snapshot()
+        try scan(.conversations) { key, value in
+            guard key.count == KeySchema.partitionBytes + 1, key.last == 0 else { return }
+            let head: HeadRow = try view.row(.conversations, key, value: value)
+            (count, lastMs) = (count &+ head.m, max(lastMs, head.lastAtMs))
+        }
+        return (count, lastMs)
+    }
+
+    /// All that these rows say is erased.
+    package func erasures() throws -> Erasures {
+        var erasures = Erasures()
+        for keyspace in [Keyspace.entries, .accounts] {
+            try scan(keyspace) { try erasures.note(keyspace, key: $0, value: $1) }
+        }
+        return erasures
+    }
+
+    /// Erases what newer rows have erased, and deletes the files that nothing shows then. No entry
+    /// tells of it: clients begin anew in a new epoch. Returns the number of messages changed.
+    package func enforce(_ erasures: Erasures) throws -> Int {
+        let shown = try queries.shownBlobs()
+        var count = 0
+        try scan(.entries) { key, value in
+            let stored = try StoredEntry(key: key, value: value)
+            let entry = stored.entry
+            let isErased = erasures.messages.contains(Erasures.fingerprint(entry))
+            let files = erasures.files[entry.conversation]
+            guard isErased || files.map({ entry.seq <= $0.upTo && entry.atMs <= $0.atMs }) == true
+            else { return }
+            try change(shards.shard(of: entry.conversation.slot)) {
+                if try $0.scrub(stored, onlyFiles: !isErased, revision: nil) { count += 1 }
+            }
+        }
+        for (user, erasesMessages) in erasures.accounts.sorted(by: { $0.key < $1.key }) {
+            let account = try queries.account(user)
+            if account.isDeleted, account.status == .erased || !erasesMessages { continue }
+            try apply(.people(.account(user, .delete(erasesMessages: erasesMessages))))
+        }
+        try shown.subtracting(queries.shownBlobs()).sorted().forEach(delete)
+        return count
+    }
+
+    /// Deletes the record of a file. No send is under way that could still show it.
+    package func delete(_ blob: BlobID) throws {
+        let step = try queries.fate(blob)?.step ?? 0
+        try apply(.setFate(blob, BlobFate(step: step + 1, .deleted)))
+    }
+
+    /// Carries a command out; one that is refused changes nothing.
+    package func apply(_ command: Command) throws {
+        try change(command.isMeta ? ShardMap.meta : shards.shard(of: command.slot)) {
+            _ = try $0.apply(command)
+        }
+    }
+
+    /// Removes what speaks of the old cluster's nodes and logs.
+    package func forgetCluster() {
+        var batch = WriteBatch()
+        batch.delete(.meta, key: KeySchema.clusterMap)
+        for shard in shards.all {
+            batch.delete(.meta, key: ShardTable.pushCursor.key(in: UInt16(shard)))
+        }
+        tree.apply(batch)
+    }
+
+    /// Idle shards are raised late, so the level is the highest that any has reached.
+    private func change(_ shard: UInt32, _ body: (inout Applier) throws -> Void) throws {
+        let rows = RowTransaction(over: tree.snapshot())
+        let key = KeySchema.stamp(shard: UInt16(shard))
+        var stamp = try rows.row(.meta, key) ?? StampRow()
+        if stamp.level < .newest {
+            let level = try shards.all.map { try queries.level(of: UInt16($0)) }.max() ?? .first
+            stamp = stamp.after(CommandBatch(stampMs: stamp.ms, level: level, []))
+        }
+        var applier = Applier(
+            rows: rows, shard: UInt16(shard), limits: Limits(), stamp: stamp,
+            audiences: ConversationCache(budget: 1) { _ in 1 })
+        try body(&applier)
+        tree.apply(rows.batch())
+    }
+
+    private func scan(
+        _ keyspace: Keyspace,
+        _ body: (UnsafeRawBufferPointer, UnsafeRawBufferPointer) throws -> Void
+    ) throws {
+        try tree.snapshot().scan(keyspace, from: [], to: [0xFF], isReversed: false) {
+            try body($0, $1)
+            return true
+        }
+    }
+}

@@ -1,0 +1,163 @@
+import Bytes
+package import ChatModel
+import LSMTree
+
+/// Exports as JSON lines, a page at a time. `reader` is the user who exports, and limits it to what
+/// they may read; nil is an operator.
+///
+/// Layout: docs/formats/export.md.
+extension ChatQueries {
+    /// The conversations that a user belongs or belonged to.
+    package func conversations(ever user: UserID) throws -> [ConversationID] {
+        var all: [ConversationID] = []
+        try scanList(of: user) {
+            all.append($0)
+            return true
+        }
+        return all
+    }
+
+    /// The first line of a conversation, and what people call it; nil when there is none.
+    package func exportHead(
+        of conversation: ConversationID, for reader: UserID?
+    ) throws -> (line: String, name: String)? {
+        guard let head = try view.head(conversation) else { return nil }
+        var (title, profile) = (head.title, try view.groupProfile(conversation))
+        if let reader {
+            guard let shown = try self.conversation(conversation, asker: reader) else { return nil }
+            (title, profile) = (shown.title, shown.profile)
+        }
+        let pair = head.kind == .direct ? try view.audience(conversation).members : []
+        let names = try pair.compactMap { try user($0)?.displayName }.joined(separator: ", ")
+        let line = object([
+            "type": text("conversation"), "id": text(conversation), "kind": text(head.kind),
+            "title": text(title), "description": text(profile.description ?? ""),
+        ])
+        return (line + "\n", head.kind == .direct ? names : title)
+    }
+
+    /// A line for each of the next members, and who comes after them.
+    package func exportMembers(
+        of conversation: ConversationID, for reader: UserID?, from first: UserID?
+    ) throws -> (lines: String, next: UserID?) {
+        if let reader, try view.member(conversation, reader) == nil { return ("", nil) }
+        var (lines, left, next) = ("", limits.pageMax, UserID?.none)
+        try view.scanMembers(conversation, from: first) { id, row in
+            if left == 0 {
+                next = id
+            } else if row.left == nil {
+                lines += object([
+                    "type": text("member"), "user": try person(id), "role": text(row.role),
+                ])
+                lines += "\n"
+            }
+            left -= 1
+            return next == nil
+        }
+        return (lines, next)
+    }
+
+    /// The next messages that are not erased, and the seq to go on after unless they are the last.
+    package func exportMessages(
+        of conversation: ConversationID, for reader: UserID?, after seq: EntrySequence
+    ) throws -> (messages: [(entry: Entry, message: Message)], last: EntrySequence?) {
+        let found =
+            if let reader {
+                try page(
+                    of: conversation, asker: reader, anchor: .after(seq), limit: limits.pageMax)
+            } else {
+                try page(of: conversation, after: seq)
+            }
+        let messages = found?.entries.compactMap { entry -> (Entry, Message)? in
+            guard case .message(let message) = entry.body, !message.isErased else { return nil }
+            return (entry, message)
+        }
+        return (messages ?? [], found?.hasMoreAfter == true ? found?.entries.last?.seq : nil)
+    }
+
+    /// The line of a message.
+    package func exportLine(_ entry: Entry, _ message: Message) throws -> String {
+        let content = message.content
+        let files = content.media.enumerated().map { place, file in
+            object([
+                "path": text(file.exportPath(seq: entry.seq, place: place)),
+                "name": text(file.name),
+                "mediaType": text(file.type), "size": "\(file.size)",
+            ])
+        }
+        let reactions = message.reactions.map {
+            object(["emoji": text($0.emoji), "count": "\($0.count)"])
+        }
+        let isPinned = try view.get(.conversations, KeySchema.pin(entry.conversation, entry.seq))
+        return object([
+            "type": text("message"), "seq": "\(entry.seq)", "at": time(entry.atMs),
+            "from": try person(entry.from), "text": text(content.text),
+            "editedAt": message.editedAtMs.map(time), "replyTo": content.replyTo.map { "\($0)" },
+            "mentions": list(try content.mentions.map(person)), "files": list(files),
+            "reactions": list(reactions), "pinned": isPinned.map { _ in "true" },
+        ]) + "\n"
+    }
+
+    /// The lines of the next accounts, or all about one; and the cursor of the page behind.
+    package func exportPeople(
+        for reader: UserID?, cursor: String?
+    ) throws -> (lines: String, cursor: String?) {
+        func line(_ type: String, _ user: UserID) throws -> String {
+            object(["type": text(type), "user": try person(user)]) + "\n"
+        }
+        var listing = Listing(cursor: cursor, limit: limits.pageMax)
+        guard let reader else {
+            let page = try accounts(listing)
+            return (try page.items.map { try line("account", $0.user.id) }.joined(), page.cursor)
+        }
+        var lines = try line("account", reader)
+        for device in try devices(reader) {
+            lines += object([
+                "type": text("device"), "name": text(device.name),
+                "since": time(device.createdAtMs),
+            ])
+            lines += "\n"
+        }
+        repeat {
+            let page = try friends(of: reader, listing)
+            for friend in page.items where friend.state == .friends {
+                lines += try line("friend", friend.user)
+            }
+            listing.cursor = page.cursor
+        } while listing.cursor != nil
+        repeat {
+            let page = try blocks(of: reader, listing)
+            for blocked in page.items { lines += try line("blocked", blocked.id) }
+            listing.cursor = page.cursor
+        } while listing.cursor != nil
+        return (lines, nil)
+    }
+
+    private func person(_ id: UserID) throws -> String {
+        let user = try user(id)
+        return object([
+            "id": text(id), "username": text(user?.username ?? ""),
+            "name": text(user?.displayName ?? ""),
+        ])
+    }
+
+    private func object(_ members: KeyValuePairs<String, String?>) -> String {
+        let pairs = members.compactMap { key, value in value.map { "\"\(key)\":\($0)" } }
+        return "{\(pairs.joined(separator: ","))}"
+    }
+
+    private func list(_ items: [String]) -> String? {
+        items.isEmpty ? nil : "[\(items.joined(separator: ","))]"
+    }
+
+    private func text(_ value: some Any) -> String { JSONText.quoted("\(value)") }
+
+    private func time(_ ms: Milliseconds) -> String { text(UTCTime(ms: ms).iso) }
+}
+
+extension MediaReference {
+    /// Where an export has the file, beside the lines of its conversation.
+    package func exportPath(seq: EntrySequence, place: Int) -> String {
+        "files/\(seq)\(place > 0 ? ".\(place + 1)" : "")-\(ShownName.fileName(name))"
+    }
+}

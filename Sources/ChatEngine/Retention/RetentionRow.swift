@@ -1,0 +1,43 @@
+import Bytes
+import ChatModel
+import LSMTree
+
+/// A conversation's retention, and how far it has been carried out.
+struct RetentionRow: StoredRow {
+    /// Entries that one command looks at, so that the shard's other work goes on in between.
+    static let entriesMax: UInt64 = 256
+
+    var choice = Retention()
+    /// Counts the changes of the choice.
+    var revision: UInt64 = 0
+    /// All messages up to here have expired.
+    var textSeq: EntrySequence = 0
+    /// The message count there.
+    var textM: MessageNumber = 0
+    /// And all files up to here; never below `textSeq`.
+    var filesSeq: EntrySequence = 0
+
+    /// The next entries to look at; nil when there is none up to `last`.
+    func next(ofFiles: Bool, upTo last: EntrySequence) -> ClosedRange<EntrySequence>? {
+        let done = ofFiles ? filesSeq : textSeq
+        return done < last ? (done + 1)...(done + min(last - done, Self.entriesMax)) : nil
+    }
+
+    static func read(_ reader: inout ByteReader) throws -> Self {
+        RetentionRow(
+            choice: try Retention(from: &reader), revision: try reader.readVarint(),
+            textSeq: try reader.readVarint(), textM: try reader.readVarint(),
+            filesSeq: try reader.readVarint())
+    }
+
+    func write(to writer: inout ByteWriter) {
+        choice.write(to: &writer)
+        for number in [revision, textSeq, textM, filesSeq] { writer.write(varint: number) }
+    }
+}
+
+extension RowView {
+    func retention(_ conversation: ConversationID) throws -> RetentionRow {
+        try row(.conversations, KeySchema.retention(conversation)) ?? RetentionRow()
+    }
+}

@@ -1,0 +1,117 @@
+package import Bytes
+
+/// How long a message, or its files, are kept.
+package struct Lifetime: Equatable, Sendable {
+    /// Until somebody erases them.
+    package static let unlimited = Lifetime()
+    /// The most that a limit may be: 30 years.
+    package static let msMax: Milliseconds = 30 * 365 * 86_400_000
+    /// What waits for all members is kept so long at most.
+    package static let receivingMs: Milliseconds = 30 * 86_400_000
+
+    /// From sending, in inner time; nil: no limit.
+    package private(set) var ms: Milliseconds?
+    /// It ends earlier once every member has received the message.
+    package private(set) var endsWhenReceived: Bool
+
+    package init(ms: Milliseconds? = nil, endsWhenReceived: Bool = false) {
+        self.ms = endsWhenReceived ? min(ms ?? .max, Self.receivingMs) : ms
+        self.endsWhenReceived = endsWhenReceived
+    }
+
+    /// The lifetime that ends with the first of the two.
+    package func within(_ limit: Lifetime?) -> Lifetime {
+        Lifetime(
+            ms: [ms, limit?.ms].compactMap(\.self).min(),
+            endsWhenReceived: endsWhenReceived || limit?.endsWhenReceived == true)
+    }
+}
+
+/// What becomes of a conversation's messages. Where a part is nil, the server's default holds.
+package struct Retention: Equatable, Sendable {
+    /// Of a whole message.
+    package var text: Lifetime?
+    /// Of its files, which also go with the message.
+    package var files: Lifetime?
+    /// An operator has decided that nothing expires.
+    package var isExempt = false
+
+    package init(text: Lifetime? = nil, files: Lifetime? = nil) {
+        self.text = text
+        self.files = files
+    }
+
+    /// Reads what ``write(to:)`` appended.
+    package init(from reader: inout ByteReader) throws(DecodeError) {
+        func lifetime() throws(DecodeError) -> Lifetime? {
+            guard try reader.readFlag() else { return nil }
+            let (start, ms) = (reader.offset, try reader.readOptionalVarint())
+            let lifetime = Lifetime(ms: ms, endsWhenReceived: try reader.readFlag())
+            guard lifetime.ms == ms, ms ?? 0 <= Lifetime.msMax else {
+                throw .invalid(offset: start, what: "lifetime")
+            }
+            return lifetime
+        }
+        self.init(text: try lifetime(), files: try lifetime())
+        isExempt = try reader.readFlag()
+    }
+
+    /// Appends its bytes, in commands, entries and rows alike.
+    package func write(to writer: inout ByteWriter) {
+        for lifetime in [text, files] {
+            writer.write(flag: lifetime != nil)
+            guard let lifetime else { continue }
+            writer.write(optionalVarint: lifetime.ms)
+            writer.write(flag: lifetime.endsWhenReceived)
+        }
+        writer.write(flag: isExempt)
+    }
+}
+
+/// The operator's choices for all conversations.
+package struct RetentionPolicy: Equatable, Sendable {
+    /// For those that have chosen nothing.
+    package var standard: Retention
+    /// For all, whatever they choose.
+    package var maximum: Retention
+
+    package init(standard: Retention = Retention(), maximum: Retention = Retention()) {
+        self.standard = standard
+        self.maximum = maximum
+    }
+
+    /// What holds in a conversation. A part is nil where nothing expires.
+    package func inForce(_ choice: Retention) -> Retention {
+        var result = Retention()
+        result.isExempt = choice.isExempt
+        if choice.isExempt { return result }
+        let text = (choice.text ?? standard.text ?? .unlimited).within(maximum.text)
+        let files = (choice.files ?? standard.files ?? .unlimited).within(maximum.files)
+        result.text = text == .unlimited ? nil : text
+        result.files = files == .unlimited ? nil : files
+        return result
+    }
+
+    /// Reads what ``write(to:)`` appended.
+    package init(from reader: inout ByteReader) throws(DecodeError) {
+        self.init(standard: try Retention(from: &reader), maximum: try Retention(from: &reader))
+    }
+
+    /// Appends its bytes, in commands and rows alike.
+    package func write(to writer: inout ByteWriter) {
+        standard.write(to: &writer)
+        maximum.write(to: &writer)
+    }
+}
+
+/// A conversation's retention, as its members see it.
+package struct RetentionView: Equatable, Sendable {
+    /// What holds.
+    package var inForce = Retention()
+    /// The operator's limit.
+    package var maximum = Retention()
+    /// All messages up to here have expired.
+    package var expiredSeq: EntrySequence = 0
+
+    package init() {}
+}

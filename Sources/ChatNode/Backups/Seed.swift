@@ -1,0 +1,122 @@
+import ChatEngine
+import ChatModel
+import LSMTree
+import Platform
+import RaftCore
+import Replication
+import ShardStore
+import Synchronization
+
+/// The tables of a stopped node on their way to becoming the first node of a new cluster. Restore,
+/// recovery and going back all end here.
+///
+/// The node becomes the only voter of every shard, under a new incarnation and in a new cluster
+/// with a new epoch. Nodes of the old cluster are refused; nodes that start empty are let in and
+/// filled, as after a lost disk. Everything blocks.
+final class Seed {
+    let directory: String
+    let rows: OfflineRows
+    private let tree: Tree
+    private let seams: NodeSeams
+    private let shards = ShardMap()
+    private let failure = Failure()
+    private var positions: [ShardID: (index: LogIndex, term: Term)] = [:]
+
+    private final class Failure: Sendable {
+        let error = Mutex<TreeError?>(nil)
+    }
+
+    /// Opens the tables, or makes them. The caller holds the directory's lock.
+    init(_ directory: String, seams: NodeSeams) throws {
+        (self.directory, self.seams) = (directory, seams)
+        var options = TreeOptions(keyspaces: KeySchema.all)
+        options.sizeForNode(memtableBytes: 64 << 20)
+        tree = try Tree.open(
+            fileSystem: seams.fileSystem, directory: directory + "/tree", options: options,
+            scheduler: seams.scheduler,
+            onFailure: { [failure] error in failure.error.withLock { $0 = error } })
+        rows = OfflineRows(tree, shards: shards)
+    }
+
+    /// What was not made durable is dropped.
+    func close() { tree.close() }
+
+    /// Adds rows of a backup.
+    func load(_ batch: WriteBatch) throws {
+        tree.apply(batch)
+        if tree.shouldCut { try cut([]) }
+    }
+
+    /// Applies all that the log has above the tables, in memory. Entries that were never decided
+    /// count too: nobody is left to contradict them. Returns the shards that the node never had.
+    func replayLog(of superblock: Superblock) throws -> [ShardID] {
+        let known = try CutStateFormat.decode(tree.installedState ?? CutStateFormat.encode([]))
+        let starts = shards.all.map { shard in
+            let position = known.first { $0.shard == shard }
+            return GroupStart(
+                group: shard,
+                replica: replica(of: shard, superblock.number, superblock.incarnation),
+                appliedIndex: position?.index ?? 0, appliedTerm: position?.term ?? 0,
+                configuration: position?.configuration ?? Configuration(voters: []))
+        }
+        let log = try Replicator.entries(seams.fileSystem, directory + "/log", groups: starts)
+        for start in starts {
+            var engine = ChatEngine(shard: UInt16(start.group))
+            positions[start.group] = (start.appliedIndex, start.appliedTerm)
+            for entry in log[start.group] ?? [] {
+                positions[start.group] = (entry.index, entry.term)
+                guard entry.kind == .command else { continue }
+                let batch = try CommandBatch(decoding: entry.payload)
+                tree.apply(try engine.apply(batch, view: tree.snapshot()).batch)
+            }
+        }
+        return shards.all.filter { positions[$0]?.index == 0 }
+    }
+
+    /// Makes the rows durable as those of a new cluster, and writes the superblock that says so.
+    /// Until then the directory starts as nothing, and this can be done again.
+    func found(as node: Superblock, from old: Formation, isPurging: Bool) throws {
+        var block = node
+        block.incarnation = seams.random.word() | 1
+        block.formation = Formation(
+            cluster: seams.random.bytes(16),
+            // The same backup may be restored twice.
+            epoch: max(old.epoch + 1, seams.clock.wallMilliseconds()), key: old.key,
+            names: old.names,
+            founders: [.init(number: block.number, incarnation: block.incarnation)])
+        rows.forgetCluster()
+        // Written as by an earlier incarnation, whose log nobody expects.
+        try cut(
+            shards.all.map { shard in
+                let voter = replica(of: shard, block.number, block.incarnation)
+                return ShardPosition(
+                    shard: shard, replica: replica(of: shard, block.number, ~block.incarnation),
+                    index: max(positions[shard]?.index ?? 0, 1),
+                    term: max(positions[shard]?.term ?? 0, 1),
+                    configuration: Configuration(voters: [voter]))
+            })
+        if isPurging {
+            for options in KeySchema.all { tree.requestCompaction(options.keyspace) }
+            try settle()
+        }
+        for name in ["search", "log", NodeOpening.rebuildMark] {
+            try seams.fileSystem.removeAll("\(directory)/\(name)")
+        }
+        try block.write(in: directory, seams.fileSystem)
+    }
+
+    private func replica(of shard: ShardID, _ node: NodeNumber, _ incarnation: UInt64) -> ReplicaID
+    {
+        ReplicaName.replica(of: shard, node: node, incarnation: incarnation)
+    }
+
+    private func cut(_ positions: [ShardPosition]) throws {
+        tree.cut(state: CutStateFormat.encode(positions)) { _ in }
+        try settle()
+    }
+
+    private func settle() throws {
+        tree.waitForQuiet()
+        if let error = failure.error.withLock({ $0 }) { throw error }
+    }
+}

@@ -1,0 +1,97 @@
+import Bytes
+package import ChatModel
+package import Platform
+
+/// A data directory as the earlier release left it, kept in `before-upgrade` inside it for a day.
+/// Tables and volumes never change but at their ends, so they are linked; the rest is copied.
+package enum UpgradeCheckpoint {
+    /// It holds what is erased after it was taken, so it must not live long.
+    package static let lifeMs: Milliseconds = 24 * 3_600_000
+    static let folder = "before-upgrade"
+    /// The version that ran last. The first release wrote none.
+    static let releaseFile = "RELEASE"
+    /// In the checkpoint: when it was taken.
+    private static let timeFile = "TAKEN"
+    /// In the checkpoint: it is taking the place of the present data.
+    static let returnMark = "RETURNING"
+
+    /// Takes one if another release has run here last; true when it did. Before anything is opened.
+    package static func takeIfUpgraded(_ directory: String, seams: NodeSeams) throws -> Bool {
+        let files = seams.fileSystem
+        let lock = try DataDirectory.lock(directory, files)
+        defer { lock.release() }
+        let (path, new) = ("\(directory)/\(folder)", "\(directory)/\(folder).new")
+        if try files.exists("\(path)/\(returnMark)") {
+            throw StartFailure("magpie rollback was interrupted in \(directory): run it again")
+        }
+        let last = try files.contents(of: "\(directory)/\(releaseFile)", bytesMax: 100)
+        if last == Array("\(Release.version)\n".utf8) { return false }
+        let hasData = try ["SUPERBLOCK", "tree"].allSatisfy {
+            try files.exists("\(directory)/\($0)")
+        }
+        if hasData {
+            for old in [path, new] { try files.removeAll(old) }
+            do {
+                try image(of: directory, at: new, seams)
+            } catch {
+                try files.removeAll(new)
+                throw error
+            }
+            try files.renameDurably(new, to: path)
+        }
+        try noteRelease(in: directory, files)
+        return hasData
+    }
+
+    /// From now on a start takes no checkpoint until the release is another.
+    package static func noteRelease(in directory: String, _ files: any FileSystem) throws {
+        try files.replace("\(directory)/\(releaseFile)", with: Array("\(Release.version)\n".utf8))
+        try files.syncDirectory(directory)
+    }
+
+    private static func image(of directory: String, at path: String, _ seams: NodeSeams) throws {
+        let files = seams.fileSystem
+        for folder in ["tree", "log", "blobs"] where try files.exists("\(directory)/\(folder)") {
+            try files.makeDirectory("\(path)/\(folder)")
+            for name in try files.list("\(directory)/\(folder)") {
+                let (source, target) = (
+                    "\(directory)/\(folder)/\(name)", "\(path)/\(folder)/\(name)"
+                )
+                if folder == "blobs" || name.hasSuffix(".sst") {
+                    try files.link(source, as: target)
+                } else {
+                    try copy(source, to: target, files)
+                }
+            }
+            try files.syncDirectory("\(path)/\(folder)")
+        }
+        try copy(directory + "/SUPERBLOCK", to: path + "/SUPERBLOCK", files)
+        try files.replace(
+            "\(path)/\(timeFile)", with: Array("\(seams.clock.wallMilliseconds())".utf8))
+        try files.syncDirectory(path)
+    }
+
+    private static func copy(_ source: String, to target: String, _ files: any FileSystem) throws {
+        let (from, to) = (try files.open(source, .read), try files.open(target, .create))
+        defer { for file in [from, to] { file.close() } }
+        for offset in stride(from: 0, to: try from.size(), by: 1 << 20) {
+            try to.write(from.read(1 << 20, at: offset), at: offset)
+        }
+        try to.sync()
+    }
+
+    /// When the one in a directory was taken; nil when there is none.
+    package static func takenMs(in directory: String, _ files: any FileSystem) throws
+        -> Milliseconds?
+    {
+        try files.contents(of: "\(directory)/\(folder)/\(timeFile)", bytesMax: 20)
+            .flatMap { Milliseconds(String(decoding: $0, as: UTF8.self)) }
+    }
+
+    /// Removes it. Its superblock goes first, so that half of one is none.
+    package static func remove(from directory: String, _ files: any FileSystem) throws {
+        for name in ["/SUPERBLOCK", "/tree", "/log", "/blobs", ""] {
+            try files.removeAll("\(directory)/\(folder)\(name)")
+        }
+    }
+}

@@ -1,0 +1,137 @@
+import ChatEngine
+package import ChatModel
+import Platform
+import Session
+import ShardStore
+
+/// The node's side of an import. Every request can be repeated.
+extension ChatNode {
+    private static let handOverMs: Milliseconds = 30 * NodeLimits.dayMs
+
+    /// Carries a request of `magpie import` out.
+    package func take(_ request: ImportRequest, answer: @escaping Answer<ImportAnswer>) {
+        switch request {
+        case .person(let key, let name, let wish, let account):
+            findPerson(names.imported("person", key), name, wish, account, answer)
+        case .conversation(let key, let conversation): open(key, conversation, answer)
+        case .lacking(let conversation, let cids):
+            read(fresh(conversation), for: .node, answer) { queries in
+                .lacking(try cids.filter { try queries.imported($0, into: conversation) == nil })
+            }
+        case .messages(let conversation, let messages): append(messages, to: conversation, answer)
+        case .markRead(let conversation, let members, let cid):
+            let done: Answer<Void> = { answer($0.map { .done }) }
+            read(fresh(conversation), for: .node, orRefuse: answer) {
+                try $0.imported(cid, into: conversation) ?? 0
+            } then: { [self] seq in
+                let marks = members.map {
+                    Command.mark(conversation: conversation, user: $0, delivered: seq, read: seq)
+                }
+                propose(together: marks, orRefuse: done) { _ in done(.success(())) }
+            }
+        }
+    }
+
+    /// An invitation with which its owner takes an imported account over.
+    func handOver(_ user: UserID, by maker: UserID?, _ queries: Queries) throws -> Plan {
+        var terms = Invitation.Terms()
+        (terms.account, terms.expiresMs) = (user, Self.handOverMs)
+        return try invite(terms, by: maker, queries)
+    }
+
+    /// The account is made before the key is bound to it: the other way round, a stranger who took
+    /// the name in between would get the author's history.
+    private func findPerson(
+        _ subject: SubjectID, _ name: String, _ wish: String, _ account: String?,
+        _ answer: @escaping Answer<ImportAnswer>
+    ) {
+        read(.all, for: .node, orRefuse: answer) { [self] queries -> (UserView?, String) in
+            let bound = try queries.user(of: subject).flatMap { try queries.user($0) }
+            guard let account else {
+                return (bound, bound == nil ? try freeName(like: wish, queries) : "")
+            }
+            let named = try user(named: account, queries)
+            guard bound == nil || bound?.id == named.id else {
+                throw ServiceError(.conflict, "\(shownName(name)) was imported as another account")
+            }
+            return (named, "")
+        } then: { [self] known, username in
+            let user = known?.id ?? names.newUser(username)
+            let bind = Command.people(.server(.bind(subject, to: user)))
+            if let known {
+                return propose(inTurn: account == nil ? [] : [bind], orRefuse: answer) {
+                    answer(.success(.person(user, username: known.username, nil)))
+                }
+            }
+            let new = NewAccount(
+                user: user, name: username, displayName: shownName(name.isEmpty ? username : name),
+                credential: [], device: DeviceID(high: 0, low: 0), deviceName: "")
+            let invited: Answer<PeopleAnswer> = unlessRefused(answer) { result in
+                guard case .invitation(let view) = result else { return answer(.success(.done)) }
+                answer(.success(.person(user, username: username, view.invitation.id)))
+            }
+            propose(inTurn: [.people(.admit(new, Account())), bind], orRefuse: answer) { [self] in
+                carryOut(for: nil, invited) { [self] in try handOver(user, by: nil, $0) }
+            }
+        }
+    }
+
+    private func freeName(like wish: String, _ queries: Queries) throws -> String {
+        let stem = UserName.suggestion(from: wish)
+        for number in 1... {
+            // Thousands of names in other scripts all have the stem "user".
+            let suffix = number < 20 ? UInt64(number) : seams.random.word() % 10_000_000
+            let name = number == 1 ? stem : "\(stem)\(suffix)"
+            if try names.users(name).allSatisfy({ try queries.user($0) == nil }) { return name }
+        }
+        preconditionFailure("the numbers do not end")
+    }
+
+    private func open(
+        _ key: String, _ wanted: ImportedConversation, _ answer: @escaping Answer<ImportAnswer>
+    ) {
+        read(.all, for: .node, orRefuse: answer) {
+            [self] queries -> (ConversationID, ImportedConversation) in
+            var imported = wanted
+            imported.title = shownName(wanted.title)
+            guard wanted.kind == .group else {
+                return (
+                    try queries.pair(wanted.owner, wanted.members.first ?? wanted.owner, names),
+                    imported
+                )
+            }
+            imported.members = try wanted.members.filter(queries.isActive)
+            return (names.imported("conversation", key), imported)
+        } then: { [self] id, imported in
+            propose(.imported(id, .open(imported)), orRefuse: answer) { _ in
+                answer(.success(.conversation(id)))
+            }
+        }
+    }
+
+    private func append(
+        _ messages: [ImportedMessage], to conversation: ConversationID,
+        _ answer: @escaping Answer<ImportAnswer>
+    ) {
+        let times = machine.innerTimes
+        read(.all, for: .node, orRefuse: answer) { [self] queries in
+            // Who has had their messages erased does not get them back from a later export.
+            try messages.filter { try queries.account($0.author.user).status != .erased }.map {
+                var message = $0
+                let media = try lookUp($0.content.media, for: $0.author.user, queries)
+                message.content.media = media.map { file in
+                    var file = file
+                    file.name = shownName(file.name)
+                    return file
+                }
+                return message
+            }
+        } then: { [self] messages in
+            var command = Command.imported(conversation, .messages(messages))
+            if messages.contains(where: { !$0.content.media.isEmpty }) {
+                command = held(command, since: times)
+            }
+            propose(command, orRefuse: answer) { _ in answer(.success(.done)) }
+        }
+    }
+}

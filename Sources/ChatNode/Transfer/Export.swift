@@ -1,0 +1,168 @@
+import Archive
+import Bytes
+import ChatEngine
+import ChatMedia
+package import ChatModel
+import Platform
+package import Session
+import ShardStore
+
+extension ChatNode {
+    /// One conversation or all, as a user may read them, or (nil) whole.
+    package func export(
+        _ conversation: ConversationID?, for reader: UserID?,
+        answer: @escaping Answer<any ExportPort>
+    ) {
+        read(.all, for: .node, answer) { [self] queries in
+            guard let conversation else {
+                guard let reader else { return Export(self, "all", nil, nil) }
+                guard let user = try queries.user(reader) else { throw Self.noUser }
+                return Export(self, user.username, reader, try queries.conversations(ever: reader))
+            }
+            guard let head = try queries.exportHead(of: conversation, for: reader) else {
+                throw ServiceError(.notFound, "no such conversation")
+            }
+            return Export(self, head.name, reader, [conversation], hasPeople: false)
+        }
+    }
+}
+
+/// A ZIP archive of JSON lines and files, made a page or a piece at a time from the present rows.
+/// So it pins nothing, and holds nothing that was erased before its turn came.
+///
+/// Layout: docs/formats/export.md.
+// Its steps follow each other, so one thread at a time has it.
+private final class Export: ExportPort, @unchecked Sendable {
+    private enum Stage {
+        case people(cursor: String?)
+        case nextConversation
+        case members(ConversationID, from: UserID?)
+        case messages(ConversationID, after: EntrySequence)
+        /// A second pass: an archive has one entry open at a time.
+        case files(ConversationID, after: EntrySequence?)
+        case over
+    }
+
+    let name: String
+    private let node: ChatNode
+    private let reader: UserID?
+    private let atMs: Milliseconds
+    private var zip = ZipStream()
+    private var stage: Stage
+    private var conversations: ArraySlice<ConversationID>
+    /// While all conversations are exported: the last one that was listed, if any.
+    private var listed: ConversationID??
+    private var folder = ""
+    /// The last message in the lines of this conversation.
+    private var lastSeq: EntrySequence = 0
+    private var files: ArraySlice<(path: String, record: BlobRecord, atMs: Milliseconds)> = []
+    private var offset: UInt64 = 0
+    private var missing = ""
+
+    /// - Parameter conversations: nil for all.
+    init(
+        _ node: ChatNode, _ title: String, _ reader: UserID?, _ conversations: [ConversationID]?,
+        hasPeople: Bool = true
+    ) {
+        (self.node, self.reader, self.conversations) = (node, reader, (conversations ?? [])[...])
+        atMs = node.seams.clock.wallMilliseconds()
+        name = "magpie-\(ShownName.fileName(title))-\(UTCTime(ms: atMs).date).zip"
+        stage = hasPeople ? .people(cursor: nil) : .nextConversation
+        if conversations == nil { listed = .some(nil) }
+    }
+
+    /// A download can't be repeated from the middle, so it waits where others are refused.
+    func next(answer: @escaping Answer<[UInt8]?>) { next(tries: 20, answer) }
+
+    private func next(tries: Int, _ answer: @escaping Answer<[UInt8]?>) {
+        let patient: Answer<[UInt8]?> = { [self] result in
+            guard case .failure(let error) = result, let waitMs = error.retryAfterMs, tries > 1
+            else { return answer(result) }
+            node.later(after: .milliseconds(waitMs)) { [self] in next(tries: tries - 1, answer) }
+        }
+        guard let file = files.first else {
+            let asker = reader.map(Asker.user) ?? .node
+            return node.read(.any, for: asker, patient) { [self] in try step($0) }
+        }
+        node.media.read(file.record, offset..<min(offset + (256 << 10), file.record.size)) {
+            [self] result in
+            patient(
+                result == .failure(MediaKeeper.damaged) ? .success(skipFile()) : result.map(add))
+        }
+    }
+
+    private func add(_ piece: [UInt8]) -> [UInt8]? {
+        guard let file = files.first else { preconditionFailure("a piece is of the first file") }
+        var bytes = offset == 0 ? zip.begin(name: file.path, atMs: file.atMs) : []
+        bytes += zip.add(piece)
+        offset += UInt64(piece.count)
+        guard offset == file.record.size else { return bytes }
+        (files, offset) = (files.dropFirst(), 0)
+        return bytes + zip.end()
+    }
+
+    private func skipFile() -> [UInt8] {
+        missing += "\(files.removeFirst().path)\n"
+        return exchange(&offset, with: 0) > 0 ? zip.end() : []
+    }
+
+    private func step(_ queries: ChatNode.Queries) throws -> [UInt8]? {
+        switch stage {
+        case .people(let cursor):
+            let page = try queries.exportPeople(for: reader, cursor: cursor)
+            stage = page.cursor.map(Stage.people) ?? .nextConversation
+            let start = cursor == nil ? zip.begin(name: "people.jsonl", atMs: atMs) : []
+            return start + write(page.lines) + (page.cursor == nil ? zip.end() : [])
+        case .nextConversation: return try beginConversation(queries)
+        case .members(let id, let first):
+            let page = try queries.exportMembers(of: id, for: reader, from: first)
+            stage = page.next.map { .members(id, from: $0) } ?? .messages(id, after: 0)
+            return write(page.lines)
+        case .messages(let id, let seq):
+            let page = try queries.exportMessages(of: id, for: reader, after: seq)
+            lastSeq = page.messages.last?.entry.seq ?? lastSeq
+            stage = page.last.map { .messages(id, after: $0) } ?? .files(id, after: 0)
+            return write(try page.messages.map(queries.exportLine).joined())
+                + (page.last == nil ? zip.end() : [])
+        case .files(let id, let seq?) where seq < lastSeq:
+            let page = try queries.exportMessages(of: id, for: reader, after: seq)
+            for (entry, message) in page.messages where entry.seq <= lastSeq {
+                for (place, file) in message.content.media.enumerated() {
+                    let path = folder + file.exportPath(seq: entry.seq, place: place)
+                    if let record = try queries.blob(file.blob) {
+                        files.append((path, record, entry.atMs))
+                    } else {
+                        missing += "\(path)\n"
+                    }
+                }
+            }
+            stage = .files(id, after: page.last)
+            return []
+        case .files:
+            stage = .nextConversation
+            return []
+        case .over: return nil
+        }
+    }
+
+    private func beginConversation(_ queries: ChatNode.Queries) throws -> [UInt8] {
+        if conversations.isEmpty, let last = listed {
+            let slots = Slot(rawValue: 0)...Slot(rawValue: .max)
+            conversations = try queries.conversations(in: slots, after: last, limit: 256)[...]
+            listed = conversations.last.map { .some($0) }
+        }
+        guard let id = conversations.popFirst() else {
+            stage = .over
+            if missing.isEmpty { return zip.finish() }
+            return zip.begin(name: "missing-files.txt", atMs: atMs) + write(missing) + zip.end()
+                + zip.finish()
+        }
+        guard let head = try queries.exportHead(of: id, for: reader) else { return [] }
+        let title = ShownName.fileName(head.name)
+        (folder, lastSeq) = ("\(title.isEmpty ? "" : title + " ")\(id)/", 0)
+        stage = .members(id, from: nil)
+        return zip.begin(name: folder + "messages.jsonl", atMs: atMs) + write(head.line)
+    }
+
+    private func write(_ lines: String) -> [UInt8] { zip.add(Array(lines.utf8)) }
+}

@@ -1,0 +1,124 @@
+import ChatModel
+import HTTPTypes
+import Hummingbird
+import HummingbirdCore
+import NIOCore
+import Session
+
+/// Data that leaves or comes as a whole: backups, imports and exports. For operators, these need
+/// the token: an operator's account must not read everybody's messages.
+extension Routes {
+    var transferCalls: [Call] {
+        [
+            Call(.get, "/v1/export", exportOwn),
+            Call(.get, "/admin/export", exportAny),
+            Call(.post, "/admin/backup", backUp),
+            Call(.post, "/admin/import", takeImport),
+            Call(.post, "/admin/import/files", takeImportedFile),
+        ]
+    }
+
+    /// A browser's download has no header of its own, so a ticket will do.
+    @Sendable private func exportOwn(
+        _ request: Request, _ context: GatewayContext
+    ) async throws -> Response {
+        let identity =
+            if let ticket = query(request, "ticket") {
+                try await answer { node.authenticate(.ticket(ticket), reading: .all, answer: $0) }
+            } else {
+                try await identity(request, reading: .all)
+            }
+        return try await export(request, context, for: identity.user, by: identity)
+    }
+
+    @Sendable private func exportAny(
+        _ request: Request, _ context: GatewayContext
+    ) async throws -> Response {
+        _ = try await requireOperator(request, context, orAccount: false)
+        let reader: UserID? = try identifier(request, "user")
+        return try await export(request, context, for: reader, by: nil)
+    }
+
+    private func export(
+        _ request: Request, _ context: GatewayContext, for reader: UserID?, by identity: Identity?
+    ) async throws -> Response {
+        let conversation: ConversationID? = try identifier(request, "conversation")
+        let what = conversation.map { "conversation \($0)" } ?? reader.map { "the data of \($0)" }
+        let words = (identity == nil ? "operator: " : "") + "export \(what ?? "everything")"
+        let port = try await audited(words, by: identity, context) {
+            try await answer { node.export(conversation, for: reader, answer: $0) }
+        }
+        let type = "application/zip"
+        let fields: HTTPFields = [
+            .contentType: type, .cacheControl: "no-store",
+            .contentDisposition: MediaDisposition.field(type, name: port.name),
+        ]
+        let body = ResponseBody { writer in
+            while let bytes = try await answer({ port.next(answer: $0) }) {
+                if !bytes.isEmpty { try await writer.write(ByteBuffer(bytes: bytes)) }
+            }
+            try await writer.finish(nil)
+        }
+        return Response(status: .ok, headers: fields, body: body)
+    }
+
+    @Sendable private func backUp(
+        _ request: Request, _ context: GatewayContext
+    ) async throws -> Response {
+        let asked = try await operatorRequest(request, context, BackupRequest.init(decoding:))
+        return Self.binary(
+            try await audited(asked == .begin ? "operator: back up" : nil, by: nil, context) {
+                try await answer { node.backUp(asked, answer: $0) }
+            })
+    }
+
+    @Sendable private func takeImport(
+        _ request: Request, _ context: GatewayContext
+    ) async throws -> Response {
+        let asked = try await operatorRequest(request, context, ImportRequest.init(decoding:))
+        let found = try await answer { node.take(asked, answer: $0) }
+        if case .conversation(let id) = found {
+            audit.note("operator: import into \(id)", from: context.caller.address)
+        }
+        return Self.binary(found.encoded())
+    }
+
+    /// An upload in the name of an imported author: `?user=ID`.
+    @Sendable private func takeImportedFile(
+        _ request: Request, _ context: GatewayContext
+    ) async throws -> Response {
+        _ = try await requireOperator(request, context, orAccount: false)
+        guard let user: UserID = try identifier(request, "user") else {
+            throw ServiceError(.invalidArgument, "user: the id of the author")
+        }
+        let author = Identity(user: user, device: DeviceID(high: 0, low: 0), expiresAtMs: .max)
+        return try await upload(request, by: author)
+    }
+
+    private func identifier<Kind>(_ request: Request, _ name: String) throws -> Identifier<Kind>? {
+        try query(request, name).map { text in
+            guard let id = Identifier<Kind>(text) else {
+                throw ServiceError(.invalidArgument, "\(name): is no UUID")
+            }
+            return id
+        }
+    }
+
+    private func operatorRequest<Value>(
+        _ request: Request, _ context: GatewayContext, _ decode: ([UInt8]) throws -> Value
+    ) async throws -> Value {
+        _ = try await requireOperator(request, context, orAccount: false)
+        let bytes = try await body(request)
+        guard let value = try? decode(bytes) else {
+            throw ServiceError(.invalidArgument, "body: use the server's release of magpie")
+        }
+        return value
+    }
+
+    private static func binary(_ bytes: [UInt8]) -> Response {
+        Response(
+            status: .ok,
+            headers: [.contentType: "application/octet-stream", .cacheControl: "no-store"],
+            body: ResponseBody(byteBuffer: ByteBuffer(bytes: bytes)))
+    }
+}

@@ -1,0 +1,110 @@
+import ArgumentParser
+import Foundation
+import MagpieServer
+
+extension Admin {
+    /// `magpie admin erasure`: whether what was erased has left the disks.
+    struct Erasure: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Check that erased content has left the disks of all nodes, or hasten that.",
+            discussion: """
+                Examples:
+                  magpie admin erasure verify "a few words of the message"
+                  magpie admin erasure purge
+                """,
+            subcommands: [Verify.self, Purge.self])
+    }
+}
+
+extension Admin.Erasure {
+    struct Verify: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Search the raw files of every node for a text.",
+            discussion: """
+                Each node reads its log, all versions of all rows, its search index, its uploads \
+                and whatever else lies in its data directory, but for backups. It ends with 0 when \
+                all nodes were searched and none has the text. Give words that no other message \
+                has, as they were written.
+
+                Examples:
+                  magpie admin erasure verify "the safe's code is 4711"
+                  magpie admin erasure verify - < text-kept-out-of-the-shell-history
+                """)
+        @Argument(help: "At least 8 bytes; - reads a line from standard input.") var text: String
+        @OptionGroup var target: Admin.Target
+
+        private struct Findings: Decodable {
+            let files: Int
+            let bytes: Count
+            let found: [String]
+            let failures: [String]
+        }
+
+        func run() async throws {
+            let text = Data((text == "-" ? readLine() ?? "" : text).utf8)
+            try await onEveryNode(target) { number, node in
+                if !target.json { say("node \(number) is searching…") }
+                let body = try await node.ask(
+                    "/admin/erasure/search", method: "POST", body: text, seconds: 86_400)
+                let result = try JSONDecoder().decode(Findings.self, from: body)
+                let searched = "\(counted(result.files, "file")), \(sized(result.bytes.value))"
+                let verdict = result.found.isEmpty ? "not found" : "FOUND"
+                let lines =
+                    [
+                        "node \(number): \(verdict) in \(searched)"
+                    ]
+                    + result.found.map { "  \($0)" }
+                    + result.failures.map { "  not searched: \($0)" }
+                let json =
+                    #"{"node":\#(number),"# + String(decoding: body.dropFirst(), as: UTF8.self)
+                for line in target.json ? [json] : lines { print(line.escaped) }
+                return result.found.isEmpty && result.failures.isEmpty
+            }
+        }
+    }
+
+    struct Purge: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Have every node rewrite its files now, instead of within hours.",
+            discussion: """
+                Nodes go on in the background, which costs them about a reading and writing of all \
+                messages. Files of erased messages leave 20 to 40 minutes after the erasure at best.
+
+                Example:
+                  magpie admin erasure purge
+                """)
+        @OptionGroup var target: Admin.Target
+
+        func run() async throws {
+            try await onEveryNode(target) { number, node in
+                _ = try await node.ask("/admin/erasure/purge", method: "POST")
+                print(
+                    target.json ? #"{"node":\#(number),"done":true}"# : "node \(number) has begun")
+                return true
+            }
+        }
+    }
+}
+
+/// Fails at the end unless `body` has returned true for all.
+private func onEveryNode(
+    _ target: Admin.Target, _ body: (Int, OperatorAccess) async throws -> Bool
+) async throws {
+    struct Nodes: Decodable {
+        let nodes: [Admin.NodeLine]
+    }
+    let server = try await target.access.find()
+    let nodes = try JSONDecoder().decode(Nodes.self, from: await server.ask("/admin/nodes")).nodes
+    var isGood = true
+    for node in nodes {
+        do {
+            if try await !body(node.node, nodes.count == 1 ? server : server.at(node.url)) {
+                isGood = false
+            }
+        } catch let failure as CommandFailure {
+            say("node \(node.node): \(failure)")
+            isGood = false
+        }
+    }
+    if !isGood { throw ExitCode.failure }
+}

@@ -1,0 +1,42 @@
+import ArgumentParser
+import Foundation
+import MagpieServer
+import Platform
+
+/// Progress and questions go to standard error: standard output has the result.
+func say(_ message: String) {
+    FileHandle.standardError.write(Data("\(message)\n".utf8))
+}
+
+/// Returns when the operator has said yes, here or with `--yes`.
+func confirm(_ question: String, isConfirmed: Bool) throws {
+    if isConfirmed { return }
+    FileHandle.standardError.write(Data("\(question) Type yes: ".utf8))
+    guard readLine()?.trimmingCharacters(in: .whitespacesAndNewlines).lowercased() == "yes" else {
+        throw CommandFailure("nothing was changed; scripts can confirm with --yes")
+    }
+}
+
+/// `1 file`, `2 files`.
+func counted(_ count: some BinaryInteger, _ noun: String) -> String {
+    "\(count) \(noun)\(count == 1 ? "" : "s")"
+}
+
+/// Bytes for people.
+func sized(_ bytes: UInt64) -> String {
+    bytes < 10_000_000 ? "\((bytes + 999) / 1_000) kB" : megabytes(bytes)
+}
+
+/// Tells of long work every two seconds.
+struct Progress {
+    /// For the caller to count.
+    var bytes: UInt64 = 0
+    private var lastNs = LinuxClock().monotonicNanoseconds()
+
+    mutating func show(_ line: (_ bytes: String) -> String) {
+        let nowNs = LinuxClock().monotonicNanoseconds()
+        guard nowNs - lastNs >= 2_000_000_000 else { return }
+        lastNs = nowNs
+        say(line(sized(bytes)).escaped)
+    }
+}
