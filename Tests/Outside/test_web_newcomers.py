@@ -114,7 +114,7 @@ def test_the_details_of_a_group(site: Site, tabs: Tabs) -> None:
     row(page, "Choir").click()
     press(page, "Details")
     expect(page.locator("#details .face a")).to_have_attribute("href", "https://example.org/notes")
-    expect(page.locator("#details .people b")).to_have_text(["Ben", "Zoe", "Yan", "Ada"])
+    expect(page.locator("#details .head b")).to_have_text(["Ben", "Zoe", "Yan", "Ada"])
     expect(page.locator(".does button")).to_have_text(["Mute", "Search", "Pinned"])
     with eve.connect():
         zoe.add(room, eve)

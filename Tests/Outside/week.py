@@ -50,7 +50,7 @@ STORED = """([user, store]) => new Promise((resolve) => {
 })"""
 NO_NETWORK = "ERR_INTERNET_DISCONNECTED"
 NO_SERVER = (
-    "ERR_CONNECTION_(REFUSED|RESET)|ERR_EMPTY_RESPONSE|status of 503|response code: 503"
+    "ERR_CONNECTION_(REFUSED|RESET)|ERR_EMPTY_RESPONSE|status of 50[34]|response code: 503"
     "|closed before (receiving a handshake|the connection is established)"
 )
 
