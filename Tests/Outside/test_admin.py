@@ -210,18 +210,23 @@ def test_the_two_settings(console: Console) -> None:
     console.finds_audit(f"add default group {room}, let members invite")
 
 
-def test_the_overview_follows_the_last_backup(console: Console) -> None:
-    """None, an old one, a new one. Open registration stays a warning."""
-    assert "warning: No backup is recorded" in console.run("server")
+@pytest.mark.parametrize("is_nightly", [False, True], ids=["by hand", "nightly"])
+def test_the_overview_follows_the_last_backup(serve: Serve, is_nightly: bool) -> None:
+    """None, an old one, a new one. Open registration and the backups' disk stay warnings."""
+    far = str((time.localtime().tm_hour + 12) % 24)
+    console = Console(serve(*(("--backup-hour", far) if is_nightly else ("--backups", "off"))))
+    assert ("warning: No backup is recorded" in console.run("server")) != is_nightly
     mark = console.server.data / "last-backup"
     mark.touch()
     os.utime(mark, (1_700_000_000, 1_700_000_000))
     shown = console.run("server")
     assert "2023-11-14 22:13 UTC" in shown
     assert "days old" in shown
+    assert ("Nightly backups are off" in shown) != is_nightly
     mark.touch()
-    [warning] = console.objects("server")[0]["warnings"]
-    assert "registration: invite" in warning
+    registration, *others = console.objects("server")[0]["warnings"]
+    assert "registration: invite" in registration
+    assert ["same disk" in warning for warning in others] == [True] * is_nightly
 
 
 def test_a_restored_directory_has_the_mark_of_a_backup(serve: Serve, own_folder: Path) -> None:

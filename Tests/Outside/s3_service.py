@@ -1,0 +1,132 @@
+"""A strict S3 service on loopback, whose signatures are checked by PyPI's botocore."""
+
+import base64
+import hashlib
+import re
+import threading
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from urllib.parse import parse_qsl, unquote, urlsplit
+from xml.sax.saxutils import escape
+
+from botocore.auth import S3SigV4Auth
+from botocore.awsrequest import AWSRequest
+from botocore.credentials import Credentials
+
+BUCKET, REGION = "bucket", "us-east-1"
+KEY_ID, SECRET = "MAGPIETESTS", "made/up+for=these/tests"
+PAGE_KEYS = 3
+PROOF = re.compile(
+    rf"AWS4-HMAC-SHA256 Credential={KEY_ID}/\d{{8}}/{REGION}/s3/aws4_request, ?"
+    r"SignedHeaders=(?P<names>[a-z0-9;-]+), ?Signature=(?P<signature>[0-9a-f]{64})"
+)
+
+
+def error(status: int, code: str) -> tuple[int, bytes]:
+    """A refusal as S3 words it."""
+    return status, f"<Error><Code>{code}</Code><Message>Refused.</Message></Error>".encode()
+
+
+class S3Service(ThreadingHTTPServer):
+    """One bucket, in memory."""
+
+    def __init__(self) -> None:
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.endpoint = f"http://127.0.0.1:{self.server_port}"
+        self.objects: dict[str, bytes] = {}
+        self.continuations = 0
+        # So many of the next requests are answered with 503, or not at all.
+        self.busy_for, self.away_for = 0, 0
+        self.lock = threading.Lock()
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def address(self, folder: str = "chat", bucket: str = BUCKET) -> str:
+        """What `magpie backup` takes."""
+        return f"s3://{bucket}/{folder}?endpoint={self.endpoint}"
+
+    def stop(self) -> None:
+        """Ends it."""
+        self.shutdown()
+        self.server_close()
+
+    def answer(
+        self, method: str, path: str, query: dict[str, str], body: bytes
+    ) -> tuple[int, bytes]:
+        """The status and body for a request that is signed."""
+        bucket, _, key = unquote(path)[1:].partition("/")
+        if bucket != BUCKET:
+            return error(404, "NoSuchBucket")
+        if not key:
+            is_listing = method == "GET" and query.get("list-type") == "2"
+            return (200, self._page(query)) if is_listing else error(400, "InvalidRequest")
+        if method == "PUT":
+            self.objects[key] = body
+            return 200, b""
+        if method == "DELETE":
+            self.objects.pop(key, None)
+            return 204, b""
+        return (200, self.objects[key]) if key in self.objects else error(404, "NoSuchKey")
+
+    def _page(self, query: dict[str, str]) -> bytes:
+        after = ""
+        if token := query.get("continuation-token"):
+            self.continuations += 1
+            after = base64.b64decode(token.removeprefix("+/&=")).decode()
+        prefix = query.get("prefix", "")
+        keys = sorted(key for key in self.objects if key.startswith(prefix) and key > after)
+        page = "".join(f"<Contents><Key>{escape(key)}</Key></Contents>" for key in keys[:PAGE_KEYS])
+        page += f"<IsTruncated>{str(len(keys) > PAGE_KEYS).lower()}</IsTruncated>"
+        if len(keys) > PAGE_KEYS:
+            # With signs that need escaping, in XML and in a query.
+            token = "+/&=" + base64.b64encode(keys[PAGE_KEYS - 1].encode()).decode()
+            page += f"<NextContinuationToken>{escape(token)}</NextContinuationToken>"
+        space = "http://s3.amazonaws.com/doc/2006-03-01/"
+        return f'<ListBucketResult xmlns="{space}">{page}</ListBucketResult>'.encode()
+
+
+class Handler(BaseHTTPRequestHandler):
+    """One connection."""
+
+    protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
+    server: S3Service
+
+    def log_message(self, format: str, *args: object) -> None:
+        """Says nothing."""
+
+    def _is_signed(self, path: str, query: dict[str, str]) -> bool:
+        proof = PROOF.fullmatch(self.headers.get("Authorization", ""))
+        names = proof["names"].split(";") if proof else []
+        if not proof or not {"host", "x-amz-content-sha256", "x-amz-date"} <= set(names):
+            return False
+        headers = {name: self.headers[name] for name in names}
+        request = AWSRequest(self.command, self.server.endpoint + path, headers, params=query)
+        request.context["timestamp"] = self.headers["x-amz-date"]
+        signer = S3SigV4Auth(Credentials(KEY_ID, SECRET), "s3", REGION)
+        text = signer.string_to_sign(request, signer.canonical_request(request))
+        return bool(signer.signature(text, request) == proof["signature"])
+
+    def _serve(self) -> None:
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        place, service = urlsplit(self.path), self.server
+        query = dict(parse_qsl(place.query, keep_blank_values=True))
+        with service.lock:
+            if service.away_for:
+                service.away_for -= 1
+                self.close_connection = True
+                return
+            if service.busy_for:
+                service.busy_for -= 1
+                status, answer = error(503, "SlowDown")
+            elif not self._is_signed(place.path, query):
+                status, answer = error(403, "SignatureDoesNotMatch")
+            elif hashlib.sha256(body).hexdigest() != self.headers["x-amz-content-sha256"]:
+                status, answer = error(400, "XAmzContentSHA256Mismatch")
+            else:
+                status, answer = service.answer(self.command, place.path, query, body)
+        self.send_response(status)
+        if status != 204:
+            self.send_header("Content-Length", str(len(answer)))
+        self.end_headers()
+        self.wfile.write(answer)
+
+    do_GET = do_PUT = do_DELETE = _serve
