@@ -34,6 +34,8 @@ package enum Invariant: String, Sendable, Codable, CaseIterable {
     case restriction = "I14 nothing passes a closed account or a block"
     case traps = "I14 no input traps the process"
     case bounds = "I15 bounded memory"
+    case retention = "retention: what is due expires, and nothing else"
+    case backups = "a backup has what was acknowledged, and nothing that was erased"
     case liveness = "liveness: a majority finishes everything"
     case start = "a node starts on what a crash left"
     case replay = "one seed, one course of events"

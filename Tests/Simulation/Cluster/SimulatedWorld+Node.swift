@@ -30,6 +30,8 @@ extension SimulatedWorld {
         configuration.media.unsentMs = 20_000
         configuration.media.reclaimPauseMs = 2_000
         configuration.media.purgeMs = 30_000
+        configuration.retentionPauseMs = 4_000
+        configuration.receivedGraceMs = 5_000
         if options.nodes > 1 {
             configuration.cluster = ClusterConfiguration(
                 name: "simulated", node: member.number,

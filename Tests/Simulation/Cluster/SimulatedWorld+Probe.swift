@@ -25,6 +25,9 @@ extension SimulatedWorld {
         every(ms: 1_000) { [self] in
             for member in members { files.followBackup(on: member) }
         }
+        every(ms: 2_000) { [self] in
+            if let member = pick(serving) { diary.look(at: member) }
+        }
         every(ms: Self.rowsMs) { [self] in
             compareRows()
             for member in members { checkLogSize(of: member) }

@@ -93,6 +93,8 @@ package final class SimulationRun {
         nemesis.start()
         episodes.start()
         world.album.start()
+        world.diary.start()
+        world.backups.start()
         let least = world.nowMs + world.options.seconds * 1_000
         pass(ms: 4 * world.options.seconds * 1_000) { [world] in
             world.nowMs >= least && world.faultCount >= 5
@@ -185,7 +187,9 @@ package final class SimulationRun {
         searchEverything()
         episodes.revisitDeletions()
         finishEpisodes()
-        checkFiles()
+        let shown = checkRetention()
+        checkBackups()
+        checkFiles(beside: shown)
         if world.verdict.violation == nil { world.history.finish() }
     }
 
@@ -262,6 +266,8 @@ package final class SimulationRun {
         world.scheduler.abandon()
         episodes.script.abandon()
         world.album.abandon()
+        world.diary.abandon()
+        world.backups.abandon()
         world.dropSomeClient = {}
         return outcome
     }

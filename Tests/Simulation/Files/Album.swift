@@ -24,11 +24,14 @@ final class Album: @unchecked Sendable {
         let script = Script(world: world)
         scripts.append(script)
         for name in Self.names {
-            script.add("register \(name)") { [self] in register(name, on: $0, done: $1) }
+            script.register(name) { [self] in people.append($0) }
         }
-        for number in 0..<3 {
-            let cid = world.messageID(ofRequest: world.nextRequestNumber())
-            script.add("found album \(number)") { [self] in found(cid, on: $0, done: $1) }
+        for _ in 0..<3 {
+            script.foundGroup("album") { [self] in
+                people
+            } keep: { [self] in
+                rooms.append($0)
+            }
         }
         script.add("begin to exchange files") { [self] _, done in
             next()
@@ -48,39 +51,6 @@ final class Album: @unchecked Sendable {
                 FileStory(album: self, script: script).plan()
             }
             next()
-        }
-    }
-
-    private func register(_ name: String, on member: SimulatedMember, done: @escaping Script.Done) {
-        let request = Registration(
-            username: name, password: Town.password, displayName: nil, deviceName: "first")
-        let signIn = SignInRequest(
-            username: name, password: Town.password, deviceName: "camera", network: "")
-        // Only a sign-in tells whether a try without an answer made the account.
-        world.call(member) {
-            $0.register(request, answer: $1)
-        } done: { [self] _ in
-            world.call(member) {
-                $0.signIn(signIn, answer: $1)
-            } done: { [self] outcome in
-                guard let signedIn = outcome.value else { return done(false) }
-                people.append(Town.Device(signedIn).identity)
-                done(true)
-            }
-        }
-    }
-
-    private func found(
-        _ cid: ClientMessageID, on member: SimulatedMember, done: @escaping Script.Done
-    ) {
-        let request = ChangeRequest.createGroup(members: [people[1].user], title: "album", cid: cid)
-        world.call(member) { [self] in
-            $0.submit(request, by: people[0], answer: $1)
-        } done: {
-            [self] outcome in
-            guard case .conversation(let room, _)? = outcome.value else { return done(false) }
-            rooms.append(room)
-            done(true)
         }
     }
 

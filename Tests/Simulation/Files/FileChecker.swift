@@ -58,6 +58,9 @@ final class FileChecker: @unchecked Sendable {
             .durability, "file \(blob) is acknowledged, but on the platters of \(copies) only")
     }
 
+    /// What was uploaded as an acknowledged file.
+    func bytes(of blob: BlobID) -> [UInt8]? { contents[blob]?.bytes }
+
     /// True when every node has every file, so that one may lose its disk.
     var isSpread: Bool {
         world.members.allSatisfy { $0.node?.media.report.isFilled == true }

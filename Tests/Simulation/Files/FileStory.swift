@@ -81,7 +81,7 @@ final class FileStory: @unchecked Sendable {
             world.later(ms: world.around(ms: 300)) { done(true) }
         }
         erase(original)
-        wait(ms: 30_000)
+        script.wait(ms: 30_000)
         script.add("forward a file", step)
         script.add("note the forward") { [self] _, done in
             world.marks.reach(post.seq == nil ? .forwardedTooLate : .fileForwarded)
@@ -118,13 +118,9 @@ final class FileStory: @unchecked Sendable {
         }
     }
 
-    private func wait(ms: UInt64) {
-        script.add("wait") { [self] _, done in world.later(ms: ms) { done(true) } }
-    }
-
     /// Nobody erases the message meanwhile, so its file must be there.
     private func read(_ post: Post, afterMs: UInt64 = 0) {
-        if afterMs > 0 { wait(ms: afterMs) }
+        if afterMs > 0 { script.wait(ms: afterMs) }
         script.add("read a file") { [self] member, done in
             guard let seq = post.seq, let blob = post.upload.blob else { return done(true) }
             world.files.read(blob, at: .message(post.room, seq), on: member, done: done)

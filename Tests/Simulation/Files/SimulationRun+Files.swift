@@ -4,8 +4,9 @@ import ChatNode
 
 // Files in the end.
 extension SimulationRun {
-    /// Every node comes to hold exactly the files that messages show.
-    func checkFiles() {
+    /// Every node comes to hold exactly the files that messages show: those of the album, and
+    /// `others`.
+    func checkFiles(beside others: Set<BlobID>) {
         let album = world.album
         pass(ms: 300_000) { album.currentStep == nil }
         if let step = album.currentStep {
@@ -18,7 +19,7 @@ extension SimulationRun {
         // Sends that were held up have arrived by then, or their holds have ended.
         let quietMs = world.nowMs + 10_000
         pass(ms: 11_000) { world.nowMs >= quietMs }
-        var shown = Set<BlobID>()
+        var shown = others
         for id in album.rooms {
             let room = Town.Room(id: id, kind: .group, founders: [], residents: [], guest: nil)
             let entries = read("an album", as: person, on: member) {

@@ -4,7 +4,7 @@ final class Script: @unchecked Sendable {
     typealias Done = @Sendable (_ hasSucceeded: Bool) -> Void
     typealias Step = @Sendable (SimulatedMember, @escaping Done) -> Void
 
-    private let world: SimulatedWorld
+    unowned let world: SimulatedWorld
     private var steps: [(name: String, run: Step)] = []
 
     init(world: SimulatedWorld) { self.world = world }

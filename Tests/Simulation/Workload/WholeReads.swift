@@ -78,6 +78,16 @@ struct WholeReads {
         next(start, cursor: nil, after: [])
     }
 
+    /// The first page of hits, of conversations that the search checker does not know.
+    func hits(of query: SearchQuery, done: @escaping Done<[Entry]>) {
+        retry { node, answer in
+            node.search(query, for: identity, answer: answer)
+        } done: { (view: SearchView) in
+            guard view.isIndexing || view.isPartial else { return done(view.hits.map(\.entry)) }
+            world.later(ms: 300) { hits(of: query, done: done) }
+        }
+    }
+
     private func retry<Value: Sendable>(
         _ body: @escaping @Sendable (any NodePort, @escaping Answer<Value>) -> Void,
         done: @escaping Done<Value>

@@ -1,0 +1,64 @@
+import ChatEngine
+import ChatModel
+import ChatNode
+import LSMTree
+import RaftCore
+import Replication
+import ShardStore
+
+// What the rows of the nodes say about the diary.
+extension Diary {
+    /// Shows the checker one node's logs. Nil when they cannot be read now.
+    @discardableResult
+    func look(at member: SimulatedMember) -> [[ChatModel.Entry]]? {
+        guard let rows = rows(of: member), let times = try? rows.innerTimes() else { return nil }
+        return try? rooms.map { room in
+            let shard = self.shard(of: room)
+            let innerMs = times[Int(shard) - 1]
+            var log: [ChatModel.Entry] = []
+            try rows.view.scan(
+                .entries, from: KeySchema.entry(room, 0), to: KeySchema.entry(room, .max),
+                isReversed: false
+            ) { key, value in
+                log.append(try StoredEntry(key: key, value: value).entry)
+                return true
+            }
+            let expired = world.marks.count(.expired)
+            checker.saw(log, innerMs: innerMs, in: "node \(member.number)")
+            guard try rows.level(of: UInt16(shard)) >= .discreet else { return log }
+            check(innerMs, of: shard, on: member)
+            if world.marks.count(.expired) > expired, try rows.stampMs(of: UInt16(shard)) != innerMs
+            {
+                world.marks.reach(.expiredAfterLeap)
+            }
+            return log
+        }
+    }
+
+    /// The newest inner time that a replica of a conversation's shard has applied.
+    func innerMs(of room: ConversationID) -> Milliseconds {
+        let place = Int(shard(of: room)) - 1
+        return world.members.compactMap { try? rows(of: $0)?.innerTimes()[place] }.max() ?? 0
+    }
+
+    /// The stamp can leap when a clock jumps or is put right, and from then on with each leader.
+    private func check(_ innerMs: Milliseconds, of shard: GroupID, on member: SimulatedMember) {
+        guard let term = member.node?.store.replicator.replica(of: shard)?.term else { return }
+        let firstMs = firstInnerMs[shard] ?? innerMs
+        firstInnerMs[shard] = firstMs
+        let jumps = world.marks.count(.clockJumped)
+        checker.innerTimePassed(
+            ms: innerMs - min(innerMs, firstMs), trueMs: world.nowMs,
+            leaps: jumps == 0 ? 0 : jumps + 1 + term)
+    }
+
+    private func shard(of room: ConversationID) -> GroupID {
+        ShardMap(dataShards: world.options.dataShards).shard(of: room.slot)
+    }
+
+    private func rows(of member: SimulatedMember) -> ChatQueries<Snapshot>? {
+        guard let tree = member.node?.store.tree, tree.isQuiet else { return nil }
+        let map = ShardMap(dataShards: world.options.dataShards)
+        return ChatQueries(tree.snapshot(), shard: { UInt16(map.shard(of: $0)) })
+    }
+}

@@ -1,0 +1,77 @@
+import ChatModel
+import Session
+
+// Retention and backups in the end.
+extension SimulationRun {
+    /// What is due expires on every node, and leaves the hits and the unread counts. Returns the
+    /// files that the diary still shows.
+    func checkRetention() -> Set<BlobID> {
+        let diary = world.diary
+        guard finish({ diary.currentStep }) else { return [] }
+        diary.setExempt(false)
+        guard finish({ diary.currentStep }) else { return [] }
+        var problem = retentionProblem()
+        // A stamp that is slightly ahead of the clock stands still for up to a minute.
+        for _ in 0..<60 where problem != nil && world.verdict.violation == nil {
+            let nextMs = world.nowMs + 3_000
+            pass(ms: 4_000) { world.nowMs >= nextMs }
+            problem = retentionProblem()
+        }
+        if let problem { world.verdict.fail(.retention, problem) }
+        guard let logs = diary.look(at: world.members[0]) else { return [] }
+        for member in world.members { readDiary(logs, on: member) }
+        return Set(logs.joined().flatMap { $0.message?.content.blobs ?? [] })
+    }
+
+    /// The backup under way ends, and a last one must complete.
+    func checkBackups() {
+        let backups = world.backups
+        guard finish({ backups.currentStep }) else { return }
+        let count = world.marks.count(.backupComplete)
+        backups.begin()
+        guard finish({ backups.currentStep }), world.marks.count(.backupComplete) == count else {
+            return
+        }
+        _ = fail("no backup completes after the faults ended")
+    }
+
+    private func finish(_ currentStep: () -> String?) -> Bool {
+        pass(ms: 600_000) { currentStep() == nil }
+        if let step = currentStep() { return fail("this never succeeds: \(step)") }
+        return world.verdict.violation == nil
+    }
+
+    private func retentionProblem() -> String? {
+        let diary = world.diary
+        for member in world.members {
+            guard let logs = diary.look(at: member) else {
+                return "the rows of node \(member.number) cannot be read"
+            }
+            for (room, log) in zip(diary.rooms, logs) {
+                let due = diary.checker.firstDue(
+                    in: log, within: Diary.shortMsMax, readSeq: diary.readSeqs[room] ?? 0)
+                if let due { return "seq \(due) of \(room) never expires on node \(member.number)" }
+            }
+        }
+        return nil
+    }
+
+    private func readDiary(_ logs: [[Entry]], on member: SimulatedMember) {
+        let (diary, reader) = (world.diary, world.diary.people[1])
+        let feed = read("the list of changes", as: reader, on: member) { $0.feed(done: $1) }
+        for (room, log) in zip(diary.rooms, logs) {
+            let query = SearchQuery(text: Diary.word, conversation: room, limit: 100)
+            let hits = read("its hits", as: reader, on: member) { $0.hits(of: query, done: $1) }
+            guard let hits else { return }
+            diary.checker.found(hits.map(\.seq), in: log, on: member.number)
+            guard let view = feed?.last(where: { $0.conversation == room }) else {
+                return world.verdict.fail(.streams, "node \(member.number) does not list \(room)")
+            }
+            // Older programs go on counting a message that was erased.
+            let hasErasures = log.contains { $0.body.target != nil }
+            if world.options.isMixed, hasErasures { continue }
+            diary.checker.counted(
+                unread: view.unread, readSeq: view.read, in: log, on: member.number)
+        }
+    }
+}
