@@ -22,6 +22,7 @@ package struct TableMerge {
 
     private let summaries: [TableSummary]
     private let open: (TableSummary) throws -> TableReader
+    private let first: [UInt8]?
     /// Places of tables that are not open yet, by first key, the last one first.
     private var pending: [Int]
     private var sources: [Source] = []
@@ -30,12 +31,16 @@ package struct TableMerge {
 
     /// A merge that stands on the first row.
     ///
-    /// - Parameter open: gives the reader of a table; called at most once for each.
+    /// - Parameters:
+    ///   - first: the user key to begin at.
+    ///   - open: gives the reader of a table; called at most once for each.
     package init(
-        _ summaries: [TableSummary], open: @escaping (TableSummary) throws -> TableReader
+        _ summaries: [TableSummary], from first: [UInt8]? = nil,
+        open: @escaping (TableSummary) throws -> TableReader
     ) throws {
         self.summaries = summaries
         self.open = open
+        self.first = first
         pending = summaries.indices.filter { !summaries[$0].isEmpty }.sorted { left, right in
             InternalKey.compare(summaries[left].smallest, summaries[right].smallest) > 0
         }
@@ -87,7 +92,11 @@ package struct TableMerge {
             let reader = try open(summaries[next])
             covers += reader.rangeTombstones.map { Cover(table: next, tombstone: $0) }
             let rows = reader.makeIterator()
-            try rows.seekToFirst()
+            if let first {
+                try first.withUnsafeBytes { try rows.seek(userKey: $0, trailer: .max) }
+            } else {
+                try rows.seekToFirst()
+            }
             if rows.isValid {
                 sources.append(Source(table: next, rows: rows))
                 siftUp(sources.count - 1)

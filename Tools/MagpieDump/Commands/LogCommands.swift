@@ -15,7 +15,8 @@ struct LogCommands: ParsableCommand {
     struct Dump: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Prints every record.",
-            discussion: Manual.page(examples: "log dump ./data/log --payload"))
+            discussion: Manual.page(
+                examples: "log dump ./data --text", "log dump ./data/log --payload"))
         @Argument(help: "Segment files or directories.") var paths: [String]
         @Flag(help: "Print payloads.") var payload = false
         @OptionGroup var common: CommonOptions

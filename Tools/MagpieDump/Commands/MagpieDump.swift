@@ -11,7 +11,7 @@ struct MagpieDump: ParsableCommand {
         discussion: Manual.page(
             """
             A PATH is a file or a directory; under a directory everything of the kind is taken, \
-            but nothing in directories named damaged-…, where a node or a repair set files aside. \
+            but nothing in backups, before-upgrade and damaged-…, where files are set aside. \
             `magpie-dump help sst scan` explains one command.
             """,
             examples: "sst check ./data", "sst scan ./data/tree/00000000000000ab.sst --limit 20",
@@ -57,6 +57,9 @@ struct CommonOptions: ParsableArguments {
     @Flag(help: "Keys as bytes, not in the words of the chat schema.")
     var hex = false
 
+    @Flag(help: "Messages as text, and names beside identifiers.")
+    var text = false
+
     /// Runs `body` with a report on standard output; ends with status 1 when it found corruption.
     func inspect(_ body: (Places, Report, KeyText) throws -> Void) throws {
         let report = Report(isJSON: json) { print($0) }
@@ -67,8 +70,10 @@ struct CommonOptions: ParsableArguments {
     /// ``inspect(_:)`` for each path of a command about tables.
     func inspectTables(_ paths: [String], _ body: (TableInspector, String) throws -> Void) throws {
         try inspect { places, report, keys in
-            let inspector = TableInspector(places: places, report: report, keys: keys)
-            for path in paths { try body(inspector, path) }
+            for path in paths {
+                let keys = KeyText(isHex: keys.isHex, text: chatText(path, places))
+                try body(TableInspector(places: places, report: report, keys: keys), path)
+            }
         }
     }
 
@@ -76,15 +81,24 @@ struct CommonOptions: ParsableArguments {
     func inspectTrees(_ paths: [String], _ body: (ManifestInspector, String) throws -> Void) throws
     {
         try inspect { places, report, keys in
-            let inspector = ManifestInspector(places: places, report: report, keys: keys)
-            for path in paths { try body(inspector, path) }
+            for path in paths {
+                let keys = KeyText(isHex: keys.isHex, text: chatText(path, places))
+                try body(ManifestInspector(places: places, report: report, keys: keys), path)
+            }
         }
     }
 
     /// ``inspect(_:)`` for each path of a command about logs.
     func inspectLogs(_ paths: [String], _ body: (LogInspector, String) throws -> Void) throws {
         try inspect { places, report, _ in
-            for path in paths { try body(LogInspector(places: places, report: report), path) }
+            for path in paths {
+                let text = chatText(path, places)
+                try body(LogInspector(places: places, report: report, text: text), path)
+            }
         }
+    }
+
+    private func chatText(_ path: String, _ places: Places) -> ChatText? {
+        text ? ChatText(around: path, places: places) : nil
     }
 }

@@ -10,7 +10,7 @@ extension TableCommands {
                 conversation) or hexadecimal bytes.
                 """,
                 examples: "sst scan 00000000000000ab.sst --from 0005c0ff --limit 50",
-                "sst scan ./data --keys-only --hex"))
+                "sst scan ./data --keys-only --hex", "sst scan ./data --text | grep -i lantern"))
         @Argument(help: "Table files or directories.") var paths: [String]
         @Option(help: "The first user key.") var from: String?
         @Option(help: "The user key to stop before.") var to: String?
@@ -37,16 +37,16 @@ extension TableCommands {
             abstract: "Prints all versions of the keys that start with KEY.",
             discussion: Manual.page(
                 """
-                KEY is an identifier (all rows of that user or conversation) or hexadecimal bytes. \
-                Range deletes over them are shown too.
+                KEY is an identifier (all rows of that user or conversation), @NAME of a user, or \
+                hexadecimal bytes. Range deletes over them are shown too.
                 """,
                 examples: "sst find 8a6e0804-2bd0-4672-b79d-d97027f9071a ./data"))
-        @Argument(help: "An identifier or hexadecimal bytes.") var key: String
+        @Argument(help: "An identifier, @NAME or hexadecimal bytes.") var key: String
         @Argument(help: "Table files or directories.") var paths: [String]
         @OptionGroup var common: CommonOptions
 
         func run() throws {
-            let prefix = try KeyText.parse(key)
+            let prefix = try KeyText.parse(key, in: paths)
             try common.inspectTables(paths) { try $0.find(prefix, $1) }
         }
     }

@@ -9,7 +9,7 @@ struct TreeCommands: ParsableCommand {
             examples: "db check ./data", "db space ./data --by conversation --top 10"),
         subcommands: [
             Check.self, Props.self, Levels.self, Find.self, Space.self, Positions.self,
-            Verify.self, Repair.self,
+            Export.self, Verify.self, Repair.self,
         ])
 
     struct Check: ParsableCommand {
@@ -72,15 +72,16 @@ struct TreeCommands: ParsableCommand {
                 "Prints every manifest record and table that speaks of keys starting with KEY.",
             discussion: Manual.page(
                 """
-                KEY is an identifier (all rows of that user or conversation) or hexadecimal bytes.
+                KEY is an identifier (all rows of that user or conversation), @NAME of a user, or \
+                hexadecimal bytes.
                 """,
                 examples: "db find 8a6e0804-2bd0-4672-b79d-d97027f9071a ./data"))
-        @Argument(help: "An identifier or hexadecimal bytes.") var key: String
+        @Argument(help: "An identifier, @NAME or hexadecimal bytes.") var key: String
         @Argument(help: "Data directories.") var paths: [String]
         @OptionGroup var common: CommonOptions
 
         func run() throws {
-            let prefix = try KeyText.parse(key)
+            let prefix = try KeyText.parse(key, in: paths)
             try common.inspectTrees(paths) { try $0.find(prefix, $1) }
         }
     }

@@ -12,6 +12,7 @@ import Replication
 struct LogInspector {
     let places: Places
     let report: Report
+    var text: ChatText?
 
     /// What the header record of a segment says.
     struct Header {
@@ -57,6 +58,9 @@ struct LogInspector {
                     "record", "  \(offset)  \(words)  \(payload.count) bytes\(bytes)",
                     ["offset": offset, "type": type, "words": words, "bytes": payload.count]
                         + (showsPayload ? ["payload": Hex.encode(payload)] : [:]))
+                for line in text?.describe(recordOfType: type, payload) ?? [] {
+                    report.add("command", "    \(line)", ["text": line])
+                }
             }
             addEnd(segment)
         }

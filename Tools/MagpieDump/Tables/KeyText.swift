@@ -7,13 +7,15 @@ import LSMTree
 struct KeyText {
     /// Print bytes only.
     var isHex = false
+    /// With `--text`.
+    var text: ChatText?
 
     /// A user key: in the words of the chat schema when its keyspace and layout are known, else
     /// hexadecimal.
     func describe(_ key: [UInt8], keyspace: UInt8) -> String {
         if !isHex {
             let words = KeySchema.describe(keyspace: Keyspace(rawValue: keyspace), key: key)
-            if !words.hasPrefix("unknown ") { return words }
+            if !words.hasPrefix("unknown ") { return text?.named(words) ?? words }
         }
         return "0x" + Hex.encode(key)
     }
@@ -21,6 +23,13 @@ struct KeyText {
     /// The name of a keyspace.
     static func keyspaceName(_ keyspace: UInt8) -> String {
         KeySchema.all.first { $0.keyspace.rawValue == keyspace }?.name ?? "\(keyspace)"
+    }
+
+    /// As ``parse(_:)``; `@NAME` is a user of the first path's data directory.
+    static func parse(_ text: String, in paths: [String]) throws -> [UInt8] {
+        guard text.hasPrefix("@"), let path = paths.first else { return try parse(text) }
+        let rows = try TableRows(around: path, places: Places())
+        return try parse(rows.user(named: String(text.dropFirst())).description)
     }
 
     /// The bytes that a key given on the command line starts with: an identifier (UUID text) stands

@@ -160,14 +160,16 @@ struct TableInspector {
         let kind = "\(InternalKey.kind(iterator.key))"
         let words = keys.describe(userKey, keyspace: keyspace)
         let value = showsValues ? Hex.encode(iterator.value) : ""
+        let text =
+            showsValues ? keys.text?.describe(keyspace, key: userKey, value: iterator.value) : nil
         report.add(
             "row",
             "  \(words)  seq \(sequence) \(kind)  \(iterator.value.count) bytes"
-                + (value.isEmpty ? "" : "  \(value)"),
+                + (value.isEmpty ? "" : "  \(text ?? value)"),
             [
                 "key": Hex.encode(userKey), "words": words, "sequence": sequence, "type": kind,
                 "bytes": iterator.value.count,
-            ] + (showsValues ? ["value": value] : [:]))
+            ] + (showsValues ? ["value": value] : [:]) + (text.map { ["text": $0] } ?? [:]))
     }
 
     private func add(_ tombstone: RangeTombstone, keyspace: UInt8) {

@@ -21,10 +21,10 @@ struct VisibleRows {
     /// - Parameter now: rows that expired by then, in wall milliseconds, are left out: compaction
     ///   may have dropped them or not.
     init(
-        _ tables: [TableSummary], keyspace: UInt8, now: UInt64,
+        _ tables: [TableSummary], keyspace: UInt8, from first: [UInt8]? = nil, now: UInt64,
         open: @escaping (TableSummary) throws -> TableReader
     ) throws {
-        merge = try TableMerge(tables, open: open)
+        merge = try TableMerge(tables, from: first, open: open)
         let options = KeySchema.all.first { $0.keyspace.rawValue == keyspace }
         isExpiring = options?.isExpiring ?? false
         self.now = now

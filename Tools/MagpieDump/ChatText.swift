@@ -1,0 +1,94 @@
+import Bytes
+import ChatEngine
+import ChatModel
+import LSMTree
+import RaftCore
+import Replication
+
+/// What `--text` shows: messages as people wrote them, and names beside identifiers. What people
+/// wrote stands in quotes, without anything that a terminal would obey.
+final class ChatText {
+    private static let namesMax = 100_000
+
+    /// Nil for a file that lies outside a data directory.
+    private let rows: TableRows?
+    private var names: [UserID: String] = [:]
+
+    init(around path: String, places: Places) {
+        rows = try? TableRows(around: path, places: places)
+    }
+
+    /// The value of a row; nil when it holds no text.
+    func describe(_ keyspace: UInt8, key: [UInt8], value: UnsafeRawBufferPointer) -> String? {
+        guard keyspace == Keyspace.entries.rawValue,
+            let entry = try? key.withUnsafeBytes({ try StoredEntry(key: $0, value: value) }).entry
+        else { return nil }
+        let what =
+            switch entry.body {
+            case .message(let message) where message.isErased: "erased message"
+            case .message(let message): Self.words(message.content)
+            case .edit(let target, let content): "edit of \(target) \(Self.words(content))"
+            default: Self.name(ofCase: entry.body)
+            }
+        return named("\(UTCTime(ms: entry.atMs)) \(entry.from): ") + what
+    }
+
+    /// A line for each command in a record of the log.
+    func describe(recordOfType type: UInt8, _ payload: UnsafeRawBufferPointer) -> [String] {
+        switch try? RaftLogFormat.decode(type: type, payload) {
+        case .entries(_, _, let entries), .copies(_, _, let entries):
+            return entries.filter { $0.kind == .command }.flatMap { entry in
+                let commands = try? CommandBatch(decoding: entry.payload).commands.map(
+                    CommandCodec.decode)
+                return commands?.map(describe) ?? ["commands of another release"]
+            }
+        default: return []
+        }
+    }
+
+    private func describe(_ command: Command) -> String {
+        switch command {
+        case .held(_, let command): describe(command)
+        case .message(let conversation, _, let author, let change):
+            named("\(Self.name(ofCase: change)) in \(conversation) by \(author.user)")
+                + (change.content.map { ": " + Self.words($0) } ?? "")
+        case .imported(let conversation, .messages(let messages)):
+            named("import into \(conversation): ")
+                + messages.map { Self.words($0.content) }.joined(separator: ", ")
+        default: Self.name(ofCase: command)
+        }
+    }
+
+    /// The words, with the name of each user and the title of each group behind its identifier.
+    func named(_ words: String) -> String {
+        words.split(separator: " ", omittingEmptySubsequences: false).map { word in
+            guard let id = UserID(word.prefix(36)), let name = name(id) else { return String(word) }
+            return "\(id) (\(name))\(word.dropFirst(36))"
+        }.joined(separator: " ")
+    }
+
+    /// Damage is for `check` to report.
+    private func name(_ id: UserID) -> String? {
+        if names[id] == nil, let queries = rows?.queries {
+            if names.count == Self.namesMax { names = [:] }
+            let conversation = ConversationID(high: id.high, low: id.low)
+            let user = (try? queries.user(id)).map { $0.isDeleted ? "deleted" : "@" + $0.username }
+            let title = try? queries.exportHead(of: conversation, for: nil)?.name
+            names[id] = user ?? title.map(Self.quoted) ?? ""
+        }
+        return names[id].flatMap { $0.isEmpty ? nil : $0 }
+    }
+
+    private static func words(_ content: MessageContent) -> String {
+        ([quoted(content.text)] + content.media.map { "file \(quoted($0.name))" })
+            .joined(separator: " ")
+    }
+
+    private static func quoted(_ text: String) -> String {
+        ShownName.cleaned(JSONText.quoted(text))
+    }
+
+    private static func name(ofCase value: some Any) -> String {
+        Mirror(reflecting: value).children.first?.label ?? "\(value)"
+    }
+}

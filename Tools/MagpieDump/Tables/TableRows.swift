@@ -1,0 +1,95 @@
+import ChatEngine
+import ChatModel
+import LSMTree
+import Platform
+import SortedTable
+
+/// The rows in the tables of a data directory, for the chat's own queries. It changes no file, so
+/// it lacks what is only in the log.
+final class TableRows: RowView {
+    private static let openMax = 200
+
+    private let places: Places
+    private let directory: String
+    private let tables: [UInt8: [TableSummary]]
+    private let cache = BlockCache(budgetBytes: 64 << 20, shardsMax: 1)
+    private var readers: [UInt64: TableReader] = [:]
+
+    /// `path` is a data directory, or any file or folder of its log or tree.
+    init(around path: String, places: Places) throws {
+        try places.expectExists(path)
+        let near = [path, path + "/..", Places.directory(path), Places.directory(path) + "/.."]
+        guard let data = near.first(where: { places.names($0 + "/tree") != nil }),
+            let manifest = try places.currentManifest(in: data + "/tree")
+        else { throw UsageMistake("\(path) is not in a data directory with tables") }
+        (self.places, directory) = (places, manifest.directory)
+        tables = Dictionary(
+            grouping: try manifest.uncheckedShape().tables.map(\.summary), by: \.keyspace)
+    }
+
+    var queries: ChatQueries<TableRows> {
+        let shards = ShardMap()
+        return ChatQueries(self, shard: { UInt16(shards.shard(of: $0)) })
+    }
+
+    /// The account with a user name. Directories of the first release have no index of them.
+    func user(named name: String) throws -> UserID {
+        var found: UserID?
+        try scan(.accounts, from: [], to: [0xFF], isReversed: false) { key, _ in
+            guard key.count == KeySchema.partitionBytes + 1, key.last == 0,
+                let id = UserID(bytes: key.dropFirst(2).prefix(16)),
+                try queries.user(id)?.username == UserName.fold(name)
+            else { return true }
+            found = id
+            return false
+        }
+        guard let found else { throw UsageMistake("the tables have no user '\(name)'") }
+        return found
+    }
+
+    func get(_ keyspace: Keyspace, _ key: [UInt8]) throws -> [UInt8]? {
+        let rows = try rows(keyspace, from: key, to: key + [0])
+        return rows.key == key ? rows.value : nil
+    }
+
+    /// Queries go backwards only through a part of one partition.
+    func scan(
+        _ keyspace: Keyspace, from lower: [UInt8], to upper: [UInt8], isReversed: Bool,
+        _ body: (UnsafeRawBufferPointer, UnsafeRawBufferPointer) throws -> Bool
+    ) throws {
+        func visit(_ key: [UInt8], _ value: [UInt8]) throws -> Bool {
+            try key.withUnsafeBytes { key in try value.withUnsafeBytes { try body(key, $0) } }
+        }
+        var rows = try rows(keyspace, from: lower, to: upper)
+        var held: [(key: [UInt8], value: [UInt8])] = []
+        while let key = rows.key, key.lexicographicallyPrecedes(upper) {
+            if isReversed {
+                held.append((key, rows.value))
+            } else if try !visit(key, rows.value) {
+                return
+            }
+            try rows.advance()
+        }
+        for row in held.reversed() where try !visit(row.key, row.value) { return }
+    }
+
+    private func rows(
+        _ keyspace: Keyspace, from lower: [UInt8], to upper: [UInt8]
+    ) throws -> VisibleRows {
+        let reached = tables[keyspace.rawValue, default: []].filter {
+            $0.smallestUserKey.lexicographicallyPrecedes(upper)
+                && !$0.largestUserKey.lexicographicallyPrecedes(lower)
+        }
+        return try VisibleRows(
+            reached, keyspace: keyspace.rawValue, from: lower, now: 0, open: open)
+    }
+
+    private func open(_ table: TableSummary) throws -> TableReader {
+        if let reader = readers[table.fileID] { return reader }
+        if readers.count == Self.openMax { readers = [:] }
+        let file = try places.fileSystem.open(directory + "/" + TableName.make(table.fileID), .read)
+        let reader = try TableReader.open(file: file, fileID: table.fileID, cache: cache)
+        readers[table.fileID] = reader
+        return reader
+    }
+}
