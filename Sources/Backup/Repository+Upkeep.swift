@@ -68,7 +68,8 @@ extension Repository {
             do {
                 needed.formUnion(try manifest(name).objects)
             } catch let error as BackupError where error.kind == .damaged {
-                continue
+                // It may be readable again tomorrow, and nobody knows what it needs.
+                return
             }
         }
         for name in try store.list("rows") + store.list("files") where !needed.contains(name) {

@@ -107,8 +107,10 @@ extension ChatQueries {
         if expired.textSeq > marks.read {
             guard expired.textSeq < last, expired.textM < m else { return 0 }
             first = expired.textSeq + 1
+            // Far behind, the count may be too low by own messages that have expired.
+            let isNear = marks.own > 0 && last - expired.textSeq <= 1_000
             let own =
-                marks.own > 0 ? try view.messages(of: asker, in: conversation, first...last) : 0
+                isNear ? try view.messages(of: asker, in: conversation, first...last) : marks.own
             guard m - expired.textM > own else { return 0 }
             left = m - expired.textM - own
         }

@@ -2,6 +2,9 @@ import Bytes
 package import ChatModel
 import LSMTree
 
+/// A message that is not erased.
+package typealias ExportedMessage = (entry: Entry, message: Message, isPinned: Bool)
+
 /// Exports as JSON lines, a page at a time. `reader` is the user who exports, and limits it to what
 /// they may read; nil is an operator.
 ///
@@ -60,7 +63,7 @@ extension ChatQueries {
     /// The next messages that are not erased, and the seq to go on after unless they are the last.
     package func exportMessages(
         of conversation: ConversationID, for reader: UserID?, after seq: EntrySequence
-    ) throws -> (messages: [(entry: Entry, message: Message)], last: EntrySequence?) {
+    ) throws -> (messages: [ExportedMessage], last: EntrySequence?) {
         let found =
             if let reader {
                 try page(
@@ -68,15 +71,18 @@ extension ChatQueries {
             } else {
                 try page(of: conversation, after: seq)
             }
-        let messages = found?.entries.compactMap { entry -> (Entry, Message)? in
+        let isMember = try reader.map { try self.isMember($0, of: conversation) } ?? true
+        let pins = isMember ? try view.pins(conversation) : []
+        let messages = found?.entries.compactMap { entry -> ExportedMessage? in
             guard case .message(let message) = entry.body, !message.isErased else { return nil }
-            return (entry, message)
+            return (entry, message, pins.contains(entry.seq))
         }
         return (messages ?? [], found?.hasMoreAfter == true ? found?.entries.last?.seq : nil)
     }
 
     /// The line of a message.
-    package func exportLine(_ entry: Entry, _ message: Message) throws -> String {
+    package func exportLine(_ exported: ExportedMessage) throws -> String {
+        let (entry, message, isPinned) = exported
         let content = message.content
         let files = content.media.enumerated().map { place, file in
             object([
@@ -88,13 +94,12 @@ extension ChatQueries {
         let reactions = message.reactions.map {
             object(["emoji": text($0.emoji), "count": "\($0.count)"])
         }
-        let isPinned = try view.get(.conversations, KeySchema.pin(entry.conversation, entry.seq))
         return object([
             "type": text("message"), "seq": "\(entry.seq)", "at": time(entry.atMs),
             "from": try person(entry.from), "text": text(content.text),
             "editedAt": message.editedAtMs.map(time), "replyTo": content.replyTo.map { "\($0)" },
             "mentions": list(try content.mentions.map(person)), "files": list(files),
-            "reactions": list(reactions), "pinned": isPinned.map { _ in "true" },
+            "reactions": list(reactions), "pinned": isPinned ? "true" : nil,
         ]) + "\n"
     }
 

@@ -97,13 +97,6 @@ package struct ChatQueries<View: RowView> {
         return try view.recall(digest, atMs: stamp?.innerMs ?? 0)
     }
 
-    /// The seq that an imported message became; nil when it has not come.
-    package func imported(_ cid: ClientMessageID, into conversation: ConversationID) throws
-        -> EntrySequence?
-    {
-        try view.imported(conversation, cid)
-    }
-
     /// Conversations of one user that a search through all of them looks at, newest first.
     package static var scanMax: Int { 10_000 }
 

@@ -27,6 +27,9 @@ extension Applier {
             }
             if let refusal = try rows.objection(toWriter: user, in: conversation) { throw refusal }
             (choice.text, choice.files, author) = (wanted.text, wanted.files, user)
+            if head.kind == .direct, head.memberCount > 1 {
+                (row.sparedSeq, row.sparedUntilMs) = (head.seq, innerMs &+ RetentionRow.sparingMs)
+            }
         case .exempt(let isExempt): choice.isExempt = isExempt
         }
         if choice == row.choice { return .done }

@@ -73,15 +73,16 @@ extension ChatQueries {
     package func dueRanges(
         in conversation: ConversationID, received: EntrySequence, wallMs: Milliseconds
     ) throws -> [DueRange] {
-        let row = try view.retention(conversation)
-        let rule = try retentionPolicy().inForce(row.choice)
+        let (row, policy) = (try view.retention(conversation), try retentionPolicy())
+        let (rule, maximum) = (policy.inForce(row.choice), policy.maximum)
         let stampKey = KeySchema.stamp(shard: shard(conversation.slot))
         guard let head = try view.head(conversation),
             let stamp: StampRow = try view.row(.meta, stampKey)
         else { return [] }
         let nowMs = stamp.after(CommandBatch(stampMs: wallMs, level: .discreet, [])).innerMs
-        return try [(rule.text, false), (rule.files, true)].compactMap { lifetime, isOfFiles in
-            guard let lifetime, let seqs = row.next(ofFiles: isOfFiles, upTo: head.seq) else {
+        let parts = [(rule.text, maximum.text, false), (rule.files, maximum.files, true)]
+        return try parts.compactMap { chosen, limit, isOfFiles in
+            guard let chosen, let seqs = row.next(ofFiles: isOfFiles, upTo: head.seq) else {
                 return nil
             }
             var (upTo, dueMs, hasMessage): (EntrySequence, Milliseconds, Bool) = (0, 0, false)
@@ -89,8 +90,11 @@ extension ChatQueries {
             for seq in seqs {
                 let entry = try view.existingEntry(conversation, seq).entry
                 if case .message(let message) = entry.body {
+                    let isSpared = seq <= row.sparedSeq && stamp.innerMs < row.sparedUntilMs
+                    guard let lifetime = isSpared ? limit : chosen else { break }
                     if !lifetime.endsWhenReceived || seq > received {
-                        let endMs = try innerMs(of: entry) &+ (lifetime.ms ?? 0)
+                        guard let ms = lifetime.ms else { break }
+                        let endMs = try innerMs(of: entry, stamp) &+ ms
                         guard Int64(truncatingIfNeeded: nowMs &- endMs) >= 0 else { break }
                         dueMs = max(dueMs, endMs <= nowMs ? endMs : 0)
                     }
@@ -111,8 +115,11 @@ extension ChatQueries {
     }
 
     /// When an entry was written, in inner time. That of an imported one may wrap below 0.
-    private func innerMs(of entry: Entry) throws -> Milliseconds {
-        var driftMs: Milliseconds = 0
+    private func innerMs(of entry: Entry, _ stamp: StampRow) throws -> Milliseconds {
+        // At level 1, inner time leapt with a wrong clock and stayed there. Without a row that says
+        // otherwise, an entry is then only as old as the clock says.
+        let hasLeapt = stamp.innerMs > stamp.ms &+ 86_400_000 && entry.atMs <= stamp.ms
+        var driftMs = hasLeapt ? stamp.ms &- stamp.innerMs : 0
         try view.scan(
             .conversations, from: KeySchema.drift(entry.conversation, from: 0),
             to: KeySchema.drift(entry.conversation, from: entry.seq &+ 1), isReversed: true

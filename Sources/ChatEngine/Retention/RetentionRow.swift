@@ -6,6 +6,9 @@ import LSMTree
 struct RetentionRow: StoredRow {
     /// Entries that one command looks at, so that the shard's other work goes on in between.
     static let entriesMax: UInt64 = 256
+    /// Nobody may erase the other's messages in a direct conversation, so the other gets a day in
+    /// which to take a choice back, or to export.
+    static let sparingMs: Milliseconds = 86_400_000
 
     var choice = Retention()
     /// Counts the changes of the choice.
@@ -16,6 +19,10 @@ struct RetentionRow: StoredRow {
     var textM: MessageNumber = 0
     /// And all files up to here; never below `textSeq`.
     var filesSeq: EntrySequence = 0
+    /// In a direct conversation: the entry of the last choice, and until when, in inner time, that
+    /// choice spares the messages before it.
+    var sparedSeq: EntrySequence = 0
+    var sparedUntilMs: Milliseconds = 0
 
     /// The next entries to look at; nil when there is none up to `last`.
     func next(ofFiles: Bool, upTo last: EntrySequence) -> ClosedRange<EntrySequence>? {
@@ -27,12 +34,15 @@ struct RetentionRow: StoredRow {
         RetentionRow(
             choice: try Retention(from: &reader), revision: try reader.readVarint(),
             textSeq: try reader.readVarint(), textM: try reader.readVarint(),
-            filesSeq: try reader.readVarint())
+            filesSeq: try reader.readVarint(), sparedSeq: try reader.readVarint(),
+            sparedUntilMs: try reader.readVarint())
     }
 
     func write(to writer: inout ByteWriter) {
         choice.write(to: &writer)
-        for number in [revision, textSeq, textM, filesSeq] { writer.write(varint: number) }
+        for number in [revision, textSeq, textM, filesSeq, sparedSeq, sparedUntilMs] {
+            writer.write(varint: number)
+        }
     }
 }
 

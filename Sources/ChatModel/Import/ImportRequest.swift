@@ -11,8 +11,8 @@ package enum ImportRequest: Equatable, Sendable {
     /// Which of these messages have not come yet.
     case lacking(ConversationID, [ClientMessageID])
     case messages(ConversationID, [ImportedMessage])
-    /// These members have read everything up to a message.
-    case markRead(ConversationID, [UserID], upTo: ClientMessageID)
+    /// Those of these members who had read everything before some messages have read them too.
+    case markRead(ConversationID, [UserID], from: ClientMessageID, upTo: ClientMessageID)
 
     /// Throws ``DecodeError`` when the bytes are no request.
     package init(decoding bytes: [UInt8]) throws {
@@ -26,7 +26,10 @@ package enum ImportRequest: Equatable, Sendable {
                 .conversation(key: try reader.readText(), try ImportedConversation(from: &reader))
             case 3: .lacking(try reader.readID(), try reader.readIDs())
             case 4: .messages(try reader.readID(), try ImportedMessage.readList(&reader))
-            case 5: .markRead(try reader.readID(), try reader.readIDs(), upTo: try reader.readID())
+            case 5:
+                .markRead(
+                    try reader.readID(), try reader.readIDs(), from: try reader.readID(),
+                    upTo: try reader.readID())
             default: throw DecodeError.invalid(offset: 0, what: "import request")
             }
         }
@@ -52,11 +55,12 @@ package enum ImportRequest: Equatable, Sendable {
             writer.write(UInt8(4))
             writer.write(id: conversation)
             ImportedMessage.write(messages, to: &writer)
-        case .markRead(let conversation, let members, let cid):
+        case .markRead(let conversation, let members, let first, let last):
             writer.write(UInt8(5))
             writer.write(id: conversation)
             writer.write(ids: members)
-            writer.write(id: cid)
+            writer.write(id: first)
+            writer.write(id: last)
         }
         return writer.bytes
     }

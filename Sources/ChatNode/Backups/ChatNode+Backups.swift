@@ -1,4 +1,4 @@
-import Backup
+package import Backup
 import ChatEngine
 import ChatMedia
 package import ChatModel
@@ -43,6 +43,11 @@ extension ChatNode {
                 return .done
             }
         }
+    }
+
+    /// Whether a backup is of this cluster as it is now, not of another or from before a restore.
+    package func isOrigin(_ origin: Origin) -> Bool {
+        origin.key == formation.key && origin.epoch == formation.epoch
     }
 
     /// Shards are applied independently, so the rows may show a file whose record is still on its

@@ -5,7 +5,8 @@ package import ChatModel
 import Platform
 
 /// The directory of a stopped node whose cluster is gone, with all that its log holds applied in
-/// memory. Nothing of that is kept unless ``found()`` is called. Everything blocks.
+/// memory. Files are recovered as at any start; the node stays what it was unless ``found()`` is
+/// called. Everything blocks.
 package final class Recovery {
     /// Its number, which it keeps.
     package let node: UInt16

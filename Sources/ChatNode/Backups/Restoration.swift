@@ -28,13 +28,18 @@ package struct Restoration {
 
     /// Restores; blocks. `progress` is told the bytes of each object that was read.
     ///
-    /// - Parameter isRekeying: everybody signs in again.
+    /// - Parameters:
+    ///   - isRekeying: everybody signs in again.
+    ///   - isErasing: what later backups found erased stays so.
     package init(
         _ name: BackupName, of repository: Repository, into directory: String, as node: UInt16,
-        isRekeying: Bool, seams: NodeSeams, progress: (Int) -> Void
+        isRekeying: Bool, isErasing: Bool, seams: NodeSeams, progress: (Int) -> Void
     ) throws {
         manifest = try repository.manifest(name)
-        let later = try repository.erasures(after: name, manifest)
+        let later =
+            isErasing
+            ? try repository.erasures(after: name, manifest)
+            : (erasures: Erasures(), knownUntilMs: manifest.origin.atMs)
         erasuresKnownUntilMs = later.knownUntilMs
         let files = seams.fileSystem
         let lock = try DataDirectory.lock(directory, files)

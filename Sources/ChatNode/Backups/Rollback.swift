@@ -10,8 +10,8 @@ import Platform
 package final class Rollback {
     /// The node's number.
     package let node: UInt16
-    /// The nodes with which the cluster began, ascending: all nodes know them alike.
-    package let founders: [UInt16]
+    /// The lowest number with which the cluster began: all nodes know it alike.
+    package let firstFounder: UInt16
     /// When the checkpoint was taken.
     package let takenMs: Milliseconds
     /// Messages that were ever sent, as the node knows now.
@@ -35,7 +35,7 @@ package final class Rollback {
         present = try Recovery(directory, seams: seams)
         earlier = try Recovery("\(directory)/\(UpgradeCheckpoint.folder)", seams: seams)
         node = earlier.node
-        founders = earlier.formation.founders.map(\.number)
+        firstFounder = earlier.formation.founders.first?.number ?? node
     }
 
     /// Gives the directory back as it is.
@@ -71,7 +71,10 @@ package final class Rollback {
                 let number = try Superblock.read(path + "/SUPERBLOCK", files).number
                 try Superblock(number: number, random: seams.random).write(in: path, files)
             }
-            let stale = ["SUPERBLOCK", "log", "search", UpgradeCheckpoint.releaseFile]
+            let stale = [
+                "SUPERBLOCK", "log", "search", UpgradeCheckpoint.releaseFile,
+                NodeOpening.rebuildMark,
+            ]
             for name in stale + (mark.isEmpty ? ["tree"] : []) {
                 try files.removeAll("\(directory)/\(name)")
             }

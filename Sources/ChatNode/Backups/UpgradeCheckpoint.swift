@@ -15,7 +15,7 @@ package enum UpgradeCheckpoint {
     /// In the checkpoint: it is taking the place of the present data.
     static let returnMark = "RETURNING"
 
-    /// Takes one if another release has run here last; true when it did. Before anything is opened.
+    /// Takes one if an earlier release has run here last; true when it did. Before anything is opened.
     package static func takeIfUpgraded(_ directory: String, seams: NodeSeams) throws -> Bool {
         let files = seams.fileSystem
         let lock = try DataDirectory.lock(directory, files)
@@ -25,7 +25,9 @@ package enum UpgradeCheckpoint {
             throw StartFailure("magpie rollback was interrupted in \(directory): run it again")
         }
         let last = try files.contents(of: "\(directory)/\(releaseFile)", bytesMax: 100)
-        if last == Array("\(Release.version)\n".utf8) { return false }
+        // An earlier release that is started by mistake must leave the later one's checkpoint.
+        let (own, other) = (numbers(Array(Release.version.utf8)), numbers(last ?? []))
+        guard other.lexicographicallyPrecedes(own) else { return false }
         let hasData = try ["SUPERBLOCK", "tree"].allSatisfy {
             try files.exists("\(directory)/\($0)")
         }
@@ -41,6 +43,10 @@ package enum UpgradeCheckpoint {
         }
         try noteRelease(in: directory, files)
         return hasData
+    }
+
+    private static func numbers(_ version: [UInt8]) -> [Int] {
+        String(decoding: version, as: UTF8.self).split { !$0.isNumber }.compactMap { Int($0) }
     }
 
     /// From now on a start takes no checkpoint until the release is another.

@@ -19,14 +19,11 @@ extension ChatNode {
                 .lacking(try cids.filter { try queries.imported($0, into: conversation) == nil })
             }
         case .messages(let conversation, let messages): append(messages, to: conversation, answer)
-        case .markRead(let conversation, let members, let cid):
+        case .markRead(let conversation, let members, let first, let last):
             let done: Answer<Void> = { answer($0.map { .done }) }
             read(fresh(conversation), for: .node, orRefuse: answer) {
-                try $0.imported(cid, into: conversation) ?? 0
-            } then: { [self] seq in
-                let marks = members.map {
-                    Command.mark(conversation: conversation, user: $0, delivered: seq, read: seq)
-                }
+                try $0.marks(of: members, pastImported: (first, last), in: conversation)
+            } then: { [self] marks in
                 propose(together: marks, orRefuse: done) { _ in done(.success(())) }
             }
         }
@@ -100,7 +97,10 @@ extension ChatNode {
                     imported
                 )
             }
-            imported.members = try wanted.members.filter(queries.isActive)
+            let all = try ([wanted.owner] + wanted.members).filter {
+                try !queries.account($0).isDeleted
+            }
+            (imported.owner, imported.members) = (all.first ?? wanted.owner, Array(all.dropFirst()))
             return (names.imported("conversation", key), imported)
         } then: { [self] id, imported in
             propose(.imported(id, .open(imported)), orRefuse: answer) { _ in
@@ -115,8 +115,8 @@ extension ChatNode {
     ) {
         let times = machine.innerTimes
         read(.all, for: .node, orRefuse: answer) { [self] queries in
-            // Who has had their messages erased does not get them back from a later export.
-            try messages.filter { try queries.account($0.author.user).status != .erased }.map {
+            // A later export brings nothing more of a deleted account.
+            try messages.filter { try !queries.account($0.author.user).isDeleted }.map {
                 var message = $0
                 let media = try lookUp($0.content.media, for: $0.author.user, queries)
                 message.content.media = media.map { file in

@@ -126,7 +126,7 @@ private final class Export: ExportPort, @unchecked Sendable {
                 + (page.last == nil ? zip.end() : [])
         case .files(let id, let seq?) where seq < lastSeq:
             let page = try queries.exportMessages(of: id, for: reader, after: seq)
-            for (entry, message) in page.messages where entry.seq <= lastSeq {
+            for (entry, message, _) in page.messages where entry.seq <= lastSeq {
                 for (place, file) in message.content.media.enumerated() {
                     let path = folder + file.exportPath(seq: entry.seq, place: place)
                     if let record = try queries.blob(file.blob) {

@@ -77,7 +77,7 @@ final class NightlyBackup: Sendable {
             let repository = try place.open(isWriting: true, beside: node.configuration.directory)
             defer { repository.close() }
             let newest = try repository.backups().last.flatMap { try? repository.manifest($0) }
-            if let newest,
+            if let newest, node.isOrigin(newest.origin),
                 (dayMs...max(dayMs, clock.wallMilliseconds())).contains(newest.origin.atMs)
             {
                 _ = try ask(.end)

@@ -41,13 +41,16 @@ final class S3Store: ObjectStore {
     func read(_ name: String) throws -> [UInt8]? { try ask(.GET, name) }
 
     func write(_ name: String, _ bytes: [UInt8]) throws {
-        if let held, clock.wallMilliseconds() &- held.atMs > Self.lockMs / 5 { try renewLock() }
+        try keepLock()
         _ = try ask(.PUT, name, body: bytes)
     }
 
     func flush() {}
 
-    func remove(_ name: String) throws { _ = try ask(.DELETE, name) }
+    func remove(_ name: String) throws {
+        try keepLock()
+        _ = try ask(.DELETE, name)
+    }
 
     /// Each writer puts an object with the time in its name, and then looks for others. So two that
     /// come at once may both give up, but never both go on.
@@ -68,7 +71,13 @@ final class S3Store: ObjectStore {
         }
     }
 
-    func unlock() { if let name = held.take()?.name { try? remove(name) } }
+    func unlock() { if let name = held.take()?.name { _ = try? ask(.DELETE, name) } }
+
+    /// After a long pause another writer may have come, so the lock is taken anew.
+    private func keepLock() throws {
+        guard let ageMs = held.map({ clock.wallMilliseconds() &- $0.atMs }) else { return }
+        if ageMs > Self.lockMs { try lock() } else if ageMs > Self.lockMs / 5 { try renewLock() }
+    }
 
     private func renewLock() throws {
         let nowMs = clock.wallMilliseconds()

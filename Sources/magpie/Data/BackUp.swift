@@ -48,13 +48,15 @@ struct BackUp: AsyncParsableCommand {
                       --passphrase-file passphrase --credentials-file credentials
                 """)
         @Option(help: "A directory, or s3://BUCKET/FOLDER.") var out: String
-        @Option(help: "How many backups stay there; older ones are deleted.") var keep = 7
+        @Option(help: "How many backups stay there. (default: as many as there are, at least 7)")
+        var keep: Int?
+
         @Option(help: "Megabytes a second to read from the server.") var rate = 32
         @OptionGroup var secrets: Secrets
         @OptionGroup var access: OperatorAccess.Options
 
         func validate() throws {
-            guard keep > 0, (1...10_000).contains(rate) else {
+            guard keep ?? 1 > 0, (1...10_000).contains(rate) else {
                 throw ValidationError("--keep is at least 1, and --rate from 1 to 10000")
             }
         }
@@ -74,7 +76,8 @@ struct BackUp: AsyncParsableCommand {
             let repository = try place.open(isWriting: true, beside: data)
             defer { repository.close() }
             var progress = Progress()
-            let job = BackupJob(kept: keep, megabytesPerSecond: rate) {
+            let kept = try keep ?? max(7, repository.backups().count)
+            let job = BackupJob(kept: kept, megabytesPerSecond: rate) {
                 try server.exchange("/admin/backup", $0.encoded())
             }
             let run: BackupRun

@@ -34,6 +34,9 @@ struct Import: AsyncParsableCommand {
     @Option(help: "Which comes first in WhatsApp's dates, where the export leaves it open.")
     var dateOrder: DateOrder?
 
+    @Option(help: "Any word that keeps these authors apart from namesakes in other exports.")
+    var scope: String?
+
     @Flag(help: "Only say who and what would come; it needs no server.") var dryRun = false
     @OptionGroup var access: OperatorAccess.Options
 
@@ -70,6 +73,14 @@ struct Import: AsyncParsableCommand {
             }
             let importer = try Importer(export, survey, owners: owners, to: server)
             defer { importer.showResult(base: base) }
+            let known = try importer.add(survey.people, scope: scope)
+            // Other programs have identifiers for people.
+            if [.whatsApp, .mattermost].contains(export.program), !known.isEmpty {
+                print("These authors get the accounts that their names had in an earlier import:")
+                for (name, username) in known { print("  \(name): \(username)".escaped) }
+                try confirm(
+                    "Are they the same people? If not, use --scope.", isConfirmed: isatty(0) == 0)
+            }
             try importer.run()
         }
     }

@@ -23,7 +23,8 @@ final class Importer {
     /// It is opened with its first batch, whose time its members join at.
     private var opened: (id: ConversationID, members: [UserID])?
     private var waiting: [ChatImport.Message] = []
-    private var lastCid: ClientMessageID?
+    /// The first and the last message that this run has added to it.
+    private var added: (first: ClientMessageID, last: ClientMessageID)?
     private var (seen, messageCount, fileCount) = (0, 0, 0)
     private var progress = Progress()
 
@@ -45,11 +46,22 @@ final class Importer {
         }
     }
 
+    /// Finds or makes the authors' accounts. Returns those that earlier imports have left.
+    func add(_ authors: [Person], scope: String?) throws -> [(name: String, username: String)] {
+        try authors.compactMap { person in
+            progress.show { _ in "\(people.count) of \(authors.count) authors" }
+            let count = invitations.count
+            try add(person, as: scope.map { "\($0)\0\(person.key)" } ?? person.key)
+            guard invitations.count == count, owners[person.key] == nil else { return nil }
+            return people[person.key].map { ($0.name, $0.username) }
+        }
+    }
+
+    /// Sends the conversations, once the authors are added.
     func run() throws {
         do {
             try export.read { item in
                 switch item {
-                case .person(let person): try add(person)
                 case .conversation(let next):
                     try close()
                     source = next
@@ -57,7 +69,7 @@ final class Importer {
                     waiting += parts(of: message)
                     seen += 1
                     if waiting.count >= ImportChange.messagesMax { try flush() }
-                case .omitted: break
+                case .person, .omitted: break
                 }
             }
             try close()
@@ -88,12 +100,12 @@ final class Importer {
             decoding: patiently { try server.exchange("/admin/import", request.encoded()) })
     }
 
-    private func add(_ person: Person) throws {
+    private func add(_ person: Person, as key: String) throws {
         let latin = person.name.applyingTransform(.toLatin, reverse: false)?
             .folding(options: .diacriticInsensitive, locale: nil)
         let wish = person.username ?? (latin ?? person.name).replacing(" ", with: ".")
         let request = ImportRequest.person(
-            key: person.key, name: String(person.name.prefix(255)), wish: wish,
+            key: key, name: String(person.name.prefix(255)), wish: wish,
             account: owners[person.key])
         guard case .person(let id, let username, let code) = try ask(request) else { return }
         people[person.key] = (id, person.name, username)
@@ -127,13 +139,14 @@ final class Importer {
     /// Old messages are not unread.
     private func close() throws {
         try flush()
-        if let opened, let lastCid {
+        if let opened, let added {
             for start in stride(from: 0, to: opened.members.count, by: limits.membersPerCall) {
                 let members = opened.members.dropFirst(start).prefix(limits.membersPerCall)
-                _ = try ask(.markRead(opened.id, Array(members), upTo: lastCid))
+                _ = try ask(
+                    .markRead(opened.id, Array(members), from: added.first, upTo: added.last))
             }
         }
-        (opened, lastCid) = (nil, nil)
+        (opened, added) = (nil, nil)
     }
 
     /// A message above Magpie's limits becomes several.
@@ -176,7 +189,6 @@ final class Importer {
                 converted.write(to: &writer)
                 batch.append(converted)
             }
-            lastCid = cid(message.key)
             if writer.count > Self.batchBytesMax || batch.count == ImportChange.messagesMax {
                 try send(&batch, to: id)
                 writer.removeAll()
@@ -188,9 +200,10 @@ final class Importer {
     }
 
     private func send(_ batch: inout [ImportedMessage], to id: ConversationID) throws {
-        if batch.isEmpty { return }
+        guard let first = batch.first, let last = batch.last else { return }
         _ = try ask(.messages(id, batch))
         messageCount += batch.count
+        added = (added?.first ?? first.author.cid, last.author.cid)
         batch = []
     }
 

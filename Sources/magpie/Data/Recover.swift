@@ -51,6 +51,7 @@ struct Recover: AsyncParsableCommand {
         try confirm("Make \(path) the beginning of a new cluster?", isConfirmed: yes)
         try state.found()
         print("Done. Start node \(state.node), then the other nodes with empty data directories.")
+        print("A cluster takes new files once two of its nodes run.")
     }
 
     private func rank(_ state: Recovery) -> (Int, UInt64, UInt64) {

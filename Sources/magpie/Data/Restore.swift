@@ -31,6 +31,9 @@ struct Restore: AsyncParsableCommand {
     @Flag(help: "Sign everybody out and end all invitations, as after a break-in.")
     var newKeys = false
 
+    @Flag(help: "Bring back what was erased after this backup, as after a wrong retention.")
+    var withErased = false
+
     @OptionGroup var secrets: BackUp.Secrets
 
     func validate() throws {
@@ -53,7 +56,8 @@ struct Restore: AsyncParsableCommand {
         do {
             let total = sized(try repository.manifest(name).bytes)
             result = try Restoration(
-                name, of: repository, into: data, as: node, isRekeying: newKeys, seams: .linux
+                name, of: repository, into: data, as: node, isRekeying: newKeys,
+                isErasing: !withErased, seams: .linux
             ) { bytes in
                 progress.bytes += UInt64(bytes)
                 progress.show { "\($0) of \(total)" }

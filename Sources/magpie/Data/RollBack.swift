@@ -15,6 +15,7 @@ struct RollBack: AsyncParsableCommand {
 
             Examples:
               magpie rollback --data /var/lib/magpie
+              magpie rollback --data /var/lib/magpie --source 1
               magpie rollback --data cluster/node-1 --data cluster/node-2 --data cluster/node-3
             """)
 
@@ -40,10 +41,14 @@ struct RollBack: AsyncParsableCommand {
             nodes.append(try Rollback(path, seams: .linux))
         }
         guard let first = nodes.first else { return print("The interrupted rollback is complete.") }
-        let source = source ?? first.founders.first ?? first.node
-        guard first.founders.contains(source) || nodes.contains(where: { $0.node == source }) else {
-            throw CommandFailure("--source: node \(source) is neither here nor one of the founders")
+        guard let source = source ?? nodes.map(\.node).first(where: { $0 == first.firstFounder })
+        else {
+            throw CommandFailure(
+                "node \(first.firstFounder) is not among these directories: say with --source which "
+                    + "node gives its checkpoint to all, the same on every machine")
         }
+        // The others give their rows up only when the source is through.
+        nodes = nodes.filter { $0.node != source } + nodes.filter { $0.node == source }
         if let giver = nodes.first(where: { $0.node == source }) {
             let newest = nodes.map(\.presentCount).max() ?? 0
             let lost = newest - min(newest, giver.earlierCount)
@@ -51,7 +56,7 @@ struct RollBack: AsyncParsableCommand {
             print("\(counted(lost, "message")) would be lost, with all other changes since then.")
         } else {
             print("All messages here are dropped, and come from the checkpoint of node \(source).")
-            print("Roll that node back first: it says how many messages would be lost.")
+            print("That node must be rolled back already. It says how many messages are lost.")
         }
         try confirm("Go back?", isConfirmed: yes)
         while let node = nodes.popLast() { try node.run(isSource: node.node == source) }

@@ -1,0 +1,28 @@
+package import ChatModel
+
+/// What an import has brought so far.
+extension ChatQueries {
+    /// The seq that an imported message became; nil when it has not come.
+    package func imported(
+        _ cid: ClientMessageID, into conversation: ConversationID
+    ) throws -> EntrySequence? {
+        try view.imported(conversation, cid)
+    }
+
+    /// Marks behind a run of imported messages, for those members who have nothing unread before.
+    package func marks(
+        of members: [UserID], pastImported run: (first: ClientMessageID, last: ClientMessageID),
+        in conversation: ConversationID
+    ) throws -> [Command] {
+        guard let first = try view.imported(conversation, run.first),
+            let last = try view.imported(conversation, run.last)
+        else { return [] }
+        let m = try view.messageNumber(conversation, at: first)
+        return try members.compactMap { user in
+            guard let member = try view.member(conversation, user),
+                try view.marks(conversation, user, member).readM + 1 >= m
+            else { return nil }
+            return .mark(conversation: conversation, user: user, delivered: last, read: last)
+        }
+    }
+}
