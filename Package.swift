@@ -243,14 +243,14 @@ let package = Package(
             [
                 "Bytes", "Platform", "RaftCore", "ChatModel", "Secrets", "FanOut", "LSMTree",
                 "Replication", "ShardStore", "ChatEngine", "ChatSearch", "Session", "ChatNode",
-                "BlobStore", "ChatMedia",
+                "BlobStore", "ChatMedia", "Backup",
             ], path: "Tests/Simulation"),
         library(
             "Fuzz",
             [
                 "Bytes", "Platform", "RaftCore", "ChatModel", "RecordLog", "SortedTable",
                 "LSMTree", "Replication", "SearchIndex", "ShardStore", "MediaPrivacy", "BlobStore",
-                "ChatMedia", "Archive", "ChatImport",
+                "ChatMedia", "Archive", "ChatImport", "Backup", "ChatEngine",
             ], path: "Tests/Fuzz"),
         library("TestSupport", ["Bytes", "LSMTree", "Simulation"], path: "Tests/TestSupport"),
         tests(
@@ -302,6 +302,12 @@ let package = Package(
                 "Replication", "LSMTree", "Simulation", "Fuzz", "TestSupport",
             ],
             copies: ["Golden"]),
+        tests(
+            "Backup",
+            [
+                "Bytes", "Platform", "ChatModel", "ChatEngine", "LSMTree", "Secrets", "Fuzz",
+                "Simulation", "TestSupport",
+            ], copies: ["Golden"]),
         tests("ChatSearch", ["ChatModel", "Replication"]),
         tests(
             "ChatEngine",

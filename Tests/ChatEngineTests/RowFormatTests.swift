@@ -98,6 +98,9 @@ import Testing
         var subscription = PushSubscription(
             endpoint: "e", publicKey: [4, 5], secret: [6], page: "p", expiresAtMs: 300)
         (subscription.keyNumber, subscription.wantsOnlyMentions) = (2, true)
+        var drifted = quiet
+        drifted.driftMs = 7_200_000
+        let month = Retention(text: Lifetime(ms: 30 * 86_400_000))
         return [
             ("head of open group", open), ("head admins only", quiet), ("member guest", guest),
             ("relation", relation), ("own settings", own), ("account", account),
@@ -108,6 +111,12 @@ import Testing
             ("push subscriptions", SubscriptionsRow(byDevice: [id(2): subscription])),
             ("push cursor", PushCursor(index: 9, ms: 300)),
             ("group profile", GroupProfile(avatar: "", description: "hi")),
+            ("head drifted", drifted),
+            (
+                "retention",
+                RetentionRow(choice: month, revision: 2, textSeq: 9, textM: 7, filesSeq: 12)
+            ),
+            ("retention policy", RetentionPolicy(maximum: month)),
         ]
     }
 

@@ -62,6 +62,8 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
     case archive
     /// An export of another chat program.
     case export
+    /// A call of a backup or an import, its answer, a manifest or a list of erasures.
+    case operatorCall
 
     /// What became of an input.
     package enum Outcome: Sendable {
@@ -101,6 +103,7 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .mediaFrame: FuzzChat.mediaFrame(input)
         case .archive: FuzzImports.archive(input)
         case .export: FuzzImports.export(input)
+        case .operatorCall: FuzzTransfer.run(input)
         }
     }
 
@@ -133,6 +136,7 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .location: LocatedSamples.all()
         case .archive: FuzzImports.archiveSeeds
         case .export: FuzzImports.exportSeeds
+        case .operatorCall: FuzzTransfer.seeds
         }
     }
 
