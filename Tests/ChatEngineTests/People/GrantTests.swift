@@ -16,7 +16,9 @@ import Testing
     private mutating func admit(_ subject: String) throws -> CommandResult {
         var account = Account()
         account.kind = .provider(Make.names.subject(subject))
-        return try world.run(.people(.admit(Make.account(1), account)))
+        var new = Make.account(1)
+        new.credential = []
+        return try world.run(.people(.admit(new, account)))
     }
 
     private func due(at nowMs: Milliseconds = .max) throws -> [Grant] {
