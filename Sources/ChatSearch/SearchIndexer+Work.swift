@@ -55,10 +55,15 @@ extension SearchIndexer {
         let room = max(1, min(budget, shard.tailRoom))
         let last = min(touch.seqs.upperBound, first + UInt64(room) - 1)
         let conversation = SearchID(touch.conversation)
+        func take(_ seq: EntrySequence, _ entry: ChatModel.Entry?) {
+            shard.take(entry, DocumentKey(conversation: conversation, seq: seq), &tokenizer)
+        }
         do {
-            try queries.visitEntries(of: touch.conversation, first...last) { seq, entry in
-                shard.take(
-                    entry, DocumentKey(conversation: conversation, seq: seq), &tokenizer)
+            // No touch tells what a snapshot has changed since.
+            if let entry = touch.entry, batch.replaced[touch.shard] == nil {
+                take(first, entry)
+            } else {
+                try queries.visitEntries(of: touch.conversation, first...last, take)
             }
         } catch {
             fail(shard, error)

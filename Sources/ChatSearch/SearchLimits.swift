@@ -4,6 +4,8 @@ package enum SearchLimits {
     package static let searchesMax = 1_024
     /// Items of touched entries that wait for the indexer.
     static let touchesMax = 65_536
+    /// Bytes of new messages that wait with them; further ones are read from the rows.
+    static let heldBytesMax = 4 << 20
     /// The indexer looks so long after the first entry that touched something, unless it is asked.
     static let delay = Duration.milliseconds(100)
     /// Changes that a shard's index holds in memory while it cannot make them durable; above it the

@@ -10,8 +10,9 @@ import Synchronization
 
 /// Which entries the apply lane changed, until the indexer looks at their rows again.
 ///
-/// The apply lane never waits here and hands over no texts: it appends what it touched, and a run
-/// of a conversation's entries is one item. When items pile up they are put in order and joined;
+/// The apply lane never waits here: it appends what it touched. A new message comes along, up to a
+/// limit, which saves reading it; otherwise a run of a conversation's entries is one item.
+/// When items pile up they are put in order and joined;
 /// when that does not help, the shards with the most are given up: their index is made anew.
 ///
 /// What an entry touched is here before anybody hears that the entry is applied. So a search that
@@ -22,11 +23,15 @@ package final class SearchTouches: Sendable {
         var shard: GroupID
         var conversation: ConversationID
         var seqs: ClosedRange<EntrySequence>
+        /// The one entry as it was written. Whatever changes it is a later touch.
+        var entry: ChatModel.Entry?
     }
 
     /// What happened since the indexer last took.
     struct Batch: Sendable {
         var touches: [Touch] = []
+        /// About the bytes of the entries among them.
+        var heldBytes = 0
         /// Up to which log index each shard's touches are here; 0: nothing new.
         var applied: [LogIndex]
         /// Shards whose rows are to be read again, with how far they go: they came as a snapshot,
@@ -60,7 +65,7 @@ package final class SearchTouches: Sendable {
         let call: @Sendable (Urgency) -> Void
     }
 
-    /// Conversations that a search looks through beside the asker's feed.
+    /// Conversations that a search looks through beside the asker's list.
     package let unlisted = UnlistedConversations()
     private let itemsMax: Int
     private let state: Mutex<State>
@@ -95,7 +100,7 @@ package final class SearchTouches: Sendable {
                 }
                 guard case .entry(let entry, _) = event else { continue }
                 switch entry.body {
-                case .message: state.batch.add(shard, entry.conversation, entry.seq)
+                case .message: state.batch.add(shard, new: entry)
                 case .edit(let target, _), .erase(let target):
                     #if PlantedBugs
                         if PlantedBug.forgetEdit.isOn, case .edit = entry.body { continue }
@@ -166,11 +171,22 @@ extension SearchTouches.Batch {
             && applied.allSatisfy { $0 == 0 }
     }
 
+    fileprivate mutating func add(_ shard: GroupID, new entry: ChatModel.Entry) {
+        guard heldBytes < SearchLimits.heldBytesMax, !lost.contains(shard) else {
+            return add(shard, entry.conversation, entry.seq)
+        }
+        heldBytes += entry.estimatedBytes
+        touches.append(
+            .init(
+                shard: shard, conversation: entry.conversation, seqs: entry.seq...entry.seq,
+                entry: entry))
+    }
+
     fileprivate mutating func add(
         _ shard: GroupID, _ conversation: ConversationID, _ seq: EntrySequence
     ) {
         if lost.contains(shard) { return }
-        if let last = touches.last, last.conversation == conversation {
+        if let last = touches.last, last.conversation == conversation, last.entry == nil {
             if last.seqs.contains(seq) { return }
             if last.seqs.upperBound + 1 == seq {
                 touches[touches.count - 1].seqs = last.seqs.lowerBound...seq
@@ -187,7 +203,8 @@ extension SearchTouches.Batch {
             ($0.conversation, $0.seqs.lowerBound) < ($1.conversation, $1.seqs.lowerBound)
         }
         var joined: [SearchTouches.Touch] = []
-        for touch in touches {
+        for var touch in touches {
+            touch.entry = nil
             if let last = joined.last, last.conversation == touch.conversation,
                 touch.seqs.lowerBound <= last.seqs.upperBound + 1
             {
