@@ -11,8 +11,13 @@ package struct Origin: Equatable, Sendable {
     package var key: [UInt8]
     /// The secret of identifiers and of push; nil in clusters of the first release.
     package var names: [UInt8]?
+    /// Some rows belong to a shard as a whole, so a restore keeps their number.
+    package var dataShards: UInt32
 
-    package init(atMs: Milliseconds, epoch: UInt64, key: [UInt8], names: [UInt8]?) {
+    package init(
+        atMs: Milliseconds, epoch: UInt64, key: [UInt8], names: [UInt8]?, dataShards: UInt32
+    ) {
+        self.dataShards = dataShards
         (self.atMs, self.epoch, self.key, self.names) = (atMs, epoch, key, names)
     }
 
@@ -20,7 +25,11 @@ package struct Origin: Equatable, Sendable {
         self.init(
             atMs: try reader.readVarint(), epoch: try reader.readCounter(),
             key: Array(try reader.readRaw(32)),
-            names: try reader.readFlag() ? Array(try reader.readRaw(32)) : nil)
+            names: try reader.readFlag() ? Array(try reader.readRaw(32)) : nil,
+            dataShards: UInt32(try reader.readByte()))
+        guard dataShards > 0 else {
+            throw .invalid(offset: reader.offset, what: "number of shards")
+        }
     }
 
     func write(to writer: inout ByteWriter) {
@@ -29,6 +38,7 @@ package struct Origin: Equatable, Sendable {
         writer.write(raw: key)
         writer.write(flag: names != nil)
         writer.write(raw: names ?? [])
+        writer.write(UInt8(dataShards))
     }
 }
 

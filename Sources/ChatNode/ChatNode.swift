@@ -15,7 +15,7 @@ import Synchronization
 /// One node without a network: it owns the data directory and answers ``NodePort``.
 ///
 ///     callers ── changes ──▶ store ── in the log's order ──▶ machine ── events ──▶ event loops
-///                                                               └── dirty marks ──▶ feeds
+///                                                               └── dirty marks ──▶ lists
 ///     callers ── questions ──▶ store (is what is here up to date?) ──▶ read lanes
 ///     machine ── what entries touched ──▶ search (the index) ◀── what is there? ── searches
 ///     passwords ──▶ hash lanes
@@ -125,7 +125,8 @@ package final class ChatNode: NodePort {
     package init(_ configuration: NodeConfiguration, seams: NodeSeams, hooks: Hooks) throws {
         let directory = try DataDirectory(
             configuration.directory, number: configuration.cluster?.node ?? 1, seams: seams)
-        let shards = ShardMap(dataShards: configuration.dataShards)
+        let shards = ShardMap(
+            dataShards: directory.superblock.formation?.dataShards ?? configuration.dataShards)
         let hasPeers = configuration.cluster.map { $0.nodes.count > 1 } ?? false
         let fail: @Sendable (NodeFailure) -> Void = { [meters] failure in
             if hasPeers, failure.isCorrupt { NodeOpening.markForRebuild(directory, seams) }
@@ -236,7 +237,7 @@ package final class ChatNode: NodePort {
         return events
     }
 
-    /// A conversation has changed, of which feeds are to hear.
+    /// Users' lists are to hear of a conversation.
     func hasWork(_ conversation: ConversationID) {
         feeds.withLock { $0 }?.note(conversation)
     }

@@ -59,6 +59,8 @@ package struct ServerConfiguration: Sendable, Equatable {
     package var diskBudgetMegabytes: Int?
     /// Megabytes of tables and files that are read again per second to find corruption; 0: none.
     package var scrubMegabytes: Int
+    /// Data shards, should this node found a cluster.
+    package var shards: Int
     /// Megabytes of the largest upload.
     package var fileLimitMegabytes: Int
     /// Megabytes of uploads that each user may have; nil: any number.
@@ -88,6 +90,7 @@ package struct ServerConfiguration: Sendable, Equatable {
         node.isPushing = push.isOn
         node.memoryBudget = memoryMegabytes << 20
         node.diskBudget = diskBudgetMegabytes.map { UInt64($0) << 20 }
+        node.dataShards = UInt32(shards)
         node.scrubBytesPerSecond = scrubMegabytes << 20
         node.limits.mediaBytes = UInt64(fileLimitMegabytes) << 20
         node.media.userQuota = userQuotaMegabytes.map { UInt64($0) << 20 }
@@ -132,6 +135,7 @@ extension ServerConfiguration {
         memoryMegabytes = try values.requiredInt(forKey: "memory")
         diskBudgetMegabytes = values.int(forKey: "diskBudget")
         scrubMegabytes = try values.requiredInt(forKey: "scrub")
+        shards = try values.requiredInt(forKey: "shards")
         fileLimitMegabytes = try values.requiredInt(forKey: "fileLimit")
         userQuotaMegabytes = values.int(forKey: "userQuota")
         mediaRateMegabytes = try values.requiredInt(forKey: "mediaRate")

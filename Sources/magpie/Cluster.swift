@@ -39,6 +39,9 @@ struct Cluster: AsyncParsableCommand {
     @Option(help: "Megabytes for memtables and caches of each node.")
     var memory = 256
 
+    @Option(help: "Data shards of a new cluster; otherwise the default of magpie serve.")
+    var shards: Int?
+
     func validate() throws {
         guard (1...5).contains(nodes) else { throw ValidationError("--nodes: 1 to 5") }
         guard port > 0, port + 1_000 + nodes <= 65_535 else {
@@ -47,12 +50,13 @@ struct Cluster: AsyncParsableCommand {
         guard (64...1_048_576).contains(memory) else {
             throw ValidationError("--memory: at least 64 megabytes")
         }
+        guard (1...64).contains(shards ?? 1) else { throw ValidationError("--shards: 1 to 64") }
     }
 
     func run() async throws {
         let layout = ClusterLayout(
             directory: data, nodes: nodes, port: port, usesTLS: tls,
-            isRateLimited: rateLimits == .on, memory: memory)
+            isRateLimited: rateLimits == .on, memory: memory, shards: shards)
         let processes = ClusterProcesses(layout)
         try processes.requireNobodyElse()
         do {

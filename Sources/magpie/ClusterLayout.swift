@@ -9,6 +9,7 @@ struct ClusterLayout: Sendable {
     let usesTLS: Bool
     let isRateLimited: Bool
     let memory: Int
+    let shards: Int?
 
     /// A node's configuration file, as `magpie serve --config` reads it.
     private struct File: Encodable {
@@ -17,6 +18,7 @@ struct ClusterLayout: Sendable {
         var publicUrl: String
         var rateLimits: Bool
         var memory: Int
+        var shards: Int?
         var cluster: ClusterSettings
     }
 
@@ -69,6 +71,7 @@ struct ClusterLayout: Sendable {
             let file = File(
                 data: directory(number), listen: "127.0.0.1:\(port + number - 1)",
                 publicUrl: url(number), rateLimits: isRateLimited, memory: memory,
+                shards: shards,
                 cluster: ClusterSettings(
                     name: "local", number: UInt16(number), nodes: members,
                     tls: usesTLS ? .tls(tls) : nil))

@@ -43,6 +43,7 @@ struct ServerOptions: ParsableArguments {
     @Option("memory") var memory: String?
     @Option("diskBudget") var diskBudget: String?
     @Option("scrub") var scrub: String?
+    @Option("shards") var shards: String?
     @Option("fileLimit") var fileLimit: String?
     @Option("userQuota") var userQuota: String?
     @Option("mediaRate") var mediaRate: String?

@@ -11,7 +11,8 @@ import Simulation
 struct Source {
     static let conversation = ConversationID(high: 5, low: 5)
 
-    var origin = Origin(atMs: 1_760_000_000_000, epoch: 1, key: Array(1...32), names: nil)
+    var origin = Origin(
+        atMs: 1_760_000_000_000, epoch: 1, key: Array(1...32), names: nil, dataShards: 4)
     /// By seq from 1; nil is erased.
     var texts: [String?]
     var files: [BlobID: [UInt8]] = [:]

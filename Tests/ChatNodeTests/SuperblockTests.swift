@@ -56,7 +56,7 @@ struct SuperblockTests {
     @Test("Formed and unformed ones come back from their bytes")
     func roundTrip() throws {
         var named = Self.formed
-        named.formation = Formation(founders: [], random: SimulatedRandom(seed: 1))
+        named.formation = Formation(founders: [], dataShards: 4, random: SimulatedRandom(seed: 1))
         #expect(named.formation?.names?.count == 32)
         for block in [Self.formed, Self.alone, named] {
             #expect(Superblock.decode(block.encode()) == block)

@@ -7,7 +7,8 @@ import ChatModel
 enum FuzzTransfer {
     /// The first byte says which it is.
     static var seeds: [[UInt8]] {
-        let origin = Origin(atMs: 300, epoch: 1, key: Array(1...32), names: Array(2...33))
+        let origin = Origin(
+            atMs: 300, epoch: 1, key: Array(1...32), names: Array(2...33), dataShards: 4)
         let record = BlobRecord(
             blob: Samples.id(4), contentHash: Array(1...32), uploader: Samples.id(1), type: "a/b",
             size: 9)

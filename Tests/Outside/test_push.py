@@ -208,7 +208,7 @@ def test_a_subscription_is_replaced_and_a_repeat_writes_nothing(
     before = metric(site, "commands_applied_total")
     for _ in range(40):
         bob.change("POST", SUBSCRIPTIONS, new.subscription)
-    # Each of the 16 shards may still write its first cursor.
+    # Each of up to 16 shards may still write its first cursor.
     assert metric(site, "commands_applied_total") - before <= 16
     assert [bob.status("POST", TEST) for _ in range(6)] == [204] * 5 + [429]
 
@@ -431,7 +431,7 @@ def test_messages_from_before_push_began_are_not_pushed(
 def test_a_cluster_pushes_once_and_goes_on_when_a_leader_dies(
     start_nodes: StartNodes, pushes: PushService
 ) -> None:
-    first, second, third = start_nodes(pushHosts=["127.0.0.1"]).all
+    first, second, third = start_nodes(pushHosts=["127.0.0.1"], shards=16).all
     ann, bob = Member(second.site), Member(third.site)
     inbox = pushes.subscribe(bob.at(first.site))
     rooms = [ann.group(bob) for _ in range(24)]

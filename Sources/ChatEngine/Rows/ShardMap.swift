@@ -7,13 +7,13 @@ package import LSMTree
 package struct ShardMap: Equatable, Sendable {
     /// Shard 0.
     package static let meta: UInt32 = 0
-    /// Data shards, 1…; 16 unless a test wants fewer.
+    /// Data shards, 1…. A cluster keeps the number that it began with.
     package let dataShards: UInt32
     /// All shards in order.
     package let all: [UInt32]
 
     /// A map of so many data shards.
-    package init(dataShards: UInt32 = 16) {
+    package init(dataShards: UInt32) {
         precondition(dataShards > 0 && dataShards <= 1024, "1 to 1,024 data shards")
         self.dataShards = dataShards
         all = Array(0...dataShards)

@@ -67,7 +67,7 @@ extension ChatNode {
                     }
                     let origin = Origin(
                         atMs: atMs, epoch: formation.epoch, key: formation.key,
-                        names: formation.names)
+                        names: formation.names, dataShards: formation.dataShards)
                     return .begun(pin: id, origin)
                 }
             }

@@ -35,7 +35,7 @@ package final class Recovery {
             throw StartFailure("\(directory) never belonged to a cluster, and holds nothing")
         }
         (self.formation, node) = (formation, superblock.number)
-        seed = try Seed(directory, seams: seams)
+        seed = try Seed(directory, dataShards: formation.dataShards, seams: seams)
         emptyShards = try seed.replayLog(of: superblock)
         (messageCount, lastMs) = try seed.rows.messages()
     }

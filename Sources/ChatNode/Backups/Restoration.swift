@@ -45,7 +45,7 @@ package struct Restoration {
         let lock = try DataDirectory.lock(directory, files)
         defer { lock.release() }
         try prepare(directory, files)
-        let seed = try Seed(directory, seams: seams)
+        let seed = try Seed(directory, dataShards: manifest.origin.dataShards, seams: seams)
         defer { seed.close() }
         for part in manifest.parts {
             var batch = WriteBatch()
@@ -96,7 +96,8 @@ package struct Restoration {
     }
 
     private func requireKnownLevel(_ queries: ChatNode.Queries) throws {
-        for shard in ShardMap().all where try queries.level(of: UInt16(shard)) > .newest {
+        for shard in ShardMap(dataShards: manifest.origin.dataShards).all
+        where try queries.level(of: UInt16(shard)) > .newest {
             throw StartFailure("a later release of Magpie has made this backup: use that one")
         }
     }

@@ -18,7 +18,7 @@ final class Seed {
     let rows: OfflineRows
     private let tree: Tree
     private let seams: NodeSeams
-    private let shards = ShardMap()
+    let shards: ShardMap
     private let failure = Failure()
     private var positions: [ShardID: (index: LogIndex, term: Term)] = [:]
 
@@ -27,7 +27,8 @@ final class Seed {
     }
 
     /// Opens the tables, or makes them. The caller holds the directory's lock.
-    init(_ directory: String, seams: NodeSeams) throws {
+    init(_ directory: String, dataShards: UInt32, seams: NodeSeams) throws {
+        shards = ShardMap(dataShards: dataShards)
         (self.directory, self.seams) = (directory, seams)
         var options = TreeOptions(keyspaces: KeySchema.all)
         options.sizeForNode(memtableBytes: 64 << 20)
@@ -83,7 +84,8 @@ final class Seed {
             // The same backup may be restored twice.
             epoch: max(old.epoch + 1, seams.clock.wallMilliseconds()), key: old.key,
             names: old.names,
-            founders: [.init(number: block.number, incarnation: block.incarnation)])
+            founders: [.init(number: block.number, incarnation: block.incarnation)],
+            dataShards: shards.dataShards)
         rows.forgetCluster()
         // Written as by an earlier incarnation, whose log nobody expects.
         try cut(

@@ -75,6 +75,7 @@ enum NodeFrame: Equatable, Sendable {
             writer.write(varint: UInt64(founder.number))
             writer.write(varint: founder.incarnation)
         }
+        if formation.storedShards > 0 { writer.write(fixed: formation.storedShards) }
     }
 
     private static func readFormation(_ reader: inout ByteReader) throws -> Formation? {
@@ -92,8 +93,15 @@ enum NodeFrame: Equatable, Sendable {
             else { throw DecodeError.invalid(offset: place, what: "founder") }
             founders.append(.init(number: number, incarnation: try reader.readVarint()))
         }
+        let place = reader.offset
+        let isTold = reader.remaining > 0
+        let stored: UInt16 = isTold ? try reader.readFixed() : 0
+        guard let dataShards = Formation.dataShards(stored: stored),
+            isTold == (dataShards != Formation.firstDataShards)
+        else { throw DecodeError.invalid(offset: place, what: "number of shards") }
         return Formation(
-            cluster: cluster, epoch: epoch, key: key, names: names, founders: founders)
+            cluster: cluster, epoch: epoch, key: key, names: names, founders: founders,
+            dataShards: dataShards)
     }
 
     private static func readNotes(_ reader: inout ByteReader) throws -> [PresenceNote] {

@@ -21,7 +21,7 @@ package final class ClusterFormation: @unchecked Sendable {
 
     private let directory: DataDirectory
     private let cluster: ClusterConfiguration
-    private let newestLevel: ShardLevel
+    private let configuration: NodeConfiguration
     private let seams: NodeSeams
     private let port: PeerPort
     private let lane: any Lane
@@ -39,14 +39,14 @@ package final class ClusterFormation: @unchecked Sendable {
 
     private init(
         _ directory: DataDirectory, _ cluster: ClusterConfiguration,
-        _ newestLevel: ShardLevel, _ seams: NodeSeams, _ port: PeerPort,
+        _ configuration: NodeConfiguration, _ seams: NodeSeams, _ port: PeerPort,
         _ progress: @escaping @Sendable (String) -> Void,
         _ notice: @escaping @Sendable (String) -> Void,
         _ done: @escaping @Sendable (Result<Void, StartFailure>) -> Void
     ) {
         self.directory = directory
         self.cluster = cluster
-        self.newestLevel = newestLevel
+        self.configuration = configuration
         self.seams = seams
         self.port = port
         self.progress = progress
@@ -84,11 +84,11 @@ package final class ClusterFormation: @unchecked Sendable {
                     cluster.nodes.count > 1
                 {
                     let formation = ClusterFormation(
-                        directory, cluster, configuration.newestLevel, seams, port, progress,
+                        directory, cluster, configuration, seams, port, progress,
                         notice, done)
                     formation.lane.submit { formation.start() }
                 } else {
-                    try found(directory, [], seams)
+                    try found(directory, [], configuration, seams)
                     directory.release()
                     done(.success(()))
                 }
@@ -101,11 +101,13 @@ package final class ClusterFormation: @unchecked Sendable {
     }
 
     private static func found(
-        _ directory: DataDirectory, _ others: [Formation.Founder], _ seams: NodeSeams
+        _ directory: DataDirectory, _ others: [Formation.Founder],
+        _ configuration: NodeConfiguration, _ seams: NodeSeams
     ) throws {
         var block = directory.superblock
         let own = Formation.Founder(number: block.number, incarnation: block.incarnation)
-        block.formation = Formation(founders: [own] + others, random: seams.random)
+        block.formation = Formation(
+            founders: [own] + others, dataShards: configuration.dataShards, random: seams.random)
         try block.write(in: directory.path, seams.fileSystem)
     }
 
@@ -113,7 +115,7 @@ package final class ClusterFormation: @unchecked Sendable {
         let block = directory.superblock
         let hello = PeerHello(
             node: cluster.node, incarnation: block.incarnation, cluster: [],
-            clusterName: cluster.name, level: newestLevel.rawValue)
+            clusterName: cluster.name, level: configuration.newestLevel.rawValue)
         let consumer = PeerPort.Consumer(hello: hello) { [self] event in
             lane.submit { self.take(event) }
         }
@@ -191,7 +193,7 @@ package final class ClusterFormation: @unchecked Sendable {
         }
         // Clusters that are there already go on as they are.
         guard !cluster.isExposed else { return finish(.failure(StartFailure(cluster.exposure))) }
-        finish { try Self.found(self.directory, founders, self.seams) }
+        finish { try Self.found(self.directory, founders, self.configuration, self.seams) }
     }
 
     private func adopt(_ formation: Formation) {

@@ -43,7 +43,8 @@ struct Superblock: Equatable, Sendable {
             writer.write(fixed: founder.number)
             writer.write(fixed: founder.incarnation)
         }
-        writer.write(raw: [UInt8](repeating: 0, count: Self.bodyBytes - writer.count))
+        writer.write(raw: [UInt8](repeating: 0, count: Self.bodyBytes - 2 - writer.count))
+        writer.write(fixed: formation?.storedShards ?? 0)
         if let names = formation?.names { writer.write(raw: names) }
         writer.write(fixed: Checksum.xxh3(writer.bytes, seed: 2))
         writer.write(raw: [UInt8](repeating: 0, count: Self.copyBytes - writer.count))
@@ -72,11 +73,15 @@ struct Superblock: Equatable, Sendable {
                 founders.append(
                     .init(number: try reader.readFixed(), incarnation: try reader.readFixed()))
             }
-            _ = try reader.readRaw(bodyBytes - reader.offset)
+            _ = try reader.readRaw(bodyBytes - 2 - reader.offset)
+            guard let dataShards = Formation.dataShards(stored: try reader.readFixed()) else {
+                return nil
+            }
             let names = version == Self.version ? Array(try reader.readRaw(secretBytes)) : nil
             if isFormed == 1 {
                 block.formation = Formation(
-                    cluster: cluster, epoch: epoch, key: key, names: names, founders: founders)
+                    cluster: cluster, epoch: epoch, key: key, names: names, founders: founders,
+                    dataShards: dataShards)
             }
             let sum = Checksum.xxh3(Array(bytes[0..<reader.offset]), seed: 2)
             return try reader.readFixed(UInt64.self) == sum ? block : nil
@@ -145,42 +150,5 @@ extension Superblock {
         self.init(
             number: number, node: UserID(hash: random.bytes(16)).bytes,
             incarnation: random.word() | 1)
-    }
-}
-
-/// What the nodes of a cluster agreed on when it began.
-struct Formation: Equatable, Sendable {
-    /// A node that was there.
-    struct Founder: Equatable, Sendable {
-        let number: NodeNumber
-        let incarnation: UInt64
-    }
-
-    /// 16 random bytes.
-    let cluster: [UInt8]
-    /// What clients see; changes after a restore.
-    let epoch: UInt64
-    /// What it signed with in the beginning, see ``SigningKey``; the same on all nodes.
-    let key: [UInt8]
-    /// The secret of ``Names``, 32 bytes; nil in clusters of the first releases.
-    let names: [UInt8]?
-    /// The first members of every group, ascending by number.
-    let founders: [Founder]
-
-    /// A cluster that begins now.
-    init(founders: [Founder], random: any RandomSource) {
-        self.init(
-            cluster: random.bytes(16), epoch: 1, key: random.bytes(32), names: random.bytes(32),
-            founders: founders.sorted { $0.number < $1.number })
-    }
-
-    init(
-        cluster: [UInt8], epoch: UInt64, key: [UInt8], names: [UInt8]? = nil, founders: [Founder]
-    ) {
-        self.cluster = cluster
-        self.epoch = epoch
-        self.key = key
-        self.names = names
-        self.founders = founders
     }
 }

@@ -143,6 +143,9 @@ extension Setting {
             "scrub", flag: "scrub", .number(0...1_024, of: "megabytes a second"),
             \.scrubMegabytes, default: 4,
             "Megabytes of tables and files read again per second to find damage; 0 for none."),
+        Setting(
+            "shards", flag: "shards", .number(1...64, of: "shards"), \.shards, default: 4,
+            "Data shards of a new server or cluster. One that exists keeps its number."),
     ]
 
     private static let files = [

@@ -44,7 +44,8 @@ struct Recover: AsyncParsableCommand {
         let files = try state.missingFileCount()
         if files > 0 { print("  \(counted(files, "file")) that it had not copied yet") }
         if !state.emptyShards.isEmpty {
-            print("  \(state.emptyShards.count) of 17 shards, whole: it was still being filled")
+            print(
+                "  \(counted(state.emptyShards.count, "shard")), whole: it was still being filled")
             print("  A backup is probably better than this directory.")
         }
         if dryRun { return }

@@ -7,7 +7,7 @@ import Testing
 @Suite struct DirectoryTests {
     /// The rows of 16 shards, and how many were read.
     private final class Shards: RowView {
-        private let map = ShardMap()
+        private let map = ShardMap(dataShards: 16)
         private var rows = MemoryRows()
         var reads = 0
 

@@ -2,6 +2,7 @@ import ChatEngine
 import ChatModel
 import LSMTree
 import Platform
+import ShardStore
 import SortedTable
 
 /// The rows in the tables of a data directory, for the chat's own queries. It changes no file, so
@@ -11,6 +12,7 @@ final class TableRows: RowView {
 
     private let places: Places
     private let directory: String
+    private let shards: ShardMap
     private let tables: [UInt8: [TableSummary]]
     private let cache = BlockCache(budgetBytes: 64 << 20, shardsMax: 1)
     private var readers: [UInt64: TableReader] = [:]
@@ -23,13 +25,14 @@ final class TableRows: RowView {
             let manifest = try places.currentManifest(in: data + "/tree")
         else { throw UsageMistake("\(path) is not in a data directory with tables") }
         (self.places, directory) = (places, manifest.directory)
-        tables = Dictionary(
-            grouping: try manifest.uncheckedShape().tables.map(\.summary), by: \.keyspace)
+        let shape = try manifest.uncheckedShape()
+        tables = Dictionary(grouping: shape.tables.map(\.summary), by: \.keyspace)
+        let positions = (try? shape.state.map(CutStateFormat.decode)) ?? []
+        shards = ShardMap(dataShards: UInt32(min(max(positions.count - 1, 1), 1_024)))
     }
 
     var queries: ChatQueries<TableRows> {
-        let shards = ShardMap()
-        return ChatQueries(self, shard: { UInt16(shards.shard(of: $0)) })
+        ChatQueries(self, shard: { [shards] in UInt16(shards.shard(of: $0)) })
     }
 
     /// The account with a user name. Directories of the first release have no index of them.
