@@ -153,7 +153,7 @@ package typealias ClientMessageID = Identifier<ClientMessageKind>
 package typealias EntrySequence = UInt64
 /// Count of displayable messages up to an entry (`m`).
 package typealias MessageNumber = UInt64
-/// Position in a user's feed; only grows.
-package typealias FeedPosition = UInt64
+/// Counts the batches of a shard that changed what feeds show; 0 at level 1, which counts none.
+package typealias Turn = UInt64
 /// Milliseconds since 1970.
 package typealias Milliseconds = UInt64

@@ -28,7 +28,7 @@ package struct Limits: Equatable, Sendable {
     package let resumeTailMax = 200
     /// Conversations in a resume's `have`.
     package let haveMax = 200
-    /// Most members of a group whose members see each other's marks, feeds and presence.
+    /// Most members of a group whose members see each other's marks and presence.
     package var smallGroupMembers = 256
     /// Sends per user in ``sendWindowMs``.
     package var sendsPerWindow = 60

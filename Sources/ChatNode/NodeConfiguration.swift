@@ -45,7 +45,7 @@ package struct NodeConfiguration: Sendable {
     package var pinnedSegmentsMax: UInt64 = 32
     /// The cluster it is a part of; nil: it is alone.
     package var cluster: ClusterConfiguration?
-    /// Shards beside the meta shard; fixed when the directory is made.
+    /// Shards beside the meta shard, should this node found a cluster.
     package var dataShards: UInt32 = 16
     /// Changes that a shard's search index holds in memory before it makes them durable.
     package var searchTailEventsMax = 2_048
@@ -124,9 +124,11 @@ enum NodeLimits {
     static let ticketsMax = 65_536
     /// Users whose sending rate is watched.
     static let senderBucketsMax = 262_144
-    /// Conversations whose feeds wait in memory; the rest wait in the `work` keyspace.
+    /// Conversations whose rows apply keeps decoded.
+    static let hotConversationsMax = 16_384
+    /// Conversations that wait in memory to be listed; the rest wait in the `work` keyspace.
     static let dirtyConversationsMax = 65_536
-    /// Feed touches proposed and not yet applied.
+    /// Touches of lists that are proposed and not yet applied.
     static let touchesInFlightMax = 4_096
     /// Changed names of each shard that are looked at when a client comes back.
     static let profileScanMax = 2_000

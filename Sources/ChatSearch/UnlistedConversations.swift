@@ -3,12 +3,11 @@ package import ChatModel
 package import LSMTree
 import Synchronization
 
-/// Conversations that a member's feed may not list yet: new ones, and those that somebody joined.
-/// Feeds hear of them some time later, by way of dirty marks; who searches must not wait for that.
+/// Conversations that a member's list may not have yet: new ones, and those that somebody joined.
+/// Lists hear of them some time later, by way of dirty marks; who searches must not wait for that.
 ///
-/// The marks themselves are written and deleted with every message, so to look for those that are
-/// left means to walk over all that were: it is done at the first search, and when a shard's rows
-/// came as a snapshot, not at each.
+/// To look for the marks that are left means to walk over all that were deleted lately: it is done
+/// at the first search, and when a shard's rows came as a snapshot, not at each.
 package final class UnlistedConversations: Sendable {
     /// What one search may rely on: taken before the rows that it reads.
     package struct Look: Sendable {
@@ -41,7 +40,7 @@ package final class UnlistedConversations: Sendable {
     /// And so many at most: then answers are partial.
     private static let knownMax = 4_096
     /// A conversation without a mark is let go only so long after it was met: rows of other shards,
-    /// in which feeds stand, may be here later than that.
+    /// in which lists stand, may be here later than that.
     private static let graceNs: UInt64 = 10_000_000_000
     /// From one scan to the next, when marks are too many or cannot be read.
     private static let pauseNs: UInt64 = 1_000_000_000
@@ -50,19 +49,7 @@ package final class UnlistedConversations: Sendable {
 
     /// Notes what an entry of the log did. On the apply lane, before its answer.
     func note(_ events: [Event]) {
-        for event in events {
-            switch event {
-            case .entry(let entry, _):
-                switch entry.body {
-                case .membership(_, .joined, _): add(entry.conversation)
-                // Of a direct conversation that was only opened the other's feed knows nothing.
-                case .message where entry.m == 1: add(entry.conversation)
-                default: continue
-                }
-            case .work(let conversation, _, change: 1): add(conversation)
-            default: continue
-            }
-        }
+        for case .unlisted(let conversation) in events { add(conversation) }
     }
 
     /// Rows came without entries.

@@ -41,8 +41,10 @@ package enum EventBody: Equatable, Sendable {
     /// A frame for the client: `entry`, `mark`, `typing`, `presence`, `user`, or a `gap` when too
     /// many entries came at once to deliver each.
     case frame(ServerFrame)
-    /// A user's feed moved: no frame, but the session learns what its socket must have heard.
-    case feed(FeedEvent)
+    /// The user's list has heard of a conversation. No frame: the socket may know of it already.
+    case listed(ConversationID, head: EntrySequence)
+    /// Events for this socket may have been lost.
+    case missed
     /// A device was signed out for good.
     case deviceRevoked(DeviceID)
     /// An account was closed.

@@ -35,7 +35,7 @@ extension ClientCore {
             let have = recent.prefix(options.haveMax).map {
                 HaveMark(conversation: $0.key, seq: $0.value.seq)
             }
-            resume = Resume(epoch: serverEpoch, feed: feed, have: have)
+            resume = Resume(epoch: serverEpoch, position: position, have: have)
         }
         return [ask(.auth(.token(token), resume: resume), .auth)]
     }
@@ -59,11 +59,11 @@ extension ClientCore {
         var actions: [Action] = [.emit(.connected(user: ready.user, epoch: ready.epoch))]
         if let known = serverEpoch, known != ready.epoch {
             followed = [:]
-            feed = 0
+            position = .start
             actions.append(.emit(.epochChanged(ready.epoch)))
         }
         serverEpoch = ready.epoch
-        pendingFeed = ready.changes.position
+        pendingPosition = ready.changes.position
         isCaughtUp = false
         actions += changed(ready.changes.changed, isComplete: ready.changes.isComplete)
         actions.append(.schedule(.heartbeat(epoch: socketEpoch), after: heartbeat * 3 / 4))
@@ -86,7 +86,7 @@ extension ClientCore {
             }
         }
         if isComplete {
-            feed = max(feed, pendingFeed)
+            position = pendingPosition
             isCaughtUp = true
         }
         return actions
@@ -118,7 +118,7 @@ extension ClientCore {
         switch question {
         case .auth: return []
         case .ping:
-            if case .pong(_, let position) = frame, isCaughtUp { feed = max(feed, position) }
+            if case .pong(_, let told) = frame, isCaughtUp, told != .start { position = told }
             return []
         case .owner:
             if case .error(let error) = frame { return [.answer(number, .failure(error))] }

@@ -71,9 +71,9 @@ struct ClientCore {
 
     // What to resume from.
     var serverEpoch: UInt64?
-    var feed: FeedPosition = 0
+    var position = FeedPosition.start
     var isCaughtUp = false
-    var pendingFeed: FeedPosition = 0
+    var pendingPosition = FeedPosition.start
     var followed: [ConversationID: Followed] = [:]
     var touches: UInt64 = 0
 
@@ -226,7 +226,7 @@ struct ClientCore {
                 + socketLost(reason: "the server fell silent", closeCode: nil)
         }
         return [
-            ask(.ping(feed: isCaughtUp ? feed : nil), .ping),
+            ask(.ping, .ping),
             .schedule(.heartbeat(epoch: socketEpoch), after: heartbeat * 3 / 4),
         ]
     }

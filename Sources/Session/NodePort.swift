@@ -94,14 +94,14 @@ package protocol NodePort: Sendable {
     func page(
         _ id: ConversationID, _ anchor: PageAnchor, limit: Int, for identity: Identity,
         answer: @escaping Answer<PageView>)
-    /// Conversations that changed after `feed`, oldest change first, at most 200; the last part
-    /// also lists large ones that may have changed, see ``FeedChanges/changed``. The answer is at
-    /// least as new as every event already delivered to the asker's sessions; `unauthenticated`
-    /// when the device was signed out.
+    /// The next conversations after `last` that changed above a position. The answer is at least as
+    /// new as every event already delivered to the asker's sessions; `unauthenticated` when the
+    /// device was signed out.
     func changes(
-        since feed: FeedPosition, for identity: Identity, answer: @escaping Answer<FeedChanges>)
-    /// The user's newest feed position.
-    func feedPosition(for identity: Identity, answer: @escaping Answer<FeedPosition>)
+        since position: FeedPosition, after last: ConversationID?, for identity: Identity,
+        answer: @escaping Answer<FeedChanges>)
+    /// How far events were handed to the event loops before this answer. It reads no rows.
+    func feedPosition(answer: @escaping Answer<FeedPosition>)
     func presence(
         of users: [UserID], for identity: Identity, answer: @escaping Answer<[PresenceView]>)
 

@@ -29,7 +29,7 @@ package struct SessionLimits: Equatable, Sendable {
     package let marksPerFlush = 64
     /// Marks of one conversation within this time become one command.
     package let markMs: Milliseconds = 250
-    /// How long an answer waits for the entries before it, and a feed's news for its entry.
+    /// How long an answer waits for the entries before it, and a list's news for theirs.
     package let reorderMs: Milliseconds = 300
     /// Conversations in one `watch`.
     package var watchedConversations = 64

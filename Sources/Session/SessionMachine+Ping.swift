@@ -8,7 +8,7 @@ extension SessionMachine {
         tell(.refreshPresence(isActive: isActive))
         // Until the resume is done, the promise holds for what the client came with.
         guard stage == .live else {
-            send(.pong(serverTimeMs: moment.wallMs, feed: reconciled), id: id)
+            send(.pong(serverTimeMs: moment.wallMs, position: reconciled), id: id)
             return
         }
         guard admitsRequest(id: id) else { return }
@@ -16,22 +16,33 @@ extension SessionMachine {
         waitingPings.append(id)
         guard !isReconciling else { return }
         isReconciling = true
-        reconcileCursor = reconciled
-        ask(.changes(since: reconciled, identity), .reconcile)
+        if hasMissed { reconcile(identity) } else { ask(.feedPosition, .position) }
+    }
+
+    /// The node's position has come behind the events up to it.
+    mutating func handlePosition(_ answer: SessionAnswer) {
+        if hasMissed, let identity { return reconcile(identity) }
+        if case .feedPosition(let position) = answer { reconciled = position }
+        answerPings()
+    }
+
+    /// What is missed from now on may be newer than the answer.
+    private mutating func reconcile(_ identity: Identity) {
+        hasMissed = false
+        ask(.changes(since: reconciled, after: nil, identity), .reconcile(nil))
     }
 
     /// Says what this socket was not told of the changes, then goes on or answers.
-    mutating func handleReconciliation(_ answer: SessionAnswer) {
+    mutating func handleReconciliation(_ answer: SessionAnswer, _ first: FeedPosition?) {
         guard let identity, case .changes(let changes) = answer else {
             if case .failure(let error) = answer, error.code == .unauthenticated {
                 // Fan-out may have lost the news that this device was signed out.
-                close(.deviceRevoked)
-                return
+                return close(.deviceRevoked)
             }
             if case .failure(.accountClosed) = answer { return close(.accountDisabled) }
             // The client hears the position that holds, and the next ping tries again.
-            answerPings()
-            return
+            hasMissed = true
+            return answerPings()
         }
         for view in changes.changed {
             if !view.hasLeft { streams[view.conversation].hasLeft = false }
@@ -39,28 +50,22 @@ extension SessionMachine {
             learnMarks(of: view, isSending: true)
             if view.hasLeft { streams[view.conversation].hasLeft = true }
         }
-        // A part of the list proves nothing yet: a conversation that changed below its end may be
-        // listed later, by its newer change. Only the whole list moves the promise.
-        let isMoving = changes.position > reconcileCursor
-        reconcileCursor = max(reconcileCursor, changes.position)
-        if changes.isComplete {
-            // Collapsed entries are behind the position too: they are said before it is.
-            announceAllGaps()
-            reconciled = max(reconciled, reconcileCursor)
-            answerPings()
-        } else if isMoving {
-            ask(.changes(since: reconcileCursor, identity), .reconcile)
-        } else {
-            answerPings()
+        let position = first ?? changes.position
+        guard changes.isComplete else {
+            return ask(
+                .changes(since: reconciled, after: changes.last, identity), .reconcile(position))
         }
+        reconciled = position
+        answerPings()
     }
 
+    /// Collapsed entries are behind the position too: they are said before it is.
     private mutating func answerPings() {
         isReconciling = false
         announceAllGaps()
         let ids = waitingPings
         waitingPings = []
-        for id in ids { send(.pong(serverTimeMs: moment.wallMs, feed: reconciled), id: id) }
+        for id in ids { send(.pong(serverTimeMs: moment.wallMs, position: reconciled), id: id) }
     }
 
     /// Remembers marks and own settings of a listed conversation; when sending, says what is news.

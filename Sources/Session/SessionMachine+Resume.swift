@@ -27,11 +27,11 @@ struct ResumeState {
     /// Listed by the node, not sent yet.
     var views: [ChangedView] = []
     var nextView = 0
-    /// Where the next list of changes starts.
-    var position: FeedPosition
+    /// The next part of the list begins after it.
+    var last: ConversationID?
     var isLastList = false
-    /// The feed of `ready`; nil until it is known.
-    var readyFeed: FeedPosition?
+    /// That of the first part, which `ready` names; nil until it is known.
+    var position: FeedPosition?
     var isReadySent = false
     var isAsking = false
     var tails: [Tail] = []
@@ -43,7 +43,7 @@ struct ResumeState {
         self.authID = authID
         if let resume, resume.epoch == epoch {
             isResuming = true
-            since = resume.feed
+            since = resume.position
             usersMs = resume.usersMs
             for mark in resume.have {
                 have[mark.conversation] = max(have[mark.conversation] ?? 0, mark.seq)
@@ -51,11 +51,10 @@ struct ResumeState {
             haveOrder = resume.have.map(\.conversation)
         } else {
             isResuming = false
-            since = 0
+            since = .start
             usersMs = nil
             haveOrder = []
         }
-        position = since
     }
 
     func have(_ conversation: ConversationID) -> EntrySequence? { have[conversation] }
@@ -77,11 +76,11 @@ extension SessionMachine {
         }
         reconciled = state.since
         resume?.isAsking = true
-        ask(.changes(since: state.since, identity), .resumeChanges)
+        ask(.changes(since: state.since, after: nil, identity), .resumeChanges)
     }
 
     mutating func handleResumeChanges(_ answer: SessionAnswer) {
-        guard var state = resume, let identity else { return }
+        guard var state = resume else { return }
         guard case .changes(let changes) = answer else {
             failResume(answer)
             return
@@ -89,34 +88,8 @@ extension SessionMachine {
         state.isAsking = false
         state.views = changes.changed
         state.nextView = 0
-        // A list that neither moves on nor is complete would never end.
-        guard changes.isComplete || changes.position > state.position else {
-            failResume(.failure(ServiceError(.internal, "the list of changes does not move on")))
-            return
-        }
-        state.position = max(state.position, changes.position)
-        state.isLastList = changes.isComplete
-        if state.readyFeed == nil {
-            if state.isLastList {
-                state.readyFeed = state.position
-            } else {
-                // All changes up to the feed's present position will have been listed once
-                // `complete` is said: that is what the client may store.
-                state.isAsking = true
-                ask(.feedPosition(identity), .resumePosition)
-            }
-        }
-        resume = state
-    }
-
-    mutating func handleResumePosition(_ answer: SessionAnswer) {
-        guard var state = resume else { return }
-        guard case .feedPosition(let position) = answer else {
-            failResume(answer)
-            return
-        }
-        state.isAsking = false
-        state.readyFeed = max(position, state.position)
+        (state.last, state.isLastList) = (changes.last, changes.isComplete)
+        state.position = state.position ?? changes.position
         resume = state
     }
 
@@ -137,17 +110,17 @@ extension SessionMachine {
     /// Goes on with the resume as far as answers and backlog allow.
     mutating func pumpResume() {
         while stage == .resuming, let state = resume, let identity, !state.isAsking {
-            guard let feed = state.readyFeed else { return }
+            guard let position = state.position else { return }
             if dropsEphemeral {
                 resume?.waitsForRoom = true
                 return
             }
             resume?.waitsForRoom = false
             if state.nextView < state.views.count || !state.isReadySent {
-                sendViews(feed: feed, identity)
+                sendViews(upTo: position, identity)
             } else if !state.isLastList {
                 resume?.isAsking = true
-                ask(.changes(since: state.position, identity), .resumeChanges)
+                ask(.changes(since: state.since, after: state.last, identity), .resumeChanges)
             } else if state.nextTail < state.tails.count {
                 let tail = state.tails[state.nextTail]
                 resume?.nextTail += 1
@@ -163,7 +136,7 @@ extension SessionMachine {
     }
 
     /// One `ready` or `changed`: at most 200 conversations and ``SessionLimits/changedBytes``.
-    private mutating func sendViews(feed: FeedPosition, _ identity: Identity) {
+    private mutating func sendViews(upTo position: FeedPosition, _ identity: Identity) {
         guard var state = resume else { return }
         var chunk: [ChangedView] = []
         var bytes = WireSize.small
@@ -182,7 +155,7 @@ extension SessionMachine {
             }
         } else {
             state.isReadySent = true
-            let changes = FeedChanges(changed: chunk, position: feed, isComplete: isComplete)
+            let changes = FeedChanges(changed: chunk, position: position, isComplete: isComplete)
             send(
                 .ready(
                     Ready(
@@ -248,7 +221,7 @@ extension SessionMachine {
 
     private mutating func finishResume() {
         guard let state = resume else { return }
-        reconciled = max(reconciled, state.position)
+        reconciled = state.position ?? reconciled
         resume = nil
         stage = .live
         for event in state.held { deliver(event) }

@@ -14,6 +14,10 @@ extension SessionMachine {
         case .closed(let code):
             close(code, waitMs: code.isResumable ? bounds.crowdedMs : 0)
             return
+        case .missed:
+            hasMissed = true
+            return
+        case .listed(let conversation, let head): return deliverListing(conversation, head)
         case .frame(.user) where stage == .resuming || dropsEphemeral:
             missedProfilesMs = missedProfilesMs ?? moment.wallMs
             return
@@ -29,10 +33,12 @@ extension SessionMachine {
         case .frame(.entry(let entry)): deliver(entry, event, identity)
         case .frame(.gap(let conversation, let head)): deliver(head, of: conversation, event)
         case .frame(.mark(let conversation, let mark)): deliver(mark, in: conversation, event)
-        case .feed(let feed): deliver(feed)
         case .frame(.mine(let conversation, let own)):
-            // What is dropped here, the next ping's reconciliation repeats.
-            if !isCollapsing, learn(own, in: conversation) { sendShared(event) }
+            if isCollapsing {
+                hasMissed = true
+            } else if learn(own, in: conversation) {
+                sendShared(event)
+            }
         case .frame(.typing), .frame(.user), .frame(.relation):
             if !dropsEphemeral { sendShared(event) }
         case .frame(.presence):
@@ -41,7 +47,7 @@ extension SessionMachine {
             } else if !dropsEphemeral {
                 sendShared(event)
             }
-        case .frame, .deviceRevoked, .accountDisabled, .closed: break
+        case .frame, .deviceRevoked, .accountDisabled, .closed, .listed, .missed: break
         }
     }
 
@@ -53,9 +59,9 @@ extension SessionMachine {
             if !isOverflowing, resume?.hold(event, max: bounds.heldEvents) == true { return }
             collapse(entry.conversation, entry.seq)
         case .frame(.gap(let conversation, let head)): collapse(conversation, head)
-        case .frame(.mark), .frame(.mine): _ = resume?.hold(event, max: bounds.heldEvents)
-        case .feed(let feed): deliver(feed)
-        case .frame, .deviceRevoked, .accountDisabled, .closed: break
+        case .frame(.mark), .frame(.mine):
+            if resume?.hold(event, max: bounds.heldEvents) != true { hasMissed = true }
+        case .frame, .deviceRevoked, .accountDisabled, .closed, .listed, .missed: break
         }
     }
 
@@ -115,7 +121,10 @@ extension SessionMachine {
     /// dropped, and the next ping's reconciliation finds them.
     private mutating func hasRoomForGap() -> Bool {
         if gaps.count < bounds.gaps { return true }
-        guard stage == .live else { return false }
+        guard stage == .live else {
+            hasMissed = true
+            return false
+        }
         announceAllGaps()
         return true
     }
@@ -123,20 +132,23 @@ extension SessionMachine {
     private mutating func deliver(
         _ mark: MarkView, in conversation: ConversationID, _ event: SharedEvent
     ) {
-        // What is dropped here, the next ping's reconciliation repeats.
-        guard !isCollapsing, !streams[conversation].hasLeft else { return }
-        if knownMarks.learn(conversation, mark) { sendShared(event) }
+        if streams[conversation].hasLeft { return }
+        if isCollapsing {
+            hasMissed = true
+        } else if knownMarks.learn(conversation, mark) {
+            sendShared(event)
+        }
     }
 
-    /// The feed says that the user may read up to `head`: if the entries do not come soon, the
-    /// fan-out has dropped them.
-    private mutating func deliver(_ feed: FeedEvent) {
-        let head = feed.leftSeq ?? feed.head
-        let stream = streams[feed.conversation]
+    /// A list hears of a conversation later than its members' sockets, so a socket that opened in
+    /// between knows nothing of it. If the entries do not come soon, they are announced.
+    private mutating func deliverListing(_ conversation: ConversationID, _ head: EntrySequence) {
+        hasMissed = true
+        let stream = streams[conversation]
         guard head > stream.announced, !stream.hasLeft else { return }
-        if let waiting = gaps[feed.conversation], waiting.head >= head { return }
+        if let waiting = gaps[conversation], waiting.head >= head { return }
         guard hasRoomForGap() else { return }
-        gaps.raise(feed.conversation, to: head, dueMs: moment.nowMs &+ bounds.reorderMs)
+        gaps.raise(conversation, to: head, dueMs: moment.nowMs &+ bounds.reorderMs)
     }
 
     private static func ownMembership(_ entry: Entry, _ user: UserID) -> MembershipChange? {

@@ -11,10 +11,10 @@ package import FanOut
 ///
 /// 1. `streamed` of a conversation only grows: no entry goes out twice or backwards.
 /// 2. An entry that does not follow on what was announced is preceded by a `gap` up to it.
-/// 3. A `pong` names a feed position only after everything up to it was announced here: the session
-///    asks for the changes above what it has reconciled, says `gap` and `mark` for what this socket
-///    was not told, and only then answers. Large conversations, whose messages move no feed, stand
-///    in every such answer.
+/// 3. A `pong` names a feed position only after everything up to it was announced here. The node's
+///    position comes behind its events, so it holds unless this socket missed one. Then the session
+///    asks for the changes above its last position, says `gap` and `mark` for what the socket was
+///    not told, and only then answers.
 ///
 /// An input returns its actions; after `close` there are none. Every table is bounded, see
 /// ``SessionLimits``.
@@ -31,7 +31,6 @@ package struct SessionMachine {
     enum Asked {
         case proof(id: String?)
         case resumeChanges
-        case resumePosition
         case tail(Tail)
         case submit(Submission)
         /// The entry came by fan-out and was answered with it.
@@ -40,7 +39,9 @@ package struct SessionMachine {
         case pull(id: String?, PageAnchor)
         case search(id: String?, SearchQuery)
         case watch(id: String?)
-        case reconcile
+        case position
+        /// A part of the changes; with the position of the first, if this is a later one.
+        case reconcile(FeedPosition?)
     }
 
     struct Submission {
@@ -104,9 +105,9 @@ package struct SessionMachine {
     var watchesInFlight = 0
 
     /// Every change up to here was announced on this socket.
-    var reconciled: FeedPosition = 0
-    /// How far the list of changes that is being read has come.
-    var reconcileCursor: FeedPosition = 0
+    var reconciled = FeedPosition.start
+    /// An event above that was not.
+    var hasMissed = false
     var waitingPings: [String?] = []
     var isReconciling = false
 
@@ -180,7 +181,6 @@ package struct SessionMachine {
         switch purpose {
         case .proof(let id): handleIdentity(answer, id: id)
         case .resumeChanges: handleResumeChanges(answer)
-        case .resumePosition: handleResumePosition(answer)
         case .tail(let tail): handleTail(answer, tail)
         case .submit(let submission): handleSubmitResult(answer, submission, token)
         case .answeredSubmit: break
@@ -188,7 +188,8 @@ package struct SessionMachine {
         case .pull(let id, let anchor): handlePage(answer, id: id, anchor)
         case .search(let id, let query): handleSearchResults(answer, id: id, query)
         case .watch(let id): handlePresence(answer, id: id)
-        case .reconcile: handleReconciliation(answer)
+        case .position: handlePosition(answer)
+        case .reconcile(let first): handleReconciliation(answer, first)
         }
         return finish()
     }

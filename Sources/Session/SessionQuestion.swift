@@ -5,8 +5,8 @@ package import FanOut
 /// its output. The methods remain because HTTP routes need their typed answers.
 package enum SessionQuestion: Equatable, Sendable {
     case authenticate(AuthProof)
-    case changes(since: FeedPosition, Identity)
-    case feedPosition(Identity)
+    case changes(since: FeedPosition, after: ConversationID?, Identity)
+    case feedPosition
     case page(ConversationID, PageAnchor, limit: Int, Identity)
     case search(SearchQuery, Identity)
     case submit(ChangeRequest, Identity)
@@ -34,10 +34,11 @@ extension NodePort {
         switch question {
         case .authenticate(let proof):
             authenticate(proof, reading: nil) { answer($0.wrapped(SessionAnswer.identity)) }
-        case .changes(let feed, let identity):
-            changes(since: feed, for: identity) { answer($0.wrapped(SessionAnswer.changes)) }
-        case .feedPosition(let identity):
-            feedPosition(for: identity) { answer($0.wrapped(SessionAnswer.feedPosition)) }
+        case .changes(let position, let last, let identity):
+            changes(since: position, after: last, for: identity) {
+                answer($0.wrapped(SessionAnswer.changes))
+            }
+        case .feedPosition: feedPosition { answer($0.wrapped(SessionAnswer.feedPosition)) }
         case .page(let conversation, let anchor, let limit, let identity):
             page(conversation, anchor, limit: limit, for: identity) {
                 answer($0.wrapped(SessionAnswer.page))

@@ -1895,6 +1895,7 @@ nonisolated struct WireResume: Sendable {
 
   var epoch: UInt64 = 0
 
+  /// Ignored: without `position` the client gets the whole list.
   var feed: UInt64 = 0
 
   var have: Dictionary<String,UInt64> = [:]
@@ -1910,11 +1911,22 @@ nonisolated struct WireResume: Sendable {
   /// Clears the value of `usersMs`. Subsequent reads from it will return its default value.
   mutating func clearUsersMs() {self._usersMs = nil}
 
+  /// The `position` of a complete `ready` or of a later `pong`.
+  var position: String {
+    get {_position ?? String()}
+    set {_position = newValue}
+  }
+  /// Returns true if `position` has been explicitly set.
+  var hasPosition: Bool {self._position != nil}
+  /// Clears the value of `position`. Subsequent reads from it will return its default value.
+  mutating func clearPosition() {self._position = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
   fileprivate var _usersMs: UInt64? = nil
+  fileprivate var _position: String? = nil
 }
 
 /// A message to be. Over HTTP the path names the conversation.
@@ -2550,6 +2562,9 @@ nonisolated struct WireReady: Sendable {
   /// Clears the value of `complete`. Subsequent reads from it will return its default value.
   mutating func clearComplete() {self._complete = nil}
 
+  /// Opaque. The client stores it once the list is complete, and resumes with it.
+  var position: String = String()
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -2708,6 +2723,9 @@ nonisolated struct WirePong: Sendable {
   var hasFeed: Bool {self._feed != nil}
   /// Clears the value of `feed`. Subsequent reads from it will return its default value.
   mutating func clearFeed() {self._feed = nil}
+
+  /// Opaque. Every change up to it was sent before on this socket.
+  var position: String = String()
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -6369,7 +6387,7 @@ nonisolated extension WireAuth: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
 
 nonisolated extension WireResume: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Resume"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}epoch\0\u{1}feed\0\u{1}have\0\u{3}users_ms\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}epoch\0\u{1}feed\0\u{1}have\0\u{3}users_ms\0\u{1}position\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -6381,6 +6399,7 @@ nonisolated extension WireResume: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.feed) }()
       case 3: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufUInt64>.self, value: &self.have) }()
       case 4: try { try decoder.decodeSingularUInt64Field(value: &self._usersMs) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self._position) }()
       default: break
       }
     }
@@ -6403,6 +6422,9 @@ nonisolated extension WireResume: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     try { if let v = self._usersMs {
       try visitor.visitSingularUInt64Field(value: v, fieldNumber: 4)
     } }()
+    try { if let v = self._position {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 5)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -6411,6 +6433,7 @@ nonisolated extension WireResume: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if lhs.feed != rhs.feed {return false}
     if lhs.have != rhs.have {return false}
     if lhs._usersMs != rhs._usersMs {return false}
+    if lhs._position != rhs._position {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -7468,7 +7491,7 @@ nonisolated extension WireHello: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
 
 nonisolated extension WireReady: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Ready"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}device\0\u{1}epoch\0\u{1}feed\0\u{1}changed\0\u{1}complete\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}device\0\u{1}epoch\0\u{1}feed\0\u{1}changed\0\u{1}complete\0\u{1}position\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -7482,6 +7505,7 @@ nonisolated extension WireReady: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       case 4: try { try decoder.decodeSingularUInt64Field(value: &self._feed) }()
       case 5: try { try decoder.decodeRepeatedMessageField(value: &self.changed) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self._complete) }()
+      case 7: try { try decoder.decodeSingularStringField(value: &self.position) }()
       default: break
       }
     }
@@ -7510,6 +7534,9 @@ nonisolated extension WireReady: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     try { if let v = self._complete {
       try visitor.visitSingularBoolField(value: v, fieldNumber: 6)
     } }()
+    if !self.position.isEmpty {
+      try visitor.visitSingularStringField(value: self.position, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -7520,6 +7547,7 @@ nonisolated extension WireReady: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     if lhs._feed != rhs._feed {return false}
     if lhs.changed != rhs.changed {return false}
     if lhs._complete != rhs._complete {return false}
+    if lhs.position != rhs.position {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -7748,7 +7776,7 @@ nonisolated extension WireTyping: SwiftProtobuf.Message, SwiftProtobuf._MessageI
 
 nonisolated extension WirePong: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Pong"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}server_time_ms\0\u{1}feed\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}server_time_ms\0\u{1}feed\0\u{1}position\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -7758,6 +7786,7 @@ nonisolated extension WirePong: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.serverTimeMs) }()
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self._feed) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.position) }()
       default: break
       }
     }
@@ -7774,12 +7803,16 @@ nonisolated extension WirePong: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     try { if let v = self._feed {
       try visitor.visitSingularUInt64Field(value: v, fieldNumber: 2)
     } }()
+    if !self.position.isEmpty {
+      try visitor.visitSingularStringField(value: self.position, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WirePong, rhs: WirePong) -> Bool {
     if lhs.serverTimeMs != rhs.serverTimeMs {return false}
     if lhs._feed != rhs._feed {return false}
+    if lhs.position != rhs.position {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -6,52 +6,115 @@ import Testing
 @Suite struct FeedTests {
     let users = Make.users(5)
 
-    /// What changed, where the rows are not older than the feed.
-    private func listed(
-        _ world: World, for user: UserID, since: FeedPosition, limit: Int? = nil
-    ) throws -> FeedChanges {
-        let found = try world.ask.changes(for: user, since: since, limit: limit)
-        return try #require(found)
+    private func changed(
+        _ world: World, for user: UserID, since: FeedPosition
+    ) throws -> [ChangedView] {
+        let changes = try world.ask.changes(for: user, since: since)
+        #expect(changes.isComplete)
+        return changes.changed
     }
 
-    @Test("Each change of a small conversation reaches every member's feed once")
-    func feeds() throws {
-        var world = World()
+    @Test("A message writes nothing for the members, and all find it", arguments: [2, 256])
+    func messages(smallMax: Int) throws {
+        var world = World { $0.smallGroupMembers = smallMax }
         let group = try world.group(Array(users[..<3]))
-        #expect(
-            world.events.contains { if case .work(group, .feeds, 1) = $0 { true } else { false } })
+        _ = try world.group(Array(users[..<3]), number: 2)
         try world.workOff()
-        for user in users[..<3] { #expect(try world.ask.feedPosition(user) == 1) }
+        let (before, lists) = (try world.ask.feedPosition(), world.rows.keyspaces[4].count)
         try world.send("x", by: users[0], to: group)
-        try world.send("y", by: users[0], to: group)
-        try world.workOff()
-        let changes = try listed(world, for: users[1], since: 1)
-        #expect(changes.position == 2 && changes.isComplete)
-        #expect(changes.changed.map(\.head) == [5] && changes.changed.map(\.unread) == [2])
-        #expect(try listed(world, for: users[1], since: 2).changed.isEmpty)
-        try world.workOff()
-        #expect(try world.ask.feedPosition(users[1]) == 2)
+        #expect(try world.ask.feedWork(of: group) == nil && world.events.count == 1)
+        #expect(world.rows.keyspaces[4].count == lists)
+        let found = try changed(world, for: users[1], since: before)
+        #expect(found.map(\.conversation) == [group] && found.map(\.unread) == [1])
+        #expect(try changed(world, for: users[1], since: world.ask.feedPosition()).isEmpty)
+        #expect(try changed(world, for: users[4], since: before).isEmpty)
     }
 
-    @Test("An old touch changes nothing; a new one moves the conversation to the end")
+    @Test("Marks are news to all of a small group, and to their owner alone in a large one")
+    func marks() throws {
+        for (smallMax, hearing) in [(256, 3), (2, 1)] {
+            var world = World { $0.smallGroupMembers = smallMax }
+            let group = try world.group(Array(users[..<3]))
+            try world.workOff()
+            let before = try world.ask.feedPosition()
+            try world.run(.mark(conversation: group, user: users[0], delivered: 3, read: 3))
+            let told = try users.filter { try !changed(world, for: $0, since: before).isEmpty }
+            #expect(told == Array(users[..<hearing]))
+        }
+    }
+
+    @Test("A row that reaches a list after its cause is a change of its own")
+    func lateRow() throws {
+        var world = World()
+        let group = try world.group(Array(users[..<2]))
+        let early = try world.ask.changes(for: users[1], since: .start)
+        #expect(early.changed.isEmpty)
+        try world.workOff()
+        #expect(
+            try changed(world, for: users[1], since: early.position).map(\.conversation) == [group])
+    }
+
+    @Test("A direct conversation enters the other's list with its first message")
+    func direct() throws {
+        var world = World()
+        let pair = try world.direct(users[0], users[1])
+        try world.workOff()
+        #expect(try world.ask.conversations(ever: users[1]).isEmpty)
+        try world.send("x", by: users[0], to: pair)
+        try world.workOff()
+        #expect(try changed(world, for: users[1], since: .start).map(\.head) == [1])
+        try world.send("y", by: users[0], to: pair)
+        #expect(try world.ask.feedWork(of: pair) == nil)
+    }
+
+    @Test("What level 1 wrote is listed until a position of level 2 covers it")
+    func upgrade() throws {
+        var world = World()
+        world.level = .first
+        let group = try world.group(Array(users[..<2]))
+        try world.workOff()
+        let old = try world.ask.feedPosition()
+        let first = try world.send("x", by: users[0], to: group, cid: 1)
+        world.level = .newest
+        _ = try world.run([])
+        #expect(try changed(world, for: users[1], since: old).map(\.head) == [first.seq])
+        let new = try world.ask.feedPosition()
+        #expect(try changed(world, for: users[1], since: new).isEmpty)
+        let second = try world.send("y", by: users[0], to: group, cid: 2)
+        #expect(try changed(world, for: users[1], since: new).map(\.head) == [second.seq])
+        for (text, cid, sent) in [("x", UInt64(1), first), ("y", 2, second)] {
+            let again = try world.send(text, by: users[0], to: group, cid: cid)
+            #expect(again.isDuplicate && again.seq == sent.seq && again.atMs == sent.atMs)
+        }
+    }
+
+    @Test(
+        "A position that the rows never had gets the whole list",
+        arguments: ["", "zzzzzz", "1.1", "-1", "1.", "é", String(repeating: "z", count: 99)])
+    func strangePosition(token: String) throws {
+        var world = World()
+        _ = try world.group(Array(users[..<2]))
+        try world.workOff()
+        #expect(try changed(world, for: users[1], since: FeedPosition(token: token)).count == 1)
+    }
+
+    @Test("An old touch changes nothing")
     func touches() throws {
         var world = World()
-        let user = users[0]
-        func touch(_ number: UInt64, _ change: UInt64) -> Command {
-            let touch = FeedTouch(
-                conversation: Make.conversation(number), change: change, head: 1, m: 1)
-            return .touchFeed(user: user, touch: touch)
+        func touch(_ change: UInt64) -> Command {
+            let touch = FeedTouch(conversation: Make.conversation(1), change: change, head: 1, m: 1)
+            return .touchFeed(user: users[0], touch: touch)
         }
-        for number in 1...3 as ClosedRange<UInt64> { try world.run(touch(number, 5)) }
+        try world.run(touch(5))
         let before = world.rows
-        try world.run(touch(1, 5))
-        try world.run(touch(1, 4))
+        try world.run(touch(5))
+        try world.run(touch(4))
         #expect(world.rows == before && world.events.isEmpty)
-        try world.run(touch(1, 6))
-        let feed = FeedEvent(
-            user: user, position: 4, conversation: Make.conversation(1), head: 1, m: 1)
-        guard case .feed(feed)? = world.events.first else { throw Stop() }
-        #expect(world.rows.keyspaces[4].count == 7)
+        try world.run(touch(6))
+        guard case .listed(users[0], Make.conversation(1), 1)? = world.events.first else {
+            throw Stop()
+        }
+        #expect(world.rows.keyspaces[4].count == 1)
     }
 
     @Test("Work is cleared only up to the change that was worked off")
@@ -59,125 +122,13 @@ import Testing
         var world = World()
         let group = try world.group(Array(users[..<2]))
         let early = try #require(try world.ask.feedWork(of: group))
-        try world.send("x", by: users[0], to: group)
+        try world.run(
+            .changeMembers(conversation: group, by: users[0], users: [users[2]], role: .member))
         try world.run(.clearWork(conversation: group, work: .feeds, change: early.change))
         let late = try #require(try world.ask.feedWork(of: group))
-        #expect(late.change == early.change + 1 && late.touches.map(\.touch.head) == [3, 3])
+        #expect(late.touches.map(\.user) == [users[2]])
         try world.run(.clearWork(conversation: group, work: .feeds, change: late.change))
         #expect(try world.ask.feedWork(of: group) == nil)
-    }
-
-    @Test("Changes wait for rows as new as what the feed has heard of")
-    func staleRows() throws {
-        var world = World()
-        let group = try world.group(Array(users[..<2]))
-        try world.workOff()
-        let head = try #require(try world.ask.conversation(group, asker: users[1])?.state)
-        let known = try listed(world, for: users[1], since: 0)
-        #expect(known.changed.map(\.head) == [head.head])
-        // The user's shard is ahead of the conversation's: a change that is not here yet was told.
-        let touch = FeedTouch(
-            conversation: group, change: 1_000, head: head.head + 1, m: head.m + 1)
-        try world.run(.touchFeed(user: users[1], touch: touch))
-        #expect(try world.ask.changes(for: users[1], since: 0) == nil)
-        #expect(try world.ask.changes(for: users[1], since: known.position) == nil)
-        #expect(try world.ask.changes(for: users[0], since: 0) != nil)
-    }
-
-    @Test("A large group feeds only those who come and go")
-    func large() throws {
-        var world = World { $0.smallGroupMembers = 3 }
-        let group = try world.group(Array(users[..<4]))
-        try world.workOff()
-        for user in users[..<4] { #expect(try world.ask.feedPosition(user) == 1) }
-        try world.send("x", by: users[0], to: group)
-        #expect(try world.ask.feedWork(of: group) == nil && world.events.count == 1)
-        try world.run(
-            .changeMembers(conversation: group, by: users[0], users: [users[4]], role: .member))
-        #expect(try world.ask.feedWork(of: group)?.touches.map(\.user) == [users[4]])
-        try world.workOff()
-        try world.run(
-            .changeMembers(conversation: group, by: users[4], users: [users[4]], role: nil))
-        try world.workOff()
-        let changes = try listed(world, for: users[4], since: 1)
-        #expect(changes.changed.map(\.hasLeft) == [true])
-        #expect(try world.ask.feedPosition(users[0]) == 1)
-    }
-
-    @Test("The changes of a user end with their large groups, whose messages move no feed")
-    func largeChanges() throws {
-        var world = World { $0.smallGroupMembers = 3 }
-        let group = try world.group(Array(users[..<4]))
-        let small = try world.group(Array(users[..<2]), number: 2)
-        try world.workOff()
-        let whole = try listed(world, for: users[1], since: 0)
-        #expect(Set(whole.changed.map(\.conversation)) == [group, small], "each once")
-        #expect(whole.changed.count == 2 && whole.position == 2 && whole.isComplete)
-        try world.send("x", by: users[0], to: group)
-        try world.workOff()
-        for since in [2, 1, 7] as [FeedPosition] {
-            let changes = try listed(world, for: users[1], since: since)
-            #expect(changes.position == 2 && changes.isComplete, "no feed moved")
-            let state = changes.changed.first { $0.conversation == group }
-            #expect(state?.head == 5 && state?.unread == 1, "since \(since)")
-        }
-        let part = try listed(world, for: users[1], since: 0, limit: 1)
-        #expect(part.changed.count == 1 && !part.isComplete, "the last part alone has them")
-        #expect(try listed(world, for: users[4], since: 0).changed.isEmpty)
-    }
-
-    @Test("A group that grows large or small again tells every member how to hear of it")
-    func crossing() throws {
-        var world = World { $0.smallGroupMembers = 3 }
-        let group = try world.group(Array(users[..<3]))
-        try world.workOff()
-        func lists(_ user: UserID) throws -> Bool {
-            let end = try world.ask.feedPosition(user)
-            return try listed(world, for: user, since: end).changed.map(
-                \.conversation)
-                == [group]
-        }
-        for user in users { #expect(try !lists(user)) }
-        try world.run(
-            .changeMembers(conversation: group, by: users[0], users: [users[3]], role: .member))
-        try world.workOff()
-        for user in users[..<4] { #expect(try lists(user), "it grew") }
-        try world.run(
-            .changeMembers(conversation: group, by: users[0], users: [users[4]], role: .member))
-        try world.workOff()
-        for user in users { #expect(try lists(user), "one more") }
-        try world.run(
-            .changeMembers(conversation: group, by: users[4], users: [users[4]], role: nil))
-        try world.workOff()
-        for user in users { #expect(try lists(user) == (user != users[4]), "one left") }
-        try world.run(
-            .changeMembers(conversation: group, by: users[0], users: [users[3]], role: nil))
-        try world.workOff()
-        for user in users { #expect(try !lists(user), "it shrank") }
-        let position = try world.ask.feedPosition(users[1])
-        try world.send("x", by: users[0], to: group)
-        try world.workOff()
-        #expect(try world.ask.feedPosition(users[1]) == position + 1)
-    }
-
-    @Test("Of more large groups than one answer holds, those with the newest entries are listed")
-    func manyLarge() throws {
-        var world = World { limits in
-            limits.smallGroupMembers = 1
-            limits.changedMax = 4
-        }
-        for number in 1...9 as ClosedRange<UInt64> {
-            _ = try world.group(Array(users[..<2]), number: number)
-        }
-        try world.workOff()
-        let end = try world.ask.feedPosition(users[1])
-        for number in [3, 8, 1, 5] as [UInt64] {
-            world.nowMs += 10
-            try world.send("x", by: users[0], to: Make.conversation(number))
-        }
-        let changes = try listed(world, for: users[1], since: end)
-        #expect(changes.changed.map(\.conversation) == [5, 1, 8, 3].map(Make.conversation))
-        #expect(changes.position == end && changes.isComplete)
     }
 
     @Test("One who left hears of it once, and no more of the conversation")
@@ -185,21 +136,21 @@ import Testing
         var world = World()
         let group = try world.group(Array(users[..<3]))
         try world.workOff()
+        let before = try world.ask.feedPosition()
         try world.run(
             .changeMembers(conversation: group, by: users[0], users: [users[2]], role: nil))
         try world.send("x", by: users[0], to: group)
         try world.workOff()
+        let after = try world.ask.feedPosition()
         try world.send("y", by: users[0], to: group)
-        try world.workOff()
-        #expect(try world.ask.feedPosition(users[2]) == 2)
-        let state = try #require(
-            try listed(world, for: users[2], since: 1).changed.first)
+        #expect(try changed(world, for: users[2], since: after).isEmpty)
+        let state = try #require(try changed(world, for: users[2], since: before).first)
         #expect(state.hasLeft && state.head == 4 && state.m == 0)
         #expect(try world.ask.conversations(of: users[2]).items.isEmpty)
         #expect(try world.ask.conversations(of: users[0]).items.count == 1)
     }
 
-    @Test("Conversations come newest first in pages, and changes oldest first in parts")
+    @Test("Conversations come newest first in pages, and changes by id in parts")
     func pages() throws {
         var world = World { $0.changedMax = 4 }
         let count: UInt64 = 11
@@ -216,16 +167,12 @@ import Testing
             cursor = part.cursor
         } while cursor != nil
         #expect(seen == (1...count).reversed().map { Make.conversation(100 + $0) })
-        var changed: [ConversationID] = []
-        var position: FeedPosition = 0
-        var isComplete = false
-        while !isComplete {
-            let part = try listed(world, for: users[0], since: position)
-            #expect(part.changed.count <= 4 && part.position > position)
-            changed += part.changed.map(\.conversation)
-            (position, isComplete) = (part.position, part.isComplete)
+        var parts = [try world.ask.changes(for: users[0], since: .start)]
+        while let last = parts.last?.last {
+            parts.append(try world.ask.changes(for: users[0], since: .start, after: last))
         }
-        #expect(changed == seen.reversed() && position == count)
+        #expect(parts.map(\.isComplete) == [false, false, true])
+        #expect(parts.flatMap(\.changed).map(\.conversation) == seen.sorted())
         #expect(throws: ServiceError.self) {
             try world.ask.conversations(of: users[0], cursor: "!")
         }

@@ -89,7 +89,8 @@ import Testing
         let group = try live(&world) { world in seen.append(texts.filter { world.holds($0.utf8) }) }
         #expect(seen == [["canary"], ["sparrow"], ["wren"], []])
         for number in 1...3 as ClosedRange<UInt64> {
-            let key = KeySchema.dedup(group, Author(user: users[0], cid: Make.cid(number)))
+            let key = KeySchema.dedup(
+                group, Author(user: users[0], cid: Make.cid(number)), isShort: true)
             let row = try #require(try world.rows.row(.dedup, key, DedupRow.self))
             #expect(row.contentHash == DedupRow.forgotten)
         }

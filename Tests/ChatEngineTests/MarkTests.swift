@@ -65,7 +65,7 @@ import Testing
             }
             #expect(mark == MarkView(user: members[1], delivered: 2, read: 1))
             #expect(audience?.members == (size == 3 ? members.sorted() : nil))
-            #expect(world.events.count == (size == 3 ? 2 : 1))
+            #expect(world.events.count == 1)
             #expect(
                 try world.ask.changed(group, asker: members[0])?.marks.count == (size == 3 ? 2 : 0))
             #expect(

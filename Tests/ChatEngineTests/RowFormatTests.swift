@@ -62,6 +62,20 @@ import Testing
                     expiryMs: 1_762_592_000_000, seq: 300, m: 200, atMs: stamp,
                     contentHash: 0x0123_4567_89AB_CDEF)
             ),
+            (
+                "dedup short",
+                DedupRow(
+                    expiryMs: 1_762_592_000_007, seq: 300, m: 200, atMs: stamp,
+                    contentHash: 0x89AB_CDEF, isShort: true)
+            ),
+            ("feed with turn", FeedRow(head: 300, m: 200, change: 500, leftSeq: nil, turn: 9)),
+            ("marks with turn", MarkRow(delivered: 5, read: 3, readM: 2, turn: 9)),
+            (
+                "head with turn",
+                HeadRow(
+                    kind: .direct, seq: 3, m: 3, change: 4, turn: 9, hasOnlyShortDedup: true,
+                    memberCount: 2, createdBy: Make.user(1), lastAtMs: stamp, title: "")
+            ),
             ("number", UInt64(500)),
             (
                 "cluster map",
@@ -123,7 +137,7 @@ import Testing
     /// Their end says what did not exist at first.
     private static let withOptionalEnd: Set = [
         "head open", "head healed", "member back", "marks own", "profile changed", "device used",
-        "stamp",
+        "stamp", "feed with turn", "marks with turn",
     ]
 
     private func check<Row: StoredRow>(_ row: Row, _ golden: [UInt8], _ name: String) throws {

@@ -22,7 +22,7 @@ import Testing
         let users = Make.users(6)
         func apply(_ commands: [Command]) throws {
             world.nowMs += 10
-            let batch = CommandBatch(stampMs: world.nowMs, commands)
+            let batch = CommandBatch(stampMs: world.nowMs, level: .newest, commands)
             let applied = try engine.apply(batch, view: tree.snapshot())
             let results = try world.run(commands)
             #expect(applied.results == results)
@@ -40,7 +40,7 @@ import Testing
         for round in 0..<40 as Range<UInt64> {
             try apply(Self.commands(ofRound: round, groups: groups, users: users))
         }
-        let ask = ChatQueries(tree.snapshot())
+        let ask = ChatQueries(tree.snapshot(), shard: { _ in 3 })
         #expect(ask.view.sequence > 0)
         for group in groups {
             for user in users {
@@ -59,8 +59,8 @@ import Testing
             try ask.conversations(of: users[1], limit: 3)
                 == world.ask.conversations(of: users[1], limit: 3))
         #expect(
-            try ask.changes(for: users[1], since: 100)
-                == world.ask.changes(for: users[1], since: 100))
+            try ask.changes(for: users[1], since: FeedPosition(turns: [30]))
+                == world.ask.changes(for: users[1], since: FeedPosition(turns: [30])))
         tree.close()
         scheduler.runUntilIdle()
     }

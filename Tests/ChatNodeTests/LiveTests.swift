@@ -72,23 +72,26 @@ import Testing
         people.world.stop()
     }
 
-    @Test("A feed tells of a message within moments, and its position never goes back")
+    @Test("A list hears of a conversation once, and further messages are one command each")
     func feed() throws {
         let people = try People(seed: 2)
         _ = people.socket(2, people.bob)
+        var turns: [UInt64] = []
         for number in 0..<5 {
             let sent = people.world.send(
                 "m", to: .user(people.bob.user), by: people.ann, cid: UInt64(number))
             #expect(sent != nil)
             people.world.pass(.milliseconds(200))
+            turns.append(
+                try #require(people.world.call { $0.feedPosition(answer: $1) }).get().number)
         }
-        let positions = people.inbox.bodies(2).compactMap { body -> FeedPosition? in
-            if case .feed(let feed) = body { feed.position } else { nil }
+        #expect(turns == (0..<5).map { turns[0] + $0 })
+        #expect(people.inbox.bodies(2).count { if case .listed = $0 { true } else { false } } == 1)
+        let changes = people.world.call {
+            $0.changes(since: .start, after: nil, for: people.bob, answer: $1)
         }
-        #expect(positions.count >= 2 && positions == positions.sorted())
-        let changes = people.world.call { $0.changes(since: 0, for: people.bob, answer: $1) }
         let changed = try #require(try? changes?.get())
-        #expect(changed.isComplete && changed.position == positions.last)
+        #expect(changed.isComplete && changed.position.number == turns.last)
         #expect(changed.changed.first?.head == 5 && changed.changed.first?.unread == 5)
         people.world.stop()
     }
@@ -101,7 +104,9 @@ import Testing
         people.world.cutPower(seed: 4)
         #expect(people.world.boot())
         people.world.pass(.seconds(2))
-        let changes = people.world.call { $0.changes(since: 0, for: people.bob, answer: $1) }
+        let changes = people.world.call {
+            $0.changes(since: .start, after: nil, for: people.bob, answer: $1)
+        }
         #expect((try? changes?.get())?.changed.first?.head == 1)
         people.world.stop()
     }

@@ -39,7 +39,7 @@ import Testing
         let blob = try world.upload([1, 2, 3], type: "image/png", by: ann, tellsSize: false).blob
         let content = MessageContent(text: "", media: [MediaReference(blob: blob, name: "a.png")])
         let shown = try #require(world.change(.send(content, to: group, cid: 1), by: ann)?.sent)
-        // A blob is looked for in the conversations that bob's feed has heard of.
+        // A blob is looked for in the conversations that bob's list has heard of.
         world.pass(.seconds(1))
         let passOn = ChangeRequest.send(content, to: elsewhere, cid: 2)
         let passedOn = try #require(world.change(passOn, by: bob)?.sent)
@@ -54,7 +54,7 @@ import Testing
         world.stop()
     }
 
-    @Test("A group that grows large stays in its members' changes, whose position stands")
+    @Test("A group that grows large stays in its members' changes")
     func largeGroup() throws {
         let (world, ann, bob) = try SimulatedNode.withAnnAndBob(seed: 23) {
             $0.limits.smallGroupMembers = 2
@@ -66,13 +66,14 @@ import Testing
         #expect(world.change(join, by: ann)?.refusal == nil)
         world.pass(.seconds(1))
         func changes(_ since: FeedPosition) throws -> FeedChanges {
-            try #require(world.call { $0.changes(since: since, for: bob, answer: $1) }).get()
+            try #require(world.call { $0.changes(since: since, after: nil, for: bob, answer: $1) })
+                .get()
         }
-        let before = try changes(0)
+        let before = try changes(.start)
         let made = try #require(world.send("hi", to: .conversation(group), by: ann, cid: 1))
         world.pass(.seconds(1))
         let after = try changes(before.position)
-        #expect(after.position == before.position && after.isComplete)
+        #expect(after.position != before.position && after.isComplete)
         #expect(after.changed.map(\.conversation) == [group])
         #expect(after.changed.first?.head == made.seq)
         world.stop()
@@ -91,7 +92,7 @@ import Testing
 
         let done = world.call { $0.signOut(ann, device: ann.device, answer: $1) }
         #expect((try? done?.get()) != nil)
-        let changes = world.call { $0.changes(since: 0, for: ann, answer: $1) }
+        let changes = world.call { $0.changes(since: .start, after: nil, for: ann, answer: $1) }
         #expect(changes?.error?.code == .unauthenticated)
         world.stop()
     }

@@ -223,12 +223,11 @@ struct SharedEventTests {
         #expect(event.encoding(1) { "other" } == "other")
     }
 
-    @Test("Only feeds and sign-outs have no frame")
+    @Test("Listings and sign-outs have no frame")
     func frames() {
         let user = UserID(high: 1, low: 1)
         let conversation = ConversationID(high: 1, low: 1)
-        let feed = FeedEvent(user: user, position: 1, conversation: conversation, head: 1, m: 1)
-        #expect(EventBody.feed(feed).frame == nil)
+        #expect(EventBody.listed(conversation, head: 1).frame == nil)
         #expect(EventBody.deviceRevoked(DeviceID(high: 1, low: 1)).frame == nil)
         #expect(EventBody.frame(.typing(conversation, user)).frame == .typing(conversation, user))
     }

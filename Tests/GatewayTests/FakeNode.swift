@@ -308,13 +308,14 @@ final class FakeNode: NodePort {
     }
 
     func changes(
-        since feed: FeedPosition, for identity: Identity, answer: @escaping Answer<FeedChanges>
+        since position: FeedPosition, after last: ConversationID?, for identity: Identity,
+        answer: @escaping Answer<FeedChanges>
     ) {
-        reply(answer, .success(FeedChanges(changed: [], position: 0, isComplete: true)))
+        reply(answer, .success(FeedChanges(changed: [], position: .start, isComplete: true)))
     }
 
-    func feedPosition(for identity: Identity, answer: @escaping Answer<FeedPosition>) {
-        reply(answer, .success(0))
+    func feedPosition(answer: @escaping Answer<FeedPosition>) {
+        reply(answer, .success(.start))
     }
 
     func presence(

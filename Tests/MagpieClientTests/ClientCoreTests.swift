@@ -53,7 +53,9 @@ final class ClientCoreTests {
         .ready(
             Ready(
                 user: user, device: device, epoch: epoch,
-                changes: FeedChanges(changed: changed, position: feed, isComplete: isComplete)))
+                changes: FeedChanges(
+                    changed: changed, position: FeedPosition(turns: [feed]), isComplete: isComplete)
+            ))
     }
 
     /// Takes the core through hello and ready; returns what came out after ready.
@@ -100,7 +102,8 @@ final class ClientCoreTests {
                 .contains(.open(addressIndex: 1)))
         let frames = Self.frames(core.received(Self.hello, id: nil))
         let resume = Resume(
-            epoch: 1, feed: 5, have: [HaveMark(conversation: Self.room, seq: 4)])
+            epoch: 1, position: FeedPosition(turns: [5]),
+            have: [HaveMark(conversation: Self.room, seq: 4)])
         #expect(frames.map(\.body) == [.auth(.token("t"), resume: resume)])
     }
 
@@ -133,16 +136,20 @@ final class ClientCoreTests {
         #expect(core.setToken("u").contains(.open(addressIndex: 1)))
         #expect(
             Self.frames(core.received(Self.hello, id: nil)).first?.body
-                == .auth(.token("u"), resume: Resume(epoch: 1, feed: 5, have: [])))
+                == .auth(
+                    .token("u"),
+                    resume: Resume(epoch: 1, position: FeedPosition(turns: [5]), have: [])))
     }
 
     @Test("a server that says nothing for two heartbeats is given up")
     func silence() {
         connect()
         let first = core.timerFired(.heartbeat(epoch: core.socketEpoch))
-        #expect(Self.frames(first).map(\.body) == [.ping(feed: 5)])
-        _ = core.received(.pong(serverTimeMs: 1, feed: 9), id: Self.frames(first)[0].id)
-        #expect(core.feed == 9)
+        #expect(Self.frames(first).map(\.body) == [.ping])
+        _ = core.received(
+            .pong(serverTimeMs: 1, position: FeedPosition(turns: [9])), id: Self.frames(first)[0].id
+        )
+        #expect(core.position.turns == [9])
         for _ in 0..<2 { _ = core.timerFired(.heartbeat(epoch: core.socketEpoch)) }
         #expect(core.phase == .live)
         let last = core.timerFired(.heartbeat(epoch: core.socketEpoch))
@@ -159,16 +166,16 @@ final class ClientCoreTests {
         let actions = connect(Self.ready(epoch: 2, feed: 1))
         #expect(actions.contains(.emit(.epochChanged(2))))
         #expect(core.followed.isEmpty)
-        #expect(core.feed == 1)
+        #expect(core.position.turns == [1])
         #expect(Self.frames(actions).map(\.id) == [String(number)])
     }
 
     @Test("the feed counts only once everything up to it has come")
     func feed() {
         connect(Self.ready(feed: 8, [Self.view(1)], isComplete: false))
-        #expect(core.feed == 0)
+        #expect(core.position == .start)
         _ = core.received(.changed([Self.view(2, in: Self.other)], isComplete: true), id: nil)
-        #expect(core.feed == 8)
+        #expect(core.position.turns == [8])
     }
 
     // MARK: Outbox

@@ -46,11 +46,8 @@ def test_own_settings_wait_for_a_device_that_was_away(sites: list[Site]) -> None
     room = ada.group()
     ada.await_listed(room)
     with ada.connect() as live:
-        known = {"epoch": live.ready["epoch"], "feed": live.ask({"ping": {}})["pong"]["feed"]}
+        known = {"epoch": live.ready["epoch"], "position": live.ask({"ping": {}})["pong"]["position"]}
     mine = ada.change("PATCH", f"/v1/conversations/{room}/mine", SETTINGS)
-    # Feeds follow changes, so this resume may be too early; then a ping makes up for it.
-    with ada.resume(**known) as early:
-        wait_until(lambda: "Unsent" in early.told(), "the settings")
     for site in sites:
         with ada.at(site).resume(**known) as back:
             assert [changed["mine"] for changed in back.ready["changed"]] == [mine]

@@ -69,8 +69,9 @@ final class SessionMachineTests {
         socket.say(.auth(.ticket("t"), resume: nil), id: "a")
         socket.answer(.identity(socket.identity))
         #expect(socket.notices == [.attach(socket.identity)])
-        #expect(socket.asked == [.changes(since: 0, socket.identity)])
-        let changes = FeedChanges(changed: [Make.view(1, head: 3)], position: 5, isComplete: true)
+        #expect(socket.asked == [.changes(since: .start, after: nil, socket.identity)])
+        let changes = FeedChanges(
+            changed: [Make.view(1, head: 3)], position: .at(5), isComplete: true)
         socket.answer(.changes(changes))
         let ready = Ready(
             user: Socket.me, device: Socket.device, epoch: Socket.epoch, changes: changes)
@@ -282,7 +283,7 @@ final class SessionMachineTests {
         socket.signIn()
         socket.perform(socket.machine.peerClosed(isClean: true, at: socket.moment))
         #expect(socket.notices == [.detach(isClean: true)])
-        socket.say(.ping(feed: nil))
+        socket.say(.ping)
         socket.hear(.entry(Make.entry(1, 1)))
         socket.pass(1_000_000)
         #expect(socket.frames.isEmpty)

@@ -25,28 +25,25 @@ struct SessionRandomTests {
 /// A node's memory of one user's conversations.
 private struct FakeNode {
     struct Change {
-        var position: FeedPosition
+        var position: Turn
         var conversation: Int
         var head: EntrySequence
         var read: EntrySequence
     }
     var logs = [[Entry]](repeating: [], count: 5)
     var reads = [EntrySequence](repeating: 0, count: 5)
-    var lastPositions = [FeedPosition](repeating: 0, count: 5)
+    var lastPositions = [Turn](repeating: 0, count: 5)
     var history: [Change] = []
-    var position: FeedPosition = 0
-    /// Large groups: they move no feed and show no marks. The client has the first one open.
-    static let large = [0, 4]
+    var position: Turn = 0
 
     static func conversation(_ number: Int) -> ConversationID { Make.conversation(UInt64(number)) }
 
-    mutating func touch(_ number: Int) -> EventBody {
+    mutating func touch(_ number: Int) {
         position += 1
         lastPositions[number] = position
         let head = EntrySequence(logs[number].count)
         history.append(
             Change(position: position, conversation: number, head: head, read: reads[number]))
-        return Make.feed(UInt64(number), head: head, position: position)
     }
 
     /// An entry and the events it causes.
@@ -56,29 +53,29 @@ private struct FakeNode {
         let seq = EntrySequence(logs[number].count + 1)
         let entry = Make.entry(UInt64(number), seq, from: from, cid: cid, text: "\(number)/\(seq)")
         logs[number].append(entry)
-        if Self.large.contains(number) { return (entry, [.frame(.entry(entry))]) }
-        return (entry, [.frame(.entry(entry)), touch(number)])
+        touch(number)
+        return (entry, [.frame(.entry(entry))])
     }
 
     mutating func moveMark(_ number: Int) -> [EventBody] {
-        if Self.large.contains(number) { return [] }
         reads[number] = EntrySequence(logs[number].count)
         let mark = MarkView(user: Make.bob, delivered: reads[number], read: reads[number])
-        return [.frame(.mark(Self.conversation(number), mark)), touch(number)]
+        touch(number)
+        return [.frame(.mark(Self.conversation(number), mark))]
     }
 
-    func changes(since: FeedPosition, max: Int) -> FeedChanges {
-        let changed = lastPositions.indices.filter { lastPositions[$0] > since }
-            .sorted { lastPositions[$0] < lastPositions[$1] }
+    func changes(since: FeedPosition, after last: ConversationID?, max: Int) -> FeedChanges {
+        let changed = lastPositions.indices.dropFirst(last.map { Int($0.low) + 1 } ?? 0)
+            .filter { lastPositions[$0] > since.number }
         let isComplete = changed.count <= max
-        let part = changed.prefix(max) + (isComplete ? Self.large : [])
-        let views = part.map { number in
+        let views = changed.prefix(max).map { number in
             let mark = MarkView(user: Make.bob, delivered: reads[number], read: reads[number])
             return Make.view(
                 UInt64(number), head: EntrySequence(logs[number].count), marks: [mark])
         }
-        let end = isComplete ? position : lastPositions[part.last ?? 0]
-        return FeedChanges(changed: views, position: Swift.max(end, since), isComplete: isComplete)
+        return FeedChanges(
+            changed: views, position: .at(position), isComplete: isComplete,
+            last: views.last?.conversation)
     }
 
     func page(_ conversation: ConversationID, after: EntrySequence, limit: Int) -> PageView {
@@ -96,7 +93,7 @@ private struct FakeClient {
     var received = [Set<EntrySequence>](repeating: [], count: 5)
     var announced = [EntrySequence](repeating: 0, count: 5)
     var reads = [EntrySequence](repeating: 0, count: 5)
-    var feed: FeedPosition = 0
+    var feed = FeedPosition.start
     var hasResume = false
     /// The feed to store once the list is complete.
     var pendingFeed: FeedPosition?
@@ -115,7 +112,7 @@ private struct FakeClient {
         let have = received.indices.filter { $0 < 3 }.map {
             HaveMark(conversation: FakeNode.conversation($0), seq: contiguous($0))
         }
-        return Resume(epoch: Socket.epoch, feed: feed, have: have)
+        return Resume(epoch: Socket.epoch, position: feed, have: have)
     }
 }
 
@@ -135,7 +132,11 @@ private struct RandomRun {
     var searchCount = 0
     var lossPercent = 20
 
-    init(seed: UInt64) { random = SplitMix64(seed: seed) }
+    init(seed: UInt64) {
+        random = SplitMix64(seed: seed)
+        // With few losses most pongs go without a list of changes.
+        if seed % 2 == 0 { lossPercent = 1 }
+    }
 
     mutating func chance(_ percent: Int) -> Bool {
         Int.random(in: 0..<100, using: &random) < percent
@@ -150,7 +151,7 @@ private struct RandomRun {
             for _ in 0..<many { publish(node.append(number, from: Make.bob, cid: nil).1) }
         case 25..<32: publish(node.moveMark(number))
         case 32..<40: withSocket { $0.say(Make.send(UInt64(number), $1)) }
-        case 40..<44: withSocket { socket, _ in socket.say(.ping(feed: nil)) }
+        case 40..<44: withSocket { socket, _ in socket.say(.ping) }
         case 44..<47:
             let level = [0, 0, 0, 100 << 10, 300 << 10].randomElement(using: &random) ?? 0
             socket?.moment.unsentBytes = level
@@ -178,7 +179,7 @@ private struct RandomRun {
         // An answer from before may have closed the socket.
         if socket == nil { connect() }
         quiet()
-        withSocket { socket, _ in socket.say(.ping(feed: nil)) }
+        withSocket { socket, _ in socket.say(.ping) }
         quiet()
         for number in 0..<5 {
             var guardCount = 0
@@ -217,7 +218,7 @@ private struct RandomRun {
 
     private mutating func publish(_ events: [EventBody]) {
         guard socket?.machine.identity != nil else { return }
-        for event in events where !chance(lossPercent) { fanOut.append(event) }
+        for event in events { fanOut.append(chance(lossPercent) ? .missed : event) }
     }
 
     private mutating func withSocket(_ body: (inout Socket, UInt64) -> Void) {
@@ -269,6 +270,10 @@ private struct RandomRun {
         guard !answers.isEmpty, chance(70) else { return }
         let index = Int.random(in: 0..<answers.count, using: &random)
         let (token, answer) = answers.remove(at: index)
+        if case .feedPosition = answer {
+            // It comes behind the events that it covers.
+            while !fanOut.isEmpty { deliverOne() }
+        }
         socket?.answer(token, answer)
     }
 
@@ -277,12 +282,12 @@ private struct RandomRun {
         case .authenticate:
             return .identity(
                 Identity(user: Socket.me, device: Socket.device, expiresAtMs: .max))
-        case .changes(let since, _):
+        case .changes(let since, let last, _):
             if lossPercent > 0, pongCount > 5, chance(5) {
                 return .failure(ServiceError(.unavailable, "busy"))
             }
-            return .changes(node.changes(since: since, max: 2))
-        case .feedPosition: return .feedPosition(node.position)
+            return .changes(node.changes(since: since, after: last, max: 2))
+        case .feedPosition: return .feedPosition(.at(node.position))
         case .page(let conversation, let anchor, let limit, _):
             guard case .after(let seq) = anchor else { break }
             return .page(node.page(conversation, after: seq, limit: limit))
@@ -347,7 +352,7 @@ private struct RandomRun {
             for mark in view.marks { client.reads[number] = max(client.reads[number], mark.read) }
         }
         if isComplete, let feed = client.pendingFeed {
-            client.feed = max(client.feed, feed)
+            (client.feed, client.pendingFeed) = (feed, nil)
             client.hasResume = true
         }
     }
@@ -378,7 +383,7 @@ private struct RandomRun {
 
     private mutating func checkPong(_ feed: FeedPosition) {
         pongCount += 1
-        for change in node.history where change.position <= feed {
+        for change in node.history where change.position <= feed.number {
             let number = change.conversation
             if client.announced[number] < change.head {
                 violations.append("pong \(feed): \(number) knows \(client.announced[number])")
@@ -387,6 +392,6 @@ private struct RandomRun {
                 violations.append("pong \(feed): mark of \(number) is \(client.reads[number])")
             }
         }
-        if client.hasResume { client.feed = max(client.feed, feed) }
+        if client.pendingFeed == nil, feed != .start { client.feed = feed }
     }
 }

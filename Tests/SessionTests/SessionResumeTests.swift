@@ -16,16 +16,16 @@ final class SessionResumeTests {
         var socket = Socket(bounds: bounds)
         _ = socket.takeFrames()
         let mark = HaveMark(conversation: one, seq: have)
-        let resume = Resume(epoch: epoch, feed: 10, have: [mark])
+        let resume = Resume(epoch: epoch, position: .at(10), have: [mark])
         socket.say(.auth(.token("t"), resume: resume), id: "a")
         socket.answer(.identity(socket.identity))
         return socket
     }
 
-    private func ready(_ views: [ChangedView], _ feed: FeedPosition, _ isComplete: Bool = true)
+    private func ready(_ views: [ChangedView], _ turn: Turn, _ isComplete: Bool = true)
         -> ServerFrame
     {
-        let changes = FeedChanges(changed: views, position: feed, isComplete: isComplete)
+        let changes = FeedChanges(changed: views, position: .at(turn), isComplete: isComplete)
         return .ready(
             Ready(
                 user: Socket.me, device: Socket.device, epoch: Socket.epoch, changes: changes))
@@ -43,12 +43,11 @@ final class SessionResumeTests {
         #expect(socket.takeFrames() == (5...8).map { .entry(Make.entry(1, $0)) })
     }
 
-    @Test("Large groups stand in every list: what the client missed comes, what it has does not")
-    func largeGroups() {
+    @Test("Of a listed conversation what the client missed comes, what it has does not")
+    func listedAgain() {
         for head in 4...6 as ClosedRange<EntrySequence> {
             var socket = returning(have: 4)
             let view = Make.view(1, head: head)
-            // No feed has moved since.
             socket.list([view], upTo: 10)
             #expect(socket.takeFrames() == [ready([view], 10)])
             if head > 4 { socket.answer(.page(Make.page(1, 5...head))) }
@@ -112,7 +111,7 @@ final class SessionResumeTests {
     @Test("Another epoch starts from nothing: all conversations are listed, none is streamed")
     func otherEpoch() {
         socket = returning(have: 4, epoch: Socket.epoch + 1)
-        #expect(socket.asked == [.changes(since: 0, socket.identity)])
+        #expect(socket.asked == [.changes(since: .start, after: nil, socket.identity)])
         let view = Make.view(1, head: 7)
         socket.list([view], upTo: 20)
         #expect(socket.takeFrames() == [ready([view], 20)])
@@ -124,13 +123,12 @@ final class SessionResumeTests {
         let first = Make.view(2, head: 3)
         let second = Make.view(3, head: 3)
         socket.list([first], upTo: 20, isComplete: false)
-        #expect(socket.asked == [.feedPosition(socket.identity)])
-        socket.answer(.feedPosition(40))
-        #expect(socket.asked == [.changes(since: 20, socket.identity)])
+        #expect(
+            socket.asked == [.changes(since: .at(10), after: first.conversation, socket.identity)])
         socket.list([second], upTo: 41)
         #expect(
             socket.takeFrames() == [
-                ready([first], 40, false), .gap(Make.conversation(2), head: 3),
+                ready([first], 20, false), .gap(Make.conversation(2), head: 3),
                 .changed([second], isComplete: true), .gap(Make.conversation(3), head: 3),
             ])
     }
@@ -196,10 +194,11 @@ final class SessionResumeTests {
             socket.takeFrames() == [ready([view], 20), .entry(Make.membership(1, 5, .removed))])
     }
 
-    @Test("During a resume a ping is answered with the feed the client came with")
+    @Test("During a resume a ping is answered with the position the client came with")
     func pingDuringResume() {
-        socket.say(.ping(feed: 10), id: "p")
-        #expect(socket.takeFrames() == [.pong(serverTimeMs: socket.moment.wallMs, feed: 10)])
+        socket.say(.ping, id: "p")
+        #expect(
+            socket.takeFrames() == [.pong(serverTimeMs: socket.moment.wallMs, position: .at(10))])
     }
 
     @Test("A send during a resume is answered in its place behind the tail")
@@ -234,7 +233,7 @@ final class SessionResumeTests {
     func tooMany() {
         socket = Socket()
         let have = (1...201).map { HaveMark(conversation: Make.conversation($0), seq: 1) }
-        socket.say(.auth(.token("t"), resume: Resume(epoch: 1, feed: 1, have: have)))
+        socket.say(.auth(.token("t"), resume: Resume(epoch: 1, position: .at(1), have: have)))
         #expect(socket.questions.isEmpty)
         #expect(socket.closed == nil)
     }

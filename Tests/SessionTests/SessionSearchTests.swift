@@ -25,7 +25,7 @@ final class SessionSearchTests {
         socket.answer(.failure(ServiceError(.notFound, "no such conversation")))
         #expect(code(socket.takeFrames().last) == .notFound)
         socket.say(.search(query), id: "s")
-        socket.answer(.feedPosition(1))
+        socket.answer(.feedPosition(.at(1)))
         #expect(code(socket.takeFrames().last) == .internal)
         // Both made room for the next.
         socket.say(.search(query), id: "s")

@@ -11,7 +11,7 @@ final class SessionStreamTests {
 
     init() {
         let have = [HaveMark(conversation: one, seq: 4)]
-        socket.signIn(resume: Resume(epoch: Socket.epoch, feed: 10, have: have))
+        socket.signIn(resume: Resume(epoch: Socket.epoch, position: .at(10), have: have))
     }
 
     @Test("An entry goes out once and never backwards")
@@ -119,91 +119,109 @@ final class SessionStreamTests {
         #expect(socket.takeFrames() == expected)
     }
 
-    @Test("A feed that is ahead of its entry waits for it, and is said when it does not come")
+    @Test("A listing that is ahead of its entry waits for it, and is said when it does not come")
     func feedAhead() {
-        socket.hear(Make.feed(1, head: 5, position: 11))
+        socket.hear(.listed(Make.conversation(1), head: 5))
         socket.hear(.entry(Make.entry(1, 5)))
         socket.pass(400)
         #expect(socket.takeFrames() == [.entry(Make.entry(1, 5))])
-        socket.hear(Make.feed(1, head: 7, position: 13))
+        socket.hear(.listed(Make.conversation(1), head: 7))
         socket.pass(299)
         #expect(socket.frames.isEmpty)
         socket.pass(1)
         #expect(socket.takeFrames() == [.gap(one, head: 7)])
     }
 
-    @Test("A ping with nothing new is answered with the feed that is reconciled")
+    private func pong(_ turn: Turn) -> ServerFrame {
+        .pong(serverTimeMs: socket.moment.wallMs, position: .at(turn))
+    }
+
+    private var firstPart: SessionQuestion { .changes(since: .at(10), after: nil, socket.identity) }
+
+    @Test("A socket that missed nothing gets the node's position, and nothing is read")
     func quietPing() {
-        socket.say(.ping(feed: 10), id: "p")
+        socket.say(.ping, id: "p")
+        #expect(socket.asked == [.feedPosition])
+        socket.answer(.feedPosition(.at(14)))
+        #expect(socket.takeFrames() == [pong(14)] && socket.questions.isEmpty)
+    }
+
+    @Test("A loss that is told before the position makes it worthless")
+    func lossBeforePosition() {
+        socket.say(.ping)
+        socket.hear(.missed)
+        socket.answer(.feedPosition(.at(14)))
+        #expect(socket.frames.isEmpty && socket.asked == [firstPart])
+    }
+
+    @Test("A mark that a slow socket was not sent, and a late listing, count as missed")
+    func ownLosses() {
+        socket.moment.unsentBytes = 300 << 10
+        socket.hear(.mark(one, MarkView(user: Make.bob, delivered: 4, read: 4)))
+        socket.moment.unsentBytes = 0
+        socket.say(.ping)
+        #expect(socket.asked == [firstPart])
         socket.list([], upTo: 10)
-        #expect(socket.takeFrames() == [.pong(serverTimeMs: socket.moment.wallMs, feed: 10)])
-        #expect(socket.questions.isEmpty)
+        socket.hear(.listed(one, head: 4))
+        socket.say(.ping)
+        #expect(socket.asked == [firstPart])
     }
 
     @Test("The last push was dropped: the next ping brings it before its pong")
     func droppedPush() {
-        socket.say(.ping(feed: 10), id: "p")
+        socket.hear(.missed)
+        socket.say(.ping, id: "p")
         let bob = MarkView(user: Make.bob, delivered: 5, read: 4)
         let view = Make.view(1, head: 5, marks: [bob])
-        #expect(socket.asked == [.changes(since: 10, socket.identity)])
+        #expect(socket.asked == [.changes(since: .at(10), after: nil, socket.identity)])
         socket.list([view], upTo: 12)
-        let pong = ServerFrame.pong(serverTimeMs: socket.moment.wallMs, feed: 12)
+        let pong = ServerFrame.pong(serverTimeMs: socket.moment.wallMs, position: .at(12))
         #expect(socket.takeFrames() == [.gap(one, head: 5), .mark(one, bob), pong])
         socket.hear(.mark(one, bob))
         #expect(socket.frames.isEmpty, "a mark that was said is not said again")
     }
 
-    @Test("A ping asks until the changes are complete")
+    @Test("A ping asks until the changes are complete, and names the position of the first part")
     func longReconciliation() {
-        socket.say(.ping(feed: 10))
+        socket.hear(.missed)
+        socket.say(.ping)
         socket.list([Make.view(1, head: 5)], upTo: 20, isComplete: false)
-        #expect(socket.asked == [.changes(since: 20, socket.identity)])
+        #expect(socket.asked == [.changes(since: .at(10), after: one, socket.identity)])
         socket.list([Make.view(2, head: 2)], upTo: 31)
         #expect(
             socket.takeFrames() == [
                 .gap(one, head: 5), .gap(Make.conversation(2), head: 2),
-                .pong(serverTimeMs: socket.moment.wallMs, feed: 31),
+                .pong(serverTimeMs: socket.moment.wallMs, position: .at(20)),
             ])
     }
 
     @Test("Part of a list of changes does not move the promise")
     func partialReconciliation() {
-        socket.say(.ping(feed: 10))
+        socket.hear(.missed)
+        socket.say(.ping)
         socket.list([Make.view(1, head: 5)], upTo: 20, isComplete: false)
         socket.answer(.failure(ServiceError(.unavailable, "busy")))
-        let pong = ServerFrame.pong(serverTimeMs: socket.moment.wallMs, feed: 10)
+        let pong = ServerFrame.pong(serverTimeMs: socket.moment.wallMs, position: .at(10))
         #expect(socket.takeFrames() == [.gap(one, head: 5), pong])
-    }
-
-    @Test("A dropped push of a large group, which moves no feed, is brought by the next ping, once")
-    func droppedLargePush() {
-        let pong = ServerFrame.pong(serverTimeMs: socket.moment.wallMs, feed: 10)
-        for (head, frames) in [
-            (4, [pong]), (6, [.gap(one, head: 6), pong]), (6, [pong]),
-        ] as [(EntrySequence, [ServerFrame])] {
-            socket.say(.ping(feed: 10))
-            #expect(socket.asked == [.changes(since: 10, socket.identity)])
-            let view = Make.view(1, head: head)
-            socket.list([view], upTo: 10)
-            #expect(socket.takeFrames() == frames)
-        }
-        socket.hear(.entry(Make.entry(1, 7)))
-        #expect(socket.takeFrames() == [.entry(Make.entry(1, 7))])
+        socket.say(.ping)
+        #expect(socket.asked == [firstPart], "the next ping tries again")
     }
 
     @Test("A device whose end was lost on the way is closed with 4502 by its next ping")
     func revokedUnheard() {
-        socket.say(.ping(feed: 10))
+        socket.hear(.missed)
+        socket.say(.ping)
         socket.answer(.failure(ServiceError(.unauthenticated, "this device was signed out")))
         #expect(socket.closed == .deviceRevoked)
         #expect(socket.takeFrames() == [.closing(.deviceRevoked, waitMs: 0)])
     }
 
-    @Test("A node that cannot say the feed answers the ping with the position that holds")
+    @Test("A node that is too busy answers the ping with the position that holds")
     func pingFails() {
-        socket.say(.ping(feed: 10), id: "p")
+        socket.say(.ping, id: "p")
         socket.answer(.failure(ServiceError(.unavailable, "busy")))
-        #expect(socket.takeFrames() == [.pong(serverTimeMs: socket.moment.wallMs, feed: 10)])
+        #expect(
+            socket.takeFrames() == [.pong(serverTimeMs: socket.moment.wallMs, position: .at(10))])
     }
 
     @Test("Above 64 KiB unsent, typing and presence are dropped, entries are not")
@@ -276,7 +294,7 @@ final class SessionStreamTests {
         socket.moment.unsentBytes = 300 << 10
         for number in 1...5_000 as ClosedRange<UInt64> {
             socket.hear(.entry(Make.entry(number, 1)))
-            socket.hear(Make.feed(number, head: 2, position: number))
+            socket.hear(.listed(Make.conversation(number), head: 2))
         }
         #expect(socket.machine.gaps.count <= 1_024)
         socket.moment.unsentBytes = 0

@@ -77,8 +77,11 @@ struct Socket {
     }
 
     /// Answers the oldest open question with a list of changes.
-    mutating func list(_ views: [ChangedView], upTo: FeedPosition, isComplete: Bool = true) {
-        answer(.changes(FeedChanges(changed: views, position: upTo, isComplete: isComplete)))
+    mutating func list(_ views: [ChangedView], upTo: Turn, isComplete: Bool = true) {
+        let changes = FeedChanges(
+            changed: views, position: .at(upTo), isComplete: isComplete,
+            last: isComplete ? nil : views.last?.conversation)
+        answer(.changes(changes))
     }
 
     /// The open questions, oldest first.
@@ -171,13 +174,9 @@ enum Make {
             hits: hits, cursor: "after \(count)", atLeast: count, isPartial: false,
             isIndexing: false, isSealedNotSearched: false)
     }
+}
 
-    static func feed(
-        _ conversation: UInt64, head: EntrySequence, position: FeedPosition
-    ) -> EventBody {
-        .feed(
-            FeedEvent(
-                user: Socket.me, position: position, conversation: Make.conversation(conversation),
-                head: head, m: head))
-    }
+extension FeedPosition {
+    /// Of a cluster with one data shard.
+    static func at(_ turn: Turn) -> Self { Self(turns: [turn]) }
 }

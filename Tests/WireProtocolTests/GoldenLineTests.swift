@@ -17,7 +17,7 @@ struct GoldenLineTests {
         #"{"id":"1","auth":{"token":"t.o.k"}}"#,
         #"""
         {"id":"2","auth":{"ticket":"one","resume":{"epoch":"7",\#
-        "feed":"1152921504606846976","have":{"\#(c)":"9"}}}}
+        "have":{"\#(c)":"9"},"position":"10.1"}}}
         """#,
         #"""
         {"id":"3","send":{"conversation":"\#(c)","cid":"\#(cid)","text":"hello 你好 🐦",\#
@@ -46,7 +46,6 @@ struct GoldenLineTests {
         #"{"id":"d","activity":{}}"#,
         #"{"id":"e","activity":{"active":true}}"#,
         #"{"id":"f","ping":{}}"#,
-        #"{"id":"g","ping":{"feed":"0"}}"#,
         #"{"id":"h","search":{}}"#,
         #"""
         {"id":"i","search":{"q":"\"你好 bird\" -x from:ada","conversation":"\#(c)",\#
@@ -119,7 +118,7 @@ struct GoldenLineTests {
             """#,
             #"""
             {"ready":{"user":"\#(u)","device":"\#(d)","epoch":"1","feed":"12",\#
-            "changed":[\#(changed)],"complete":false}}
+            "changed":[\#(changed)],"complete":false,"position":"b.1"}}
             """#,
             #"{"changed":{"changed":[\#(changed)],"complete":true}}"#,
             #"""

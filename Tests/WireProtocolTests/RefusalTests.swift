@@ -146,7 +146,7 @@ struct RefusalTests {
 
     @Test("two bodies in one binary frame are refused")
     func twoBodies() {
-        let ping = ClientFrameEncoder.encode(ClientFrame(id: "1", body: .ping(feed: 1)), .binary)
+        let ping = ClientFrameEncoder.encode(ClientFrame(id: "1", body: .ping), .binary)
         let activity = ClientFrameEncoder.encode(
             ClientFrame(id: nil, body: .activity(isActive: true)), .binary)
         let refusal = refusal(of: ping + activity, .binary)

@@ -24,7 +24,8 @@ enum WireSamples {
             body: .auth(
                 .ticket("one"),
                 resume: Resume(
-                    epoch: 7, feed: 1 << 60, have: [HaveMark(conversation: conversation, seq: 9)]))
+                    epoch: 7, position: FeedPosition(turns: [36, 1]),
+                    have: [HaveMark(conversation: conversation, seq: 9)]))
         ),
         ClientFrame(
             id: "3",
@@ -60,8 +61,7 @@ enum WireSamples {
         ClientFrame(id: "c", body: .unwatch(conversations: [], users: [])),
         ClientFrame(id: "d", body: .activity(isActive: false)),
         ClientFrame(id: "e", body: .activity(isActive: true)),
-        ClientFrame(id: "f", body: .ping(feed: nil)),
-        ClientFrame(id: "g", body: .ping(feed: 0)),
+        ClientFrame(id: "f", body: .ping),
         ClientFrame(id: "h", body: .search(SearchQuery(text: ""))),
         ClientFrame(id: "i", body: .search(search)),
     ]
@@ -153,7 +153,9 @@ enum WireSamples {
             .ready(
                 Ready(
                     user: user, device: device, epoch: 1,
-                    changes: FeedChanges(changed: [changed], position: 12, isComplete: false))),
+                    changes: FeedChanges(
+                        changed: [changed], position: FeedPosition(turns: [11, 1]),
+                        isComplete: false))),
             .changed([changed], isComplete: true),
             .sent(sent),
             .gap(conversation, head: 9),
@@ -164,7 +166,7 @@ enum WireSamples {
             .page(page),
             .results(results),
             .results(noResults),
-            .pong(serverTimeMs: 1, feed: 0),
+            .pong(serverTimeMs: 1, position: .start),
             .done,
             .error(ServiceError(.rateLimited, "slow down", retryAfterMs: 900)),
             .error(ServiceError(.conflict, "cid: used for another message")),

@@ -33,17 +33,23 @@ extension Applier {
         }
         var head = HeadRow(kind: .direct, createdBy: user, lastAtMs: stampMs, title: "")
         head.eras = EntryEras(falls: clockFalls)
+        head.hasOnlyShortDedup = level >= .discreet
         let members = unique([user, peer])
         head.memberCount = UInt64(members.count)
-        rows.put(.conversations, KeySchema.head(conversation), head)
+        rows.put(head, of: conversation)
         for one in members {
             var member = MemberRow(role: .member, joinedSeq: 1, floor: 1, joinedM: 0)
             member.hasTakenPart = one == user || level < .discreet
-            rows.put(.conversations, KeySchema.member(conversation, one), member)
+            rows.put(member, of: one, in: conversation)
             if !member.hasTakenPart { list(conversation, in: .unanswered, of: one, with: user) }
         }
         audiences.set(conversation, Audience(ascending: members.sorted()))
         return head
+    }
+
+    /// Whose lists a conversation enters with its first message: both sides of a direct one.
+    func listedByFirstMessage(_ head: HeadRow, _ audience: Audience) -> [UserID] {
+        head.kind == .direct && level >= .discreet ? audience.members : []
     }
 
     /// Founds a group: the creator joins as its owner, then the others in the order given. All may
@@ -63,6 +69,7 @@ extension Applier {
         var head = HeadRow(
             kind: .group, createdBy: group.creator, lastAtMs: stampMs, title: group.title)
         head.eras = EntryEras(falls: clockFalls)
+        head.hasOnlyShortDedup = level >= .discreet
         let everyone = [group.creator] + others
         let audience = Audience(ascending: everyone.sorted())
         audiences.set(conversation, audience)
@@ -73,11 +80,11 @@ extension Applier {
                 to: conversation, &head, hears: audience)
             var row = MemberRow(role: role, joinedSeq: entry.seq, floor: 1, joinedM: 0)
             row.hasTakenPart = user == group.creator || level < .discreet
-            rows.put(.conversations, KeySchema.member(conversation, user), row)
+            rows.put(row, of: user, in: conversation)
         }
         head.memberCount = UInt64(everyone.count)
         head.ownerCount = 1
-        noteChange(conversation, &head, cameOrWent: head.isSmall(limits) ? [] : everyone)
+        noteChange(conversation, &head, cameOrWent: feedsAll(head) ? [] : everyone)
         return .conversation(conversation, isNew: true)
     }
 
@@ -138,13 +145,13 @@ extension Applier {
         return .done
     }
 
-    /// Changes a member's own settings; only their feed hears of it. Nil forgets them.
+    /// Changes a member's own settings; only they hear of it. Nil forgets them.
     mutating func setOwn(
         _ conversation: ConversationID, _ user: UserID, _ change: OwnSettings?
     ) throws {
         let key = KeySchema.ownSettings(conversation, user)
         guard let change else { return rows.delete(.conversations, key) }
-        var (head, _) = try access(conversation, user)
+        let (_, member) = try access(conversation, user)
         guard change.draft?.utf8.count ?? 0 <= limits.textBytes else {
             throw ServiceError(.tooLarge, "draft: more than \(limits.textBytes) bytes")
         }
@@ -153,7 +160,9 @@ extension Applier {
         if after == before { return }
         rows.put(.conversations, key, after)
         events.append(.own(user: user, conversation, after))
-        noteChange(conversation, &head, cameOrWent: [user], isQuiet: true)
+        var marks = try marks(conversation, user, member)
+        marks.turn = takeTurn()
+        rows.put(marks, of: user, in: conversation)
     }
 
     /// Moves marks: merged by max, clamped to the head, read raises delivered.
@@ -162,7 +171,7 @@ extension Applier {
         read: EntrySequence
     ) throws -> CommandResult {
         var (head, member) = try access(conversation, user)
-        let before = try rows.marks(conversation, user, member)
+        let before = try marks(conversation, user, member)
         var after = before
         after.read = max(before.read, min(read, head.seq))
         after.delivered = max(before.delivered, min(delivered, head.seq), after.read)
@@ -175,7 +184,8 @@ extension Applier {
         }
         let isShared = head.isSmall(limits)
         let audience = isShared ? try audience(conversation) : nil
-        rows.put(.conversations, KeySchema.marks(conversation, user), after)
+        if !isShared { after.turn = takeTurn() }
+        rows.put(after, of: user, in: conversation)
         let mark = MarkView(user: user, delivered: after.delivered, read: after.read)
         events.append(.mark(conversation, mark, audience: audience))
         if isShared { noteChange(conversation, &head) }

@@ -124,15 +124,17 @@ extension Applier {
     }
 
     /// The row that knows an entry by a hash of what its sender wrote, without the hash; nil when
-    /// there is none that still counts: nodes drop the others at times of their own.
+    /// there is none that still counts.
     private func forgetHash(of entry: Entry) throws -> (key: [UInt8], row: DedupRow)? {
-        guard let cid = entry.cid else { return nil }
-        let key = KeySchema.dedup(entry.conversation, Author(user: entry.from, cid: cid))
-        guard var row: DedupRow = try rows.row(.dedup, key), row.expiryMs > innerMs,
+        guard let cid = entry.cid, let head = try rows.hot(entry.conversation)?.head else {
+            return nil
+        }
+        let author = Author(user: entry.from, cid: cid)
+        guard var row = try rows.dedup(entry.conversation, head, author, atMs: innerMs),
             row.seq == entry.seq
         else { return nil }
         row.contentHash = DedupRow.forgotten
-        return (key, row)
+        return (KeySchema.dedup(entry.conversation, author, isShort: row.isShort), row)
     }
 }
 

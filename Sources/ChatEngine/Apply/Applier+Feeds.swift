@@ -2,37 +2,22 @@ import Bytes
 import ChatModel
 import LSMTree
 
-/// Feeds, and the work that fills them.
+/// The users' lists of conversations, and the work that fills them.
 extension Applier {
-    /// Moves a conversation to the end of a user's feed, unless the feed has heard of the change.
-    /// A large conversation that the user belongs to stands in the index of such as well.
+    /// Notes in a user's list that they joined or left, unless the list has heard of the change.
     mutating func touchFeed(_ user: UserID, _ touch: FeedTouch) throws -> CommandResult {
         let key = KeySchema.feed(user, touch.conversation)
         let before: FeedRow? = try rows.row(.feeds, key)
         if let before, touch.change <= before.change { return .done }
-        let position = try rows.feedPosition(user) + 1
-        if let before {
-            rows.delete(
-                .feeds, KeySchema.feedIndex(user, before.position, touch.conversation))
-        }
         let after = FeedRow(
-            position: position, head: touch.head, m: touch.m, change: touch.change,
-            leftSeq: touch.leftSeq, isLarge: touch.isLarge && touch.leftSeq == nil)
-        rows.put(.feeds, key, after)
-        if after.isLarge != before?.isLarge ?? false {
-            let indexKey = KeySchema.largeIndex(user, touch.conversation)
-            if after.isLarge {
-                rows.put(.feeds, indexKey, [])
-            } else {
-                rows.delete(.feeds, indexKey)
-            }
+            head: touch.head, m: touch.m, change: touch.change, leftSeq: touch.leftSeq,
+            turn: takeTurn())
+        if level >= .discreet {
+            rows.put(.feeds, key, after)
+        } else {
+            try moveToEndOfFeed(user, touch, from: before, to: after)
         }
-        rows.put(.feeds, KeySchema.feedIndex(user, position, touch.conversation), [])
-        rows.put(.feeds, KeySchema.feedHead(user), position)
-        let feed = FeedEvent(
-            user: user, position: position, conversation: touch.conversation, head: touch.head,
-            m: touch.m, leftSeq: touch.leftSeq)
-        events.append(.feed(feed))
+        events.append(.listed(user: user, touch.conversation, head: touch.head))
         return .done
     }
 
@@ -52,8 +37,8 @@ extension Applier {
 extension RowView {
     /// Visits a conversation's dirty marks: that for all members, then those of single users.
     ///
-    /// The first is a row by itself that is written and deleted with every change: it is looked up
-    /// as a point, since a scan would walk over all its former versions.
+    /// Level 1 writes and deletes the first with every change: it is looked up as a point, since a
+    /// scan would walk over all its former versions.
     func visitWork(
         _ conversation: ConversationID, _ kind: WorkKind,
         _ body: (_ key: [UInt8], _ change: UInt64) throws -> Void
@@ -66,10 +51,5 @@ extension RowView {
             try body([UInt8](found), change)
             return true
         }
-    }
-
-    /// The last position of a user's feed; 0 before the first.
-    func feedPosition(_ user: UserID) throws -> FeedPosition {
-        try row(.feeds, KeySchema.feedHead(user), UInt64.self) ?? 0
     }
 }

@@ -81,14 +81,13 @@ extension Applier {
             row.hasTakenPart = level < .discreet
             row.earlier = earlier
             row.isGuest = areGuests
-            rows.put(.conversations, KeySchema.member(conversation, user), row)
+            rows.put(row, of: user, in: conversation)
         }
         for (user, row) in changing {
             setRole(user, row, role, in: conversation, by: actor, &head, hears: audience)
         }
         head.memberCount += UInt64(joining.count)
-        let wasSmall = before.isSmall(limits)
-        noteChange(conversation, &head, wasSmall: wasSmall, cameOrWent: wasSmall ? [] : joining)
+        noteChange(conversation, &head, from: before, cameOrWent: feedsAll(before) ? [] : joining)
         return .done
     }
 
@@ -113,7 +112,7 @@ extension Applier {
     ) {
         var row = before
         row.role = role
-        rows.put(.conversations, KeySchema.member(conversation, user), row)
+        rows.put(row, of: user, in: conversation)
         append(
             .membership(user: user, change: .role, role: role), from: actor, to: conversation,
             &head, hears: audience)
@@ -133,7 +132,7 @@ extension Applier {
         if row.left != nil {
             // Or somebody could join, write and leave again before any admin catches them.
             row.isBarred = true
-            rows.put(.conversations, KeySchema.member(conversation, user), row)
+            rows.put(row, of: user, in: conversation)
             return .done
         }
         guard user == actor || actorRole == .owner || row.role < actorRole else {
@@ -157,14 +156,14 @@ extension Applier {
             to: conversation, &head, hears: audience)
         row.left = MemberRow.LeftMark(seq: entry.seq, m: entry.m)
         if level >= .discreet { row.left?.memberCount = head.memberCount }
-        rows.put(.conversations, KeySchema.member(conversation, user), row)
+        rows.put(row, of: user, in: conversation)
         head.memberCount &-= 1
         if head.isOpen, head.memberCount == 0 {
             head.isOpen = false
             relist(conversation, from: head.title, to: nil)
         }
         audiences.set(conversation, audience.removing(user))
-        noteChange(conversation, &head, wasSmall: before.isSmall(limits), cameOrWent: [user])
+        noteChange(conversation, &head, from: before, cameOrWent: [user])
         return .done
     }
 

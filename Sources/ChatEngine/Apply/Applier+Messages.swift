@@ -11,7 +11,8 @@ extension Applier {
         _ conversation: ConversationID, peer: UserID?, by author: Author, _ change: MessageChange
     ) throws -> CommandResult {
         let digest = SendDigest(conversation, author, change)
-        if let earlier = try rows.recall(digest, atMs: innerMs) { return .sent(earlier) }
+        let known = try rows.hot(conversation)?.head
+        if let earlier = try rows.recall(digest, known, atMs: innerMs) { return .sent(earlier) }
         let entry: Entry? =
             switch change {
             case .send(let content): try send(conversation, peer: peer, by: author, content)
@@ -33,7 +34,7 @@ extension Applier {
     private mutating func send(
         _ conversation: ConversationID, peer: UserID?, by author: Author, _ content: MessageContent
     ) throws -> Entry {
-        let isNew = try peer != nil && rows.head(conversation) == nil
+        let isNew = try peer != nil && rows.hot(conversation) == nil
         if isNew, let peer {
             if let refusal = try rows.objection(toWriter: author.user, in: conversation) {
                 throw refusal
@@ -47,24 +48,26 @@ extension Applier {
         }
         if !isNew { try check(content, answering: member.stretches(upTo: head.seq)) }
         if !member.hasTakenPart { takePart(author.user, member, in: conversation, head) }
-        let marks = try rows.marks(conversation, author.user, member)
+        let marks = try self.marks(conversation, author.user, member)
         let hadReadAll = marks.readM == head.m
         let message = Message(content: content, revision: head.seq + 1)
+        let audience = try audience(conversation)
         let entry = append(
             .message(message), from: author.user, cid: author.cid, to: conversation, &head,
-            hears: try audience(conversation))
+            hears: audience)
         if hadReadAll {
             let own = MarkRow(delivered: entry.seq, read: entry.seq, readM: entry.m)
-            rows.put(.conversations, KeySchema.marks(conversation, author.user), own)
+            rows.put(own, of: author.user, in: conversation)
         } else if level >= .discreet {
             var own = marks
             own.own += 1
-            rows.put(.conversations, KeySchema.marks(conversation, author.user), own)
+            rows.put(own, of: author.user, in: conversation)
         }
         for blob in content.blobs {
             rows.put(.media, KeySchema.shown(conversation, blob, at: entry.seq), [])
         }
-        noteChange(conversation, &head)
+        let newcomers = head.m == 1 ? listedByFirstMessage(head, audience) : []
+        noteChange(conversation, &head, cameOrWent: newcomers)
         return entry
     }
 
@@ -260,10 +263,11 @@ extension Applier {
     /// One client message id, one entry: what was sent is known for ``Limits/dedupMs``.
     private func remember(_ digest: SendDigest, _ entry: Entry) -> Sent {
         let (expiryMs, isBeyond) = innerMs.addingReportingOverflow(limits.dedupMs)
+        let isShort = level >= .discreet
         let row = DedupRow(
             expiryMs: isBeyond ? .max : expiryMs, seq: entry.seq, m: entry.m, atMs: entry.atMs,
-            contentHash: digest.contentHash)
-        rows.put(.dedup, KeySchema.dedup(digest.conversation, digest.author), row)
+            contentHash: DedupRow.kept(digest.contentHash, isShort: isShort), isShort: isShort)
+        rows.put(.dedup, KeySchema.dedup(digest.conversation, digest.author, isShort: isShort), row)
         return Sent(
             conversation: entry.conversation, seq: entry.seq, m: entry.m, atMs: entry.atMs,
             cid: digest.author.cid, isDuplicate: false)

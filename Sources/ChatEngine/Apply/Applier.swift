@@ -18,6 +18,9 @@ struct Applier {
     let level: ShardLevel
     /// How often the clock fell so far.
     let clockFalls: UInt64
+    /// The shard's turn before the batch, and now.
+    private let lastTurn: Turn
+    private(set) var turn: Turn
     var audiences: ConversationCache<Audience>
     var events: [Event] = []
 
@@ -33,6 +36,7 @@ struct Applier {
         driftMs = stamp.ms &- stamp.innerMs
         level = stamp.level
         clockFalls = stamp.falls.count
+        (lastTurn, turn) = (stamp.turn, stamp.turn)
         self.audiences = audiences
     }
 
@@ -101,15 +105,17 @@ struct Applier {
     func access(
         _ conversation: ConversationID, _ user: UserID
     ) throws -> (head: HeadRow, member: MemberRow) {
-        guard let member = try rows.member(conversation, user) else {
-            throw ServiceError(.notFound, "no such conversation")
-        }
-        guard let head = try rows.head(conversation) else {
-            throw EngineError.missingRow(
-                keyspace: Keyspace.conversations.rawValue, key: KeySchema.head(conversation),
-                expected: "the head of a conversation that has members")
-        }
-        return (head, member)
+        guard let hot = try rows.hot(conversation), let member = try hot.member(user, rows),
+            member.left == nil
+        else { throw ServiceError(.notFound, "no such conversation") }
+        return (hot.head, member)
+    }
+
+    /// The marks of a member.
+    func marks(
+        _ conversation: ConversationID, _ user: UserID, _ member: MemberRow
+    ) throws -> MarkRow {
+        member.marks(stored: try rows.hot(conversation)?.marks(user, rows))
     }
 
     /// Those who hear of the conversation now.
@@ -148,23 +154,28 @@ struct Applier {
         return entry
     }
 
-    /// Writes the head of a conversation that changed, and the dirty marks of those whose feeds
-    /// must hear of it: all members of a small group, or of one that was small before the change,
-    /// so that they learn that they must look at it themselves; and `users` (who came or went) of
-    /// any. Of a quiet change only these hear.
+    /// The turn to write into a row that feeds look at.
+    mutating func takeTurn() -> Turn {
+        if level >= .discreet { turn = lastTurn + 1 }
+        return turn
+    }
+
+    /// Writes the head of a conversation that changed, and a dirty mark for each user whose list
+    /// must hear that they came or went. Of a quiet change only these hear.
+    ///
+    /// - Parameter before: the head before a change of the members.
     mutating func noteChange(
-        _ conversation: ConversationID, _ head: inout HeadRow, wasSmall: Bool = false,
+        _ conversation: ConversationID, _ head: inout HeadRow, from before: HeadRow? = nil,
         cameOrWent users: [UserID] = [], isQuiet: Bool = false
     ) {
         head.change += 1
-        rows.put(.conversations, KeySchema.head(conversation), head)
-        let isForAll = !isQuiet && (wasSmall || head.isSmall(limits))
-        let change = head.change
-        if isForAll { rows.put(.work, KeySchema.work(conversation, .feeds), change) }
+        if !isQuiet { head.turn = takeTurn() }
+        rows.put(head, of: conversation)
+        let isForAll = feedsAll(head) || before.map(feedsAll) ?? false
+        if isForAll { rows.put(.work, KeySchema.work(conversation, .feeds), head.change) }
         for user in users {
-            rows.put(.work, KeySchema.work(conversation, .feeds, user), change)
+            rows.put(.work, KeySchema.work(conversation, .feeds, user), head.change)
         }
-        guard isForAll || !users.isEmpty else { return }
-        events.append(.work(conversation: conversation, kind: .feeds, change: head.change))
+        if isForAll || !users.isEmpty { events.append(.unlisted(conversation)) }
     }
 }

@@ -13,18 +13,20 @@ package struct ChatEngine {
     package let limits: Limits
     private let newest: ShardLevel
     private var audiences: ConversationCache<Audience>
+    private var conversations: ConversationCache<HotConversation>
 
-    /// An engine that knows rules up to level `newest`, and whose group cache holds about
-    /// `audienceMembersMax` members.
+    /// An engine that knows rules up to level `newest`, and whose caches hold about
+    /// `audienceMembersMax` members and `conversationsMax` conversations.
     package init(
         shard: UInt16, limits: Limits = Limits(), newest: ShardLevel = .newest,
-        audienceMembersMax: Int = 1 << 18
+        audienceMembersMax: Int = 1 << 18, conversationsMax: Int = 1_024
     ) {
         self.shard = shard
         self.limits = limits
         self.newest = newest
         // An empty audience takes as much as eight members.
         audiences = ConversationCache(budget: audienceMembersMax) { $0.members.count + 8 }
+        conversations = ConversationCache(budget: conversationsMax) { _ in 1 }
     }
 
     /// Applies a committed batch over the rows before it.
@@ -33,25 +35,30 @@ package struct ChatEngine {
     /// (a corrupt row, a command or a level of a later release) stops the shard, and nothing of the
     /// batch was applied.
     package mutating func apply(_ batch: CommandBatch, view: some RowView) throws -> Applied {
-        let rows = RowTransaction(over: view)
+        let rows = RowTransaction(
+            over: view, conversations: conversations, expecting: 4 * batch.commands.count + 1)
         let stampKey = KeySchema.stamp(shard: shard)
         let last = try rows.row(.meta, stampKey, StampRow.self) ?? StampRow()
-        let stamp = last.after(batch)
+        var stamp = last.after(batch)
         guard stamp.level <= newest else { throw LaterRelease() }
         if stamp != last { rows.put(.meta, stampKey, stamp) }
         var applier = Applier(
             rows: rows, shard: shard, limits: limits, stamp: stamp, audiences: audiences)
         // Until the batch is through, the engine has no cache: a throw leaves nothing half told.
-        audiences.removeAll()
+        forgetCaches()
         var results: [CommandResult] = []
         results.reserveCapacity(batch.commands.count)
         try batch.commands.visit { bytes in
             results.append(try applier.apply(try Self.decode(bytes, at: results.count)))
         }
-        audiences = applier.audiences
+        (audiences, conversations) = (applier.audiences, rows.conversations)
+        if applier.turn != stamp.turn {
+            stamp.turn = applier.turn
+            rows.put(.meta, stampKey, stamp)
+        }
         return Applied(
             batch: rows.batch(), results: results, events: applier.events,
-            innerMs: stamp.innerMs, level: stamp.level,
+            innerMs: stamp.innerMs, level: stamp.level, turn: stamp.turn,
             hasOtherTimes: stamp.hasOtherTimes(than: last))
     }
 
@@ -59,6 +66,7 @@ package struct ChatEngine {
     /// when an applied batch did not reach the tree.
     package mutating func forgetCaches() {
         audiences.removeAll()
+        conversations.removeAll()
     }
 
     private static func decode(_ bytes: UnsafeRawBufferPointer, at index: Int) throws -> Command {
@@ -82,6 +90,8 @@ package struct Applied: Sendable {
     package var innerMs: Milliseconds
     /// By which rules.
     package var level: ShardLevel
+    /// The shard's turn now.
+    package var turn: Turn
     /// A clock was put right: much that was written before has quite another time now.
     package var hasOtherTimes: Bool
 }

@@ -8,8 +8,13 @@ import LSMTree
 /// the same commands over the same rows give the same bytes.
 final class RowTransaction: RowView {
     private struct Address: Hashable {
-        var keyspace: Keyspace
-        var key: [UInt8]
+        let keyspace: Keyspace
+        let key: [UInt8]
+
+        /// One word is far quicker to hash than an array.
+        func hash(into hasher: inout Hasher) {
+            hasher.combine(Checksum.xxh3(key, seed: UInt64(keyspace.rawValue)))
+        }
     }
 
     /// The first bytes of a key, without an allocation for each: 18 of the 24, the keyspace behind.
@@ -37,13 +42,25 @@ final class RowTransaction: RowView {
     private let base: any RowView
     private var writes: [(address: Address, value: [UInt8]?)] = []
     private var indexes: [Address: Int] = [:]
-    /// Which writes lie in a partition: scans never leave one.
+    /// Which writes lie in a partition: scans never leave one. Most batches have no scan, so it is
+    /// brought up to date by the scans.
     private var partitions: [Partition: [Int]] = [:]
+    private var partitionedCount = 0
+    /// Conversations in use. They outlast the batch.
+    var conversations: ConversationCache<HotConversation>
     /// Counts every put and delete.
     private(set) var revision = 0
 
-    init(over base: any RowView) {
+    /// - Parameter expecting: about how many rows will be written.
+    init(
+        over base: any RowView,
+        conversations: ConversationCache<HotConversation> = ConversationCache(budget: 2) { _ in 1 },
+        expecting count: Int = 0
+    ) {
         self.base = base
+        self.conversations = conversations
+        writes.reserveCapacity(count)
+        indexes.reserveCapacity(count)
     }
 
     func get(_ keyspace: Keyspace, _ key: [UInt8]) throws -> [UInt8]? {
@@ -72,7 +89,6 @@ final class RowTransaction: RowView {
             return
         }
         indexes[address] = writes.count
-        partitions[Partition(address.keyspace, of: address.key), default: []].append(writes.count)
         writes.append((address, value))
     }
 
@@ -134,6 +150,11 @@ final class RowTransaction: RowView {
     private func writesInside(
         _ keyspace: Keyspace, _ lower: [UInt8], _ upper: [UInt8], _ isReversed: Bool
     ) -> [Int] {
+        for index in partitionedCount..<writes.count {
+            let address = writes[index].address
+            partitions[Partition(address.keyspace, of: address.key), default: []].append(index)
+        }
+        partitionedCount = writes.count
         let candidates = partitions[Partition(keyspace, of: lower)] ?? []
         func precedes(_ left: [UInt8], _ right: [UInt8]) -> Bool {
             left.withUnsafeBytes { left in right.withUnsafeBytes { OrderedKey.less(left, $0) } }

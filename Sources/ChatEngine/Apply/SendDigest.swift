@@ -22,14 +22,28 @@ struct SendDigest {
 extension RowView {
     /// The answer to an earlier try, or nil when there was none that counts any more at `nowMs`.
     /// Throws `conflict` when the id was used for other content, as far as that is still known.
-    func recall(_ digest: SendDigest, atMs nowMs: Milliseconds) throws -> Sent? {
-        let key = KeySchema.dedup(digest.conversation, digest.author)
-        guard let row: DedupRow = try row(.dedup, key), row.expiryMs > nowMs else { return nil }
-        guard [digest.contentHash, DedupRow.forgotten].contains(row.contentHash) else {
+    func recall(_ digest: SendDigest, _ head: HeadRow?, atMs nowMs: Milliseconds) throws -> Sent? {
+        guard let head,
+            let row = try dedup(digest.conversation, head, digest.author, atMs: nowMs)
+        else { return nil }
+        let hash = DedupRow.kept(digest.contentHash, isShort: row.isShort)
+        guard row.contentHash == hash || row.contentHash == DedupRow.forgotten else {
             throw ServiceError(.conflict, "cid: was used for other content")
         }
         return Sent(
             conversation: digest.conversation, seq: row.seq, m: row.m, atMs: row.atMs,
             cid: digest.author.cid, isDuplicate: true)
+    }
+
+    /// The row of a client message id, if it still counts: nodes drop the others at times of their
+    /// own.
+    func dedup(
+        _ conversation: ConversationID, _ head: HeadRow, _ author: Author, atMs nowMs: Milliseconds
+    ) throws -> DedupRow? {
+        func find(isShort: Bool) throws -> DedupRow? {
+            let key = KeySchema.dedup(conversation, author, isShort: isShort)
+            return try row(.dedup, key, DedupRow.self).flatMap { $0.expiryMs > nowMs ? $0 : nil }
+        }
+        return try find(isShort: true) ?? (head.hasOnlyShortDedup ? nil : find(isShort: false))
     }
 }

@@ -53,6 +53,7 @@ extension Applier {
         for message in messages { try check(message.content, answering: nil) }
         let (first, told, nowMs) = (head.seq + 1, events.count, stampMs)
         let audience = try audience(conversation)
+        let newcomers = head.m == 0 ? listedByFirstMessage(head, audience) : []
         for message in messages where try rows.imported(conversation, message.author.cid) == nil {
             var content = message.content
             content.replyTo = try message.replyTo.flatMap { try rows.imported(conversation, $0) }
@@ -69,7 +70,7 @@ extension Applier {
         // Old messages are no news: nobody is notified.
         events.removeSubrange(told...)
         events.append(.entries(conversation, first...head.seq, audience: audience))
-        noteChange(conversation, &head)
+        noteChange(conversation, &head, cameOrWent: newcomers)
     }
 
     /// The rows beside a message's own.
@@ -80,7 +81,7 @@ extension Applier {
             if !member.hasTakenPart { takePart(entry.from, member, in: conversation, head) }
             var marks = try rows.marks(conversation, entry.from, member)
             marks.own += 1
-            rows.put(.conversations, KeySchema.marks(conversation, entry.from), marks)
+            rows.put(marks, of: entry.from, in: conversation)
         }
         for blob in message.content.blobs {
             rows.put(.media, KeySchema.shown(conversation, blob, at: seq), [])

@@ -50,7 +50,7 @@ extension Applier {
     ) {
         var member = before
         member.hasTakenPart = true
-        rows.put(.conversations, KeySchema.member(conversation, user), member)
+        rows.put(member, of: user, in: conversation)
         if head.kind == .direct { list(nil, in: .unanswered, of: user, with: head.createdBy) }
     }
 }

@@ -49,7 +49,7 @@ extension ChatQueries {
                 }
             }
         }
-        try scanList(of: user) { conversation in
+        try scanList(of: user) { conversation, _ in
             try visit(conversation)
             return !strangers.isEmpty
         }

@@ -13,8 +13,8 @@ extension ChatQueries {
     /// The conversations that a user belongs or belonged to.
     package func conversations(ever user: UserID) throws -> [ConversationID] {
         var all: [ConversationID] = []
-        try scanList(of: user) {
-            all.append($0)
+        try scanList(of: user) { conversation, _ in
+            all.append(conversation)
             return true
         }
         return all

@@ -60,7 +60,7 @@ extension ChatQueries {
     private func places(of user: UserID, haveLeft: Bool) throws -> [Place] {
         var places: [Place] = []
         var stamps: [UInt16: StampRow] = [:]
-        try scanList(of: user) { conversation in
+        try scanList(of: user) { conversation, _ in
             guard let member = try view.anyMember(conversation, user),
                 (member.left != nil) == haveLeft, let head = try view.head(conversation),
                 isListed(head, member)
@@ -80,24 +80,21 @@ extension ChatQueries {
         return places
     }
 
-    /// Visits the conversations that a user belongs or belonged to, by the keys of the rows that
-    /// joining wrote. Others can add a user to any number of groups, so above
-    /// ``ChatQueries/scanMax`` only the most recent ones count.
-    func scanList(of user: UserID, _ body: (ConversationID) throws -> Bool) throws {
-        var all: [ConversationID] = []
-        try view.scan(.feeds, prefix: KeySchema.list(user)) { rest, _ in
-            guard let conversation = ConversationID(bytes: rest) else {
+    /// Visits the conversations that a user belongs or belonged to, ascending by id.
+    func scanList(
+        of user: UserID, after last: ConversationID? = nil,
+        _ body: (ConversationID, FeedRow) throws -> Bool
+    ) throws {
+        let prefix = KeySchema.list(user)
+        guard let upper = OrderedKey.successor(ofPrefix: prefix) else { return }
+        let lower = last.map { KeySchema.feed(user, $0) + [0] } ?? prefix
+        try view.scan(.feeds, from: lower, to: upper, isReversed: false) { key, value in
+            guard let conversation = ConversationID(bytes: key.dropFirst(prefix.count)) else {
                 throw EngineError.corruptRow(
-                    keyspace: Keyspace.feeds.rawValue, key: KeySchema.list(user) + rest,
-                    found: "a key's length")
+                    keyspace: Keyspace.feeds.rawValue, key: [UInt8](key), found: "a key's length")
             }
-            all.append(conversation)
-            return all.count <= Self.scanMax
+            return try body(conversation, try view.row(.feeds, key, value: value))
         }
-        guard all.count <= Self.scanMax else {
-            return try scanFeed(of: user) { conversation, _ in try body(conversation) }
-        }
-        for conversation in all where try !body(conversation) { return }
     }
 
     /// The next conversations of some slots, whoever is in them, ascending. Each costs a seek.

@@ -62,10 +62,10 @@ extension ChatQueries {
         return try record.uploader == user || isShown(blob, to: user)
     }
 
-    /// Looks through at most ``ChatQueries/scanMax`` of the user's conversations.
+    /// Looks through the user's conversations.
     private func isShown(_ blob: BlobID, to user: UserID) throws -> Bool {
         var isShown = false
-        try scanFeed(of: user) { conversation, _ in
+        try scanList(of: user) { conversation, _ in
             let readable = try view.sight(of: user, in: conversation)?.stretches.ranges ?? []
             for range in readable where !isShown {
                 try view.scan(

@@ -26,10 +26,13 @@ extension ChatQueries {
         return member
     }
 
-    /// All conversations of which the asker may read something, ascending; not complete above
-    /// ``ChatQueries/scanMax``.
+    /// Conversations of one user that a search looks through.
+    private static var searchedMax: Int { 50_000 }
+
+    /// All conversations of which the asker may read something, ascending; not complete when they
+    /// are too many.
     ///
-    /// - Parameter unlisted: conversations that the asker's feed may not list yet.
+    /// - Parameter unlisted: conversations that the asker's list may not have yet.
     package func readableConversations(
         by asker: UserID, besides unlisted: [ConversationID]
     ) throws -> (conversations: [Sight], isComplete: Bool) {
@@ -41,17 +44,17 @@ extension ChatQueries {
             else { return }
             found.append(readable)
         }
-        try scanFeed(of: asker) { conversation, _ in
+        try scanList(of: asker) { conversation, _ in
             try add(conversation)
-            return true
+            return listed.count < Self.searchedMax
         }
-        let isComplete = listed.count < Self.scanMax
+        let isComplete = listed.count < Self.searchedMax
         for conversation in unlisted { try add(conversation) }
         found.sort { $0.conversation < $1.conversation }
         return (found, isComplete)
     }
 
-    /// Whether feeds are still to hear of a conversation's change.
+    /// Whether lists are still to hear of a conversation.
     package func hasFeedWork(_ conversation: ConversationID) throws -> Bool {
         var isFound = false
         try view.visitWork(conversation, .feeds) { _, _ in isFound = true }

@@ -94,46 +94,6 @@ package struct ChatQueries<View: RowView> {
         let stamp: StampRow? = try view.row(
             .meta, KeySchema.stamp(shard: shard(conversation.slot)))
         let digest = SendDigest(conversation, author, change)
-        return try view.recall(digest, atMs: stamp?.innerMs ?? 0)
-    }
-
-    /// Conversations of one user that a search through all of them looks at, newest first.
-    package static var scanMax: Int { 10_000 }
-
-    /// Visits a user's conversations, the one that changed last first.
-    func scanFeed(
-        of user: UserID,
-        _ body: (ConversationID, _ leftSeq: EntrySequence?) throws -> Bool
-    ) throws {
-        var left = Self.scanMax
-        try view.scan(
-            .feeds, from: KeySchema.feedIndex(user),
-            to: KeySchema.feedIndex(user, from: .max), isReversed: true
-        ) { key, _ in
-            let (_, conversation) = try feedPlace(key)
-            let feedKey = KeySchema.feed(user, conversation)
-            guard let row: FeedRow = try view.row(.feeds, feedKey) else {
-                throw EngineError.missingRow(
-                    keyspace: Keyspace.feeds.rawValue, key: feedKey,
-                    expected: "the feed row of an index row")
-            }
-            left -= 1
-            return try body(conversation, row.leftSeq) && left > 0
-        }
-    }
-
-    /// The position and the conversation of a feed's index key.
-    func feedPlace(
-        _ key: UnsafeRawBufferPointer
-    ) throws -> (position: FeedPosition, conversation: ConversationID) {
-        let start = KeySchema.partitionBytes + 1
-        guard let position = OrderedKey.integer(UInt64.self, in: key, at: start),
-            let high = OrderedKey.integer(UInt64.self, in: key, at: start + 8),
-            let low = OrderedKey.integer(UInt64.self, in: key, at: start + 16)
-        else {
-            throw EngineError.corruptRow(
-                keyspace: Keyspace.feeds.rawValue, key: [UInt8](key), found: "a key's length")
-        }
-        return (position, ConversationID(high: high, low: low))
+        return try view.recall(digest, view.head(conversation), atMs: stamp?.innerMs ?? 0)
     }
 }

@@ -40,7 +40,11 @@ extension KeySchema {
         }
         switch keyspace {
         case .entries: return words("entry \(owner)", [.number("seq")], tail, from: 0)
-        case .dedup: return words("dedup \(owner)", [.id("user"), .id("cid")], tail, from: 0)
+        case .dedup:
+            let parts: [Part] =
+                tail.count == 16
+                ? [.number("end of user"), .number("hash of cid")] : [.id("user"), .id("cid")]
+            return words("dedup \(owner)", parts, tail, from: 0)
         case .work:
             guard let kind = tail.first else { return nil }
             let parts: [Part] = tail.count > 1 ? [.id("user")] : []

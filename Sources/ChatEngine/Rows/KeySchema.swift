@@ -185,27 +185,31 @@ package enum KeySchema {
     static func feed(_ user: UserID, _ conversation: ConversationID) -> [UInt8] {
         key(user, 1, conversation)
     }
-    static func feedIndex(_ user: UserID) -> [UInt8] { key(user, 2) }
-    static func feedIndex(_ user: UserID, from position: FeedPosition) -> [UInt8] {
-        key(key(user, 2), then: position)
-    }
     static func feedIndex(
-        _ user: UserID, _ position: FeedPosition, _ conversation: ConversationID
+        _ user: UserID, _ position: UInt64, _ conversation: ConversationID
     ) -> [UInt8] {
-        feedIndex(user, from: position) + conversation.bytes
+        key(key(user, 2), then: position) + conversation.bytes
     }
-
-    static func largeIndex(_ user: UserID) -> [UInt8] { key(user, 3) }
     static func largeIndex(_ user: UserID, _ conversation: ConversationID) -> [UInt8] {
         key(user, 3, conversation)
     }
 
-    static func dedup(_ conversation: ConversationID, _ author: Author) -> [UInt8] {
-        var key = partition(conversation, capacity: 50)
-        key.append(author.user.high)
-        key.append(author.user.low)
-        key.append(author.cid.high)
-        key.append(author.cid.low)
+    /// The short form keeps 62 random bits of the user, whose id nobody can choose. So only a
+    /// user's own ids can have the same hash, and by chance that takes billions of messages.
+    static func dedup(
+        _ conversation: ConversationID, _ author: Author, isShort: Bool = false
+    ) -> [UInt8] {
+        var key = partition(conversation, capacity: isShort ? 34 : 50)
+        if isShort {
+            let cid = (author.cid.high.bigEndian, author.cid.low.bigEndian)
+            key.append(author.user.low)
+            key.append(withUnsafeBytes(of: cid) { Checksum.xxh3($0) })
+        } else {
+            key.append(author.user.high)
+            key.append(author.user.low)
+            key.append(author.cid.high)
+            key.append(author.cid.low)
+        }
         return key.bytes
     }
 
@@ -286,7 +290,7 @@ extension Keyspace {
     package static let conversations = Keyspace(rawValue: 2)
     /// Profiles, credentials, devices.
     package static let accounts = Keyspace(rawValue: 3)
-    /// What changed for each user.
+    /// Each user's list of conversations.
     package static let feeds = Keyspace(rawValue: 4)
     /// Which client message ids became which seq.
     package static let dedup = Keyspace(rawValue: 5)

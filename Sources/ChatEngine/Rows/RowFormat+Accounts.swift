@@ -56,22 +56,26 @@ struct DeviceRow: StoredRow {
     }
 }
 
-/// What a user's feed knows of one conversation.
+/// A conversation in a user's list.
 struct FeedRow: StoredRow {
-    var position: FeedPosition
+    /// Its place among the user's changes; 0 above level 1.
+    var position: UInt64 = 0
     var head: EntrySequence
     var m: MessageNumber
     /// The conversation's change counter that the row has heard of.
     var change: UInt64
     var leftSeq: EntrySequence?
-    /// The conversation has its row in the index of large ones.
-    var isLarge: Bool
+    /// The conversation has its row in the index of large ones, which only level 1 writes.
+    var isLarge = false
+    /// Of the user's shard, when the row was written.
+    var turn: Turn = 0
 
     static func read(_ reader: inout ByteReader) throws -> Self {
         FeedRow(
             position: try reader.readVarint(), head: try reader.readVarint(),
             m: try reader.readVarint(), change: try reader.readVarint(),
-            leftSeq: try reader.readOptionalVarint(), isLarge: try reader.readFlag())
+            leftSeq: try reader.readOptionalVarint(), isLarge: try reader.readFlag(),
+            turn: try RowFormat.readRest(&reader) ?? 0)
     }
 
     func write(to writer: inout ByteWriter) {
@@ -81,6 +85,7 @@ struct FeedRow: StoredRow {
         writer.write(varint: change)
         writer.write(optionalVarint: leftSeq)
         writer.write(flag: isLarge)
+        if turn > 0 { writer.write(varint: turn) }
     }
 }
 

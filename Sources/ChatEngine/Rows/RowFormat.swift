@@ -11,7 +11,10 @@ enum RowFormat {
 
     /// What stands at the end of a row only when it is not 0.
     static func readRest(_ reader: inout ByteReader) throws(DecodeError) -> UInt64? {
-        guard reader.remaining > 0 else { return nil }
+        reader.remaining > 0 ? try readAboveZero(&reader) : nil
+    }
+
+    static func readAboveZero(_ reader: inout ByteReader) throws(DecodeError) -> UInt64 {
         let start = reader.offset
         let value = try reader.readVarint()
         guard value > 0 else { throw .invalid(offset: start, what: "end of a row") }
@@ -58,8 +61,12 @@ struct HeadRow: StoredRow {
     /// The last seq; 0 before the first entry.
     var seq: EntrySequence = 0
     var m: MessageNumber = 0
-    /// Counts everything that feeds must hear of: entries, and marks while the group is small.
+    /// Counts the changes of this row.
     var change: UInt64 = 0
+    /// Of the last change that all members must hear of: an entry, or a mark in a small group.
+    var turn: Turn = 0
+    /// It was made above level 1, so all its dedup rows have the short form.
+    var hasOnlyShortDedup = false
     var memberCount: UInt64 = 0
     var ownerCount: UInt64 = 0
     var createdBy: UserID
@@ -79,15 +86,18 @@ struct HeadRow: StoredRow {
     private static let open: UInt8 = 0x80
     private static let adminsOnly: UInt8 = 0x40
     private static let drifted: UInt8 = 0x20
+    private static let turned: UInt8 = 0x10
+    private static let shortDedup: UInt8 = 0x08
 
-    /// Whether members see each other's marks and hear through their feeds.
+    /// Whether members see each other's marks.
     func isSmall(_ limits: Limits) -> Bool {
         memberCount <= UInt64(clamping: limits.smallGroupMembers)
     }
 
     static func read(_ reader: inout ByteReader) throws -> Self {
         let bits = try reader.readByte()
-        guard let kind = ConversationKind(rawValue: bits & ~(open | adminsOnly | drifted)) else {
+        let flags = open | adminsOnly | drifted | turned | shortDedup
+        guard let kind = ConversationKind(rawValue: bits & ~flags) else {
             throw DecodeError.invalid(offset: 1, what: "conversation kind")
         }
         let counters = try (0..<5).map { _ in try reader.readVarint() }
@@ -98,12 +108,9 @@ struct HeadRow: StoredRow {
         (row.memberCount, row.ownerCount) = (counters[3], counters[4])
         (row.isOpen, row.isAdminsOnly) = (bits & open != 0, bits & adminsOnly != 0)
         guard row.m <= row.seq else { throw DecodeError.invalid(offset: 3, what: "m") }
-        if bits & drifted != 0 {
-            guard let driftMs = try RowFormat.readRest(&reader) else {
-                throw DecodeError.truncated(offset: reader.offset, needed: 1)
-            }
-            row.driftMs = driftMs
-        }
+        row.hasOnlyShortDedup = bits & shortDedup != 0
+        if bits & drifted != 0 { row.driftMs = try RowFormat.readAboveZero(&reader) }
+        if bits & turned != 0 { row.turn = try RowFormat.readAboveZero(&reader) }
         if reader.remaining == 0 { return row }
         let openSince = try reader.readVarint()
         row.openSince = openSince > 0 ? openSince : nil
@@ -114,7 +121,8 @@ struct HeadRow: StoredRow {
     func write(to writer: inout ByteWriter) {
         writer.write(
             kind.rawValue | (isOpen ? Self.open : 0) | (isAdminsOnly ? Self.adminsOnly : 0)
-                | (driftMs != 0 ? Self.drifted : 0))
+                | (driftMs != 0 ? Self.drifted : 0) | (turn != 0 ? Self.turned : 0)
+                | (hasOnlyShortDedup ? Self.shortDedup : 0))
         for counter in [seq, m, change, memberCount, ownerCount] {
             writer.write(varint: counter)
         }
@@ -122,6 +130,7 @@ struct HeadRow: StoredRow {
         writer.write(varint: lastAtMs)
         writer.write(text: title)
         if driftMs != 0 { writer.write(varint: driftMs) }
+        if turn != 0 { writer.write(varint: turn) }
         if openSince != nil || !eras.isEmpty { writer.write(varint: openSince ?? 0) }
         if !eras.isEmpty { eras.write(&writer) }
     }
@@ -161,6 +170,17 @@ struct MemberRow: StoredRow {
         var all = earlier
         all.append(floor, through: left?.seq ?? head)
         return all
+    }
+
+    /// Their marks: the stored ones, but never below what their floor spares them.
+    func marks(stored: MarkRow?) -> MarkRow {
+        let spared = MarkRow(delivered: floor &- 1, read: floor &- 1, readM: joinedM)
+        guard var row = stored else { return spared }
+        row.delivered = max(row.delivered, spared.delivered)
+        if row.read < spared.read {
+            (row.read, row.readM, row.own) = (spared.read, spared.readM, 0)
+        }
+        return row
     }
 
     /// What they hear of while they are there.
@@ -247,12 +267,20 @@ struct MarkRow: StoredRow {
     var readM: MessageNumber
     /// Messages above `read` that are the member's own: nobody has those to read.
     var own: UInt64 = 0
+    /// Of the last change that only the member must hear of: own settings, or a mark in a large
+    /// group.
+    var turn: Turn = 0
 
     static func read(_ reader: inout ByteReader) throws -> Self {
         var row = MarkRow(
             delivered: try reader.readVarint(), read: try reader.readVarint(),
             readM: try reader.readVarint())
-        row.own = try RowFormat.readRest(&reader) ?? 0
+        if reader.remaining > 0 {
+            row.own = try reader.readVarint()
+            if reader.remaining > 0 || row.own == 0 {
+                row.turn = try RowFormat.readAboveZero(&reader)
+            }
+        }
         guard row.readM <= row.read, row.read <= row.delivered else {
             throw DecodeError.invalid(offset: 1, what: "marks")
         }
@@ -263,39 +291,8 @@ struct MarkRow: StoredRow {
         writer.write(varint: delivered)
         writer.write(varint: read)
         writer.write(varint: readM)
-        if own > 0 { writer.write(varint: own) }
-    }
-}
-
-/// What a client message id became.
-struct DedupRow: StoredRow {
-    var expiryMs: Milliseconds
-    var seq: EntrySequence
-    var m: MessageNumber
-    var atMs: Milliseconds
-    /// Of what the sender wrote, or ``forgotten``.
-    var contentHash: UInt64
-
-    /// Instead of the hash of what was erased.
-    static let forgotten: UInt64 = 0
-    /// The tree expects the expiry in the first bytes.
-    static let startsWithVersion = false
-
-    static func read(_ reader: inout ByteReader) throws -> Self {
-        let expiryMs = try reader.readFixed(UInt64.self)
-        try RowFormat.expectVersion(&reader)
-        return DedupRow(
-            expiryMs: expiryMs, seq: try reader.readVarint(), m: try reader.readVarint(),
-            atMs: try reader.readVarint(), contentHash: try reader.readFixed(UInt64.self))
-    }
-
-    func write(to writer: inout ByteWriter) {
-        writer.write(fixed: expiryMs)
-        writer.write(RowFormat.version)
-        writer.write(varint: seq)
-        writer.write(varint: m)
-        writer.write(varint: atMs)
-        writer.write(fixed: contentHash)
+        if own > 0 || turn > 0 { writer.write(varint: own) }
+        if turn > 0 { writer.write(varint: turn) }
     }
 }
 
@@ -305,7 +302,7 @@ extension Identifier: StoredRow {
     func write(to writer: inout ByteWriter) { writer.write(id: self) }
 }
 
-/// Last seen, a work row's change, a feed's head.
+/// Last seen, a work row's change, a feed's head at level 1.
 extension UInt64: StoredRow {
     static func read(_ reader: inout ByteReader) throws -> Self { try reader.readVarint() }
     func write(to writer: inout ByteWriter) { writer.write(varint: self) }

@@ -140,19 +140,11 @@ extension RowView {
         return row
     }
 
-    /// A member's marks: the stored ones, but never below what their floor spares them.
+    /// A member's marks.
     func marks(
         _ conversation: ConversationID, _ user: UserID, _ member: MemberRow
     ) throws -> MarkRow {
-        let spared = MarkRow(
-            delivered: member.floor &- 1, read: member.floor &- 1, readM: member.joinedM)
-        let key = KeySchema.marks(conversation, user)
-        guard var row: MarkRow = try row(.conversations, key) else { return spared }
-        row.delivered = max(row.delivered, spared.delivered)
-        if row.read < spared.read {
-            (row.read, row.readM, row.own) = (spared.read, spared.readM, 0)
-        }
-        return row
+        member.marks(stored: try row(.conversations, KeySchema.marks(conversation, user)))
     }
 
     /// Visits the members, past ones too, in the order of their ids, from `first` on.

@@ -20,6 +20,8 @@ struct StampRow: StoredRow {
     private(set) var innerMs: Milliseconds = 0
     /// When the leader's clock was set back.
     private(set) var falls = ClockFalls()
+    /// Begins at 1 with level 2, which then stands for all that level 1 wrote.
+    var turn: Turn = 0
 
     /// Before the first batch.
     init() {}
@@ -33,6 +35,7 @@ struct StampRow: StoredRow {
             next.innerMs = next.ms
             return next
         }
+        next.turn = max(turn, 1)
         // In rows 0 stands for no time at all.
         let nowMs = max(batch.stampMs, 1)
         next.ms = nowMs
@@ -67,6 +70,7 @@ struct StampRow: StoredRow {
         guard row.level > .first else { throw DecodeError.invalid(offset: 2, what: "level") }
         row.innerMs = try reader.readVarint()
         row.falls = try ClockFalls(&reader)
+        row.turn = 1 &+ (try RowFormat.readRest(&reader) ?? 0)
         return row
     }
 
@@ -76,5 +80,6 @@ struct StampRow: StoredRow {
         writer.write(level.rawValue)
         writer.write(varint: innerMs)
         falls.write(&writer)
+        if turn > 1 { writer.write(varint: turn - 1) }
     }
 }

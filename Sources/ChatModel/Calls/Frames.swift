@@ -22,7 +22,7 @@ package enum ClientFrameBody: Equatable, Sendable {
     case watch(conversations: [ConversationID], users: [UserID])
     case unwatch(conversations: [ConversationID], users: [UserID])
     case activity(isActive: Bool)
-    case ping(feed: FeedPosition?)
+    case ping
 }
 
 /// What a socket shows to be let in.
@@ -36,17 +36,17 @@ package struct Resume: Equatable, Sendable {
     /// The epoch it knows.
     package var epoch: UInt64
     /// The feed position it stored.
-    package var feed: FeedPosition
+    package var position: FeedPosition
     /// Contiguous seq per open conversation, at most ``Limits/haveMax``, in the client's order.
     package var have: [HaveMark]
     /// Server time up to which it knows others' names and pictures; nil: it has none.
     package var usersMs: Milliseconds?
 
     package init(
-        epoch: UInt64, feed: FeedPosition, have: [HaveMark], usersMs: Milliseconds? = nil
+        epoch: UInt64, position: FeedPosition, have: [HaveMark], usersMs: Milliseconds? = nil
     ) {
         self.epoch = epoch
-        self.feed = feed
+        self.position = position
         self.have = have
         self.usersMs = usersMs
     }
@@ -96,7 +96,7 @@ package enum ServerFrame: Equatable, Sendable {
     case presence(PresenceView)
     case page(PageView)
     case results(SearchView)
-    case pong(serverTimeMs: Milliseconds, feed: FeedPosition)
+    case pong(serverTimeMs: Milliseconds, position: FeedPosition)
     case done
     case error(ServiceError)
     case closing(CloseCode, waitMs: Milliseconds)
@@ -138,7 +138,7 @@ package struct Ready: Equatable, Sendable {
     package var device: DeviceID
     /// Changes only after a restore from backup.
     package var epoch: UInt64
-    /// What changed; its `position` is the feed to store once complete.
+    /// What changed; the client stores its position once the list is complete.
     package var changes: FeedChanges
 
     package init(user: UserID, device: DeviceID, epoch: UInt64, changes: FeedChanges) {

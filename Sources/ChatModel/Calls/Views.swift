@@ -216,21 +216,25 @@ package struct ListView<Element: Equatable & Sendable>: Equatable, Sendable {
     }
 }
 
-/// What changed for a user since a feed position.
+/// A part of what changed for a user since a feed position.
 package struct FeedChanges: Equatable, Sendable {
-    /// At most ``Limits/changedMax`` conversations, oldest change first. The last part also holds
-    /// the user's large conversations, at most as many again, changed or not: their messages move
-    /// no feed.
+    /// At most ``Limits/changedMax`` conversations, ascending by id.
     package var changed: [ChangedView]
-    /// The feed position the changes reach.
+    /// Where the rows stood. That of the first part holds once all parts are read.
     package var position: FeedPosition
-    /// True when nothing is left above `position`.
+    /// False when more follows.
     package var isComplete: Bool
+    /// The next part begins after this conversation. Clients are not told.
+    package var last: ConversationID?
 
-    package init(changed: [ChangedView], position: FeedPosition, isComplete: Bool) {
+    package init(
+        changed: [ChangedView], position: FeedPosition, isComplete: Bool,
+        last: ConversationID? = nil
+    ) {
         self.changed = changed
         self.position = position
         self.isComplete = isComplete
+        self.last = last
     }
 }
 

@@ -28,8 +28,8 @@ package enum Command: Equatable, Sendable {
     /// Moves a member's cumulative marks; merged by max, clamped to the head.
     case mark(
         conversation: ConversationID, user: UserID, delivered: EntrySequence, read: EntrySequence)
-    /// Tells a user's feed that a conversation changed; `change` is the conversation's change
-    /// counter, older ones are ignored. Partition: the user.
+    /// Tells a user's list that they joined or left a conversation; one with an older change
+    /// counter is ignored. Partition: the user.
     case touchFeed(user: UserID, touch: FeedTouch)
     /// Clears a dirty mark worked off up to `change`. Partition: the conversation.
     case clearWork(conversation: ConversationID, work: WorkKind, change: UInt64)
@@ -173,7 +173,7 @@ package struct NewGroup: Equatable, Sendable {
     }
 }
 
-/// That a conversation changed, as its leader tells a user's feed.
+/// A user's place in a conversation, as its leader tells their list.
 package struct FeedTouch: Equatable, Sendable {
     /// Which conversation.
     package var conversation: ConversationID
@@ -185,8 +185,7 @@ package struct FeedTouch: Equatable, Sendable {
     package var m: MessageNumber
     /// Set when the user is no longer a member: their own last membership entry.
     package var leftSeq: EntrySequence?
-    /// The conversation is above ``Limits/smallGroupMembers``: its messages touch no feeds, so the
-    /// user's changes must look at it themselves.
+    /// Only in logs of the first release: the conversation is a large group.
     package var isLarge: Bool
 
     package init(
@@ -204,7 +203,7 @@ package struct FeedTouch: Equatable, Sendable {
 
 /// The kinds of cross-partition work.
 package enum WorkKind: UInt8, Sendable {
-    /// Members' feeds must hear of the conversation's change.
+    /// Users' lists must hear of the conversation.
     case feeds = 1
 }
 

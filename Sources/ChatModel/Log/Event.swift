@@ -8,10 +8,10 @@ package enum Event: Sendable {
     case entries(ConversationID, ClosedRange<EntrySequence>, audience: Audience?)
     /// A member's marks moved. Without an audience only the member's own sockets hear of it.
     case mark(ConversationID, MarkView, audience: Audience?)
-    /// A user's feed has a new position.
-    case feed(FeedEvent)
-    /// A conversation has cross-partition work up to `change`.
-    case work(conversation: ConversationID, kind: WorkKind, change: UInt64)
+    /// A user's list has heard of a conversation that they may read up to `head`.
+    case listed(user: UserID, ConversationID, head: EntrySequence)
+    /// The lists of some users are still to hear of a conversation.
+    case unlisted(ConversationID)
     /// A device is signed out: its sockets close and its tokens end.
     case deviceRevoked(user: UserID, device: DeviceID)
     /// An account is disabled or deleted: its sockets close.
@@ -32,35 +32,6 @@ package enum Event: Sendable {
     case key(ClusterKey)
     /// The shard's messages are pushed up to here.
     case pushCursor(PushCursor)
-}
-
-/// That a user's feed reached a position, and by which conversation.
-package struct FeedEvent: Equatable, Sendable {
-    /// Whose feed.
-    package var user: UserID
-    /// The feed's position after the change.
-    package var position: FeedPosition
-    /// The conversation that changed.
-    package var conversation: ConversationID
-    /// Its head as the user may read it.
-    package var head: EntrySequence
-    /// Its message count.
-    package var m: MessageNumber
-    /// Set when the user is no longer a member: their own last membership entry.
-    package var leftSeq: EntrySequence?
-
-    /// A movement of a feed.
-    package init(
-        user: UserID, position: FeedPosition, conversation: ConversationID, head: EntrySequence,
-        m: MessageNumber, leftSeq: EntrySequence? = nil
-    ) {
-        self.user = user
-        self.position = position
-        self.conversation = conversation
-        self.head = head
-        self.m = m
-        self.leftSeq = leftSeq
-    }
 }
 
 /// Who hears of an entry: an immutable list that all its events share by reference.

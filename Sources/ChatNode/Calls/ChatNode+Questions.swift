@@ -102,41 +102,27 @@ extension ChatNode {
     /// was told before: a socket that was attached first hears what comes later than the answer,
     /// and one whose device was signed out meanwhile gets none.
     package func changes(
-        since feed: FeedPosition, for identity: Identity, answer: @escaping Answer<FeedChanges>
+        since position: FeedPosition, after last: ConversationID?, for identity: Identity,
+        answer: @escaping Answer<FeedChanges>
     ) {
         if let refusal = quotas.work.refusal(of: .user(identity.user)) {
             return refuse(answer, refusal)
         }
-        let isQueued = store.run { [self] in readChanges(since: feed, identity, tries: 4, answer) }
+        let isQueued = store.run { [self] in
+            read(.all, for: .user(identity.user), answer) { queries in
+                guard try queries.device(identity.user, identity.device) != nil else {
+                    throw ServiceError(.unauthenticated, "this device was signed out")
+                }
+                return try queries.changes(for: identity.user, since: position, after: last)
+            }
+        }
         if !isQueued { refuse(answer, .overloaded) }
     }
 
-    /// The shards' rows are confirmed one by one, so a feed may have heard of what the rows of a
-    /// conversation do not show yet. What it has heard was decided, so the next confirmation
-    /// brings it.
-    private func readChanges(
-        since feed: FeedPosition, _ identity: Identity, tries: Int,
-        _ answer: @escaping Answer<FeedChanges>
-    ) {
-        read(.all, for: .user(identity.user), answer) { queries in
-            guard try queries.device(identity.user, identity.device) != nil else {
-                throw ServiceError(.unauthenticated, "this device was signed out")
-            }
-            return try queries.changes(for: identity.user, since: feed)
-        } then: { [self] in
-            if tries > 1 { return readChanges(since: feed, identity, tries: tries - 1, answer) }
-            refuse(
-                answer,
-                ServiceError(
-                    .unavailable, "this node is catching up", retryAfterMs: StoreLimits.retryMs))
-        }
-    }
-
-    /// The asker's newest feed position.
-    package func feedPosition(for identity: Identity, answer: @escaping Answer<FeedPosition>) {
-        read(fresh(identity.user, for: identity), for: .user(identity.user), answer) { queries in
-            try queries.feedPosition(identity.user)
-        }
+    /// How far events were handed to the event loops.
+    package func feedPosition(answer: @escaping Answer<FeedPosition>) {
+        let isQueued = store.run { [machine] in answer(.success(machine.flushEvents())) }
+        if !isQueued { refuse(answer, .overloaded) }
     }
 
     /// Presence of users; those that are no contacts of the asker show as offline.

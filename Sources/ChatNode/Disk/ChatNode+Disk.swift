@@ -16,7 +16,7 @@ extension ChatNode {
     /// Why a command must not get into the log as the disk is now; nil when it may.
     ///
     /// What makes room is always taken: erasures. What users add to is refused first; what the node
-    /// itself writes of it, feeds and last seen times, goes on until the room is used up.
+    /// itself writes of it, lists and last seen times, goes on until the room is used up.
     ///
     /// Nor may a command whose partition lies in a corrupt table: when it was decided it could not
     /// be applied, and the node would have to stop. Only a node that is alone comes here with one.

@@ -21,7 +21,7 @@ final class WorkShares: Sendable {
     static let question = 300
     /// A change on its way through the log.
     static let change = 300
-    /// Telling one socket or one feed.
+    /// Telling one socket or one list.
     static let telling = 5
 
     private let shares: RateLimiter<Asker>?

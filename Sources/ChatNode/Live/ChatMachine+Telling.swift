@@ -46,22 +46,18 @@ extension ChatMachine {
             SharedEvent(.frame(.gap(entry.conversation, head: entry.seq))), to: audience.members)
     }
 
-    /// Whoever caused an event is charged for each socket and feed that hears of it.
+    /// Whoever caused an event is charged for each socket that hears of it.
     private func chargeAuthor(of event: Event, _ telling: () -> Void) {
         let before = hub.deliveredCount
         telling()
         let author: UserID
-        let members: Int
         switch event {
-        case .entry(let entry, let audience) where entry.from != .server:
-            (author, members) = (entry.from, audience.members.count)
-        case .mark(_, let mark, let audience):
-            (author, members) = (mark.user, audience?.members.count ?? 1)
+        case .entry(let entry, _) where entry.from != .server: author = entry.from
+        case .mark(_, let mark, _): author = mark.user
         default: return
         }
-        let feeds = members <= smallGroupMembers ? members : 0
-        let told = Int(hub.deliveredCount &- before) + feeds
-        shares.charge(.user(author), WorkShares.telling * told)
+        let told = Int(hub.deliveredCount &- before)
+        if told > 0 { shares.charge(.user(author), WorkShares.telling * told) }
     }
 
     private func tell(_ event: Event) {
@@ -92,8 +88,9 @@ extension ChatMachine {
         case .entries(let conversation, let seqs, let audience):
             let gap = SharedEvent(.frame(.gap(conversation, head: seqs.upperBound)))
             hub.publish(gap, to: audience?.members ?? [])
-        case .feed(let feed): hub.publish(SharedEvent(.feed(feed)), to: feed.user)
-        case .work(let conversation, _, _): node?.hasWork(conversation)
+        case .listed(let user, let conversation, let head):
+            hub.publish(SharedEvent(.listed(conversation, head: head)), to: user)
+        case .unlisted(let conversation): node?.hasWork(conversation)
         case .deviceRevoked(let user, let device):
             hub.publish(SharedEvent(.deviceRevoked(device)), to: user)
         case .accountClosed(let user): hub.publish(SharedEvent(.accountDisabled(user)), to: user)

@@ -42,6 +42,8 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
     let smallGroupMembers: Int
     private var engines: [ChatEngine]
     private var level = ShardLevel.first
+    /// How far events are published.
+    private var position: FeedPosition
     private let knownTimes: Mutex<[Milliseconds]>
     let leases = AccountLeases()
     /// Counts them, for those who read relations on another lane.
@@ -76,8 +78,11 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
         nextLease = UInt64(store.cluster.node) << 48 + 1
         knownTimes = Mutex(shards.all.map { _ in 0 })
         engines = shards.all.map {
-            ChatEngine(shard: UInt16($0), limits: limits, newest: configuration.newestLevel)
+            ChatEngine(
+                shard: UInt16($0), limits: limits, newest: configuration.newestLevel,
+                conversationsMax: NodeLimits.hotConversationsMax / Int(shards.dataShards))
         }
+        position = FeedPosition(turns: shards.all.dropFirst().map { Self.turn(of: $0, store.tree) })
         presence = PresenceTable(
             limits: PresenceLimits(limits: limits), startingAt: Self.moment(clock).nowMs)
     }
@@ -111,6 +116,7 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
         if outcome.hasOtherTimes { touches.noteOtherTimes(entry.shard, upTo: entry.index) }
         entry.answer(outcome.results)
         publish(outcome.events)
+        note(turn: outcome.turn, of: entry.shard)
         let nowMs = clock.monotonicNanoseconds() / 1_000_000
         if pushBacklog?.note(entry.shard, at: entry.index, outcome.events, nowMs: nowMs) == true,
             leadership.leads(entry.shard)
@@ -131,6 +137,8 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
         node?.media.compare()
         // So did sign-outs and blocks.
         let online = hub.onlineUsers()
+        hub.publish(SharedEvent(.missed), to: online)
+        note(turn: Self.turn(of: shard, tree), of: shard)
         dismissSignedOut(online.filter { shards.shard(of: $0.slot) == shard })
         for user in online {
             for (endpoint, watched) in hub.watches(of: user) {
@@ -149,6 +157,21 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
         if presenceNotes.isEmpty { return }
         node?.cluster.tellAll(NodeFrame.presence(presenceNotes).encoded)
         presenceNotes.removeAll(keepingCapacity: true)
+    }
+
+    /// Hands all events to the event loops, and says how far they go.
+    func flushEvents() -> FeedPosition {
+        hub.flush()
+        return position
+    }
+
+    private func note(turn: Turn, of shard: ShardID) {
+        if shard != ShardMap.meta { position.turns[Int(shard) - 1] = turn }
+    }
+
+    /// Too low a turn only makes a client's next list of changes longer.
+    private static func turn(of shard: ShardID, _ tree: Tree) -> Turn {
+        (try? ChatQueries(tree.snapshot()).turn(of: UInt16(shard))) ?? 0
     }
 
     private func note(_ level: ShardLevel) {
@@ -170,7 +193,7 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
                     entry.body.target == nil ? .some(known.map { $0 + [entry] }) : .some(nil)
             case .entries(let conversation, _, _):
                 if tails.holds(conversation) { appended[conversation] = .some(nil) }
-            case .mark(let conversation, _, _), .own(_, let conversation, _):
+            case .mark(let conversation, _, _):
                 if tails.holds(conversation), appended[conversation] == nil {
                     appended[conversation] = .some([])
                 }

@@ -3,9 +3,9 @@ import ChatModel
 import Platform
 import ShardStore
 
-/// Works off the `work` keyspace: a conversation that changed is told to its members' feeds.
+/// Works off the `work` keyspace: the lists of users who joined or left a conversation hear of it.
 ///
-/// At least once, and idempotent: a touch carries the conversation's change counter and a feed
+/// At least once, and idempotent: a touch carries the conversation's change counter and a list
 /// ignores what it has heard; the dirty mark goes once every touch is committed. The marks are
 /// rows, so nothing is forgotten by a crash, and what waits here in memory is bounded: above the
 /// limit the rows are scanned again once there is room.
@@ -19,14 +19,9 @@ final class FeedWorker: @unchecked Sendable {
         case finished(ConversationID, touches: Int, isDone: Bool)
     }
 
-    /// Changes of one conversation within this time become one touch, and the touches of all
-    /// conversations go to the log together: feeds are what clients come back to, live sockets hear
-    /// of entries at once.
-    private static let coalescing = Duration.milliseconds(100)
+    /// The touches of this time go to the log together. Live sockets do not wait for them.
+    private static let coalescing = Duration.milliseconds(50)
     private static let retry = Duration.milliseconds(500)
-    /// A busy conversation is told to the feeds this often at most: four commands a message would
-    /// otherwise become the price of a lively group.
-    private static let restNanoseconds: UInt64 = 500_000_000
 
     private let node: ChatNode
     private let lane: any Lane
@@ -34,8 +29,6 @@ final class FeedWorker: @unchecked Sendable {
     private var waiting: [ConversationID] = []
     private var isWaiting: Set<ConversationID> = []
     private var underWay: Set<ConversationID> = []
-    /// When conversations were last worked off; those that have rested leave.
-    private var workedOff: [ConversationID: UInt64] = [:]
     private var touchesUnderWay = 0
     private var isScheduled = false
     private var mustScan = true
@@ -124,10 +117,7 @@ final class FeedWorker: @unchecked Sendable {
 
     private func run() {
         if mustScan, waiting.count <= NodeLimits.dirtyConversationsMax / 2 { scan() }
-        let now = node.seams.clock.monotonicNanoseconds()
-        workedOff = workedOff.filter { now < $0.value &+ Self.restNanoseconds }
         var later: [ConversationID] = []
-        var areResting = false
         var index = 0
         while index < waiting.count, touchesUnderWay < NodeLimits.touchesInFlightMax {
             let conversation = waiting[index]
@@ -135,20 +125,14 @@ final class FeedWorker: @unchecked Sendable {
             // Its touches are on their way: what changed since waits until they are through.
             if underWay.contains(conversation) {
                 later.append(conversation)
-            } else if workedOff[conversation] != nil {
-                areResting = true
-                later.append(conversation)
             } else {
                 isWaiting.remove(conversation)
-                workedOff[conversation] = now
                 workOff(conversation)
             }
         }
         waiting.removeFirst(index)
         waiting.append(contentsOf: later)
-        if areResting || mustScan {
-            schedule(after: hasScanFailed ? Self.retry : Self.coalescing)
-        }
+        if mustScan { schedule(after: hasScanFailed ? Self.retry : Self.coalescing) }
     }
 
     private func scan() {

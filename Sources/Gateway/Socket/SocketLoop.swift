@@ -17,8 +17,8 @@ import WireProtocol
 /// sockets and flushes each once at its end. Deadlines of all sockets hang on one repeating tick.
 ///
 /// Answers are never dropped: each belongs to a question, and sessions bound those. Events are
-/// hints: when the loop cannot keep up they are dropped and counted, and the sessions find the
-/// hole at the next ping.
+/// hints: when the loop cannot keep up they are dropped and counted, and all sessions are told
+/// to look for what they missed at their next ping.
 // The inbox is behind its lock; everything else is touched on `eventLoop` only, which every entry
 // point either asserts or reaches by `execute`.
 final class SocketLoop: DeliveryLoop, @unchecked Sendable {
@@ -27,6 +27,7 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
         var answers: [(slot: UInt64, token: QuestionToken, answer: SessionAnswer)] = []
         var isScheduled = false
         var dropped: UInt64 = 0
+        var isLossUntold = false
     }
 
     /// Milliseconds a tick: the finest that a session's deadlines need.
@@ -99,6 +100,7 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
             let room = configuration.loopInboxMax - inbox.deliveries.count
             inbox.deliveries.append(contentsOf: batch.prefix(max(0, room)))
             inbox.dropped += UInt64(max(0, batch.count - max(0, room)))
+            if batch.count > room { inbox.isLossUntold = true }
             return inbox.wake()
         }
         if wakes { eventLoop.execute { self.drain() } }
@@ -207,19 +209,24 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
         // What came stays where it is until the pause is over.
         if isPausing { return }
         beginTurn()
-        let (deliveries, answers) = inbox.withLock { inbox in
+        let (deliveries, answers, hasLost) = inbox.withLock { inbox in
             inbox.isScheduled = false
             defer {
                 inbox.deliveries = []
                 inbox.answers = []
+                inbox.isLossUntold = false
             }
-            return (inbox.deliveries, inbox.answers)
+            return (inbox.deliveries, inbox.answers, inbox.isLossUntold)
         }
         // Events before answers: an answer may assume that what was published before it is out.
         for delivery in deliveries {
             for slot in delivery.slots { sockets[slot]?.deliver(delivery.event) }
         }
         lastShared = [nil, nil]
+        if hasLost {
+            let missed = SharedEvent(.missed)
+            for socket in sockets.values { socket.deliver(missed) }
+        }
         for (slot, token, answer) in answers {
             guard let socket = sockets[slot] else { continue }
             work.append(.answer(slot, token, answer), of: socket.owner)

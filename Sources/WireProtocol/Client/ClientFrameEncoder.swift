@@ -37,10 +37,7 @@ package enum ClientFrameEncoder {
             var wire = WireActivity()
             wire.active = isActive
             return .activity(wire)
-        case .ping(let feed):
-            var wire = WirePing()
-            if let feed { wire.feed = feed }
-            return .ping(wire)
+        case .ping: return .ping(WirePing())
         }
     }
 
@@ -52,7 +49,7 @@ package enum ClientFrameEncoder {
         }
         if let resume {
             wire.resume.epoch = resume.epoch
-            wire.resume.feed = resume.feed
+            wire.resume.position = resume.position.token
             if let usersMs = resume.usersMs { wire.resume.usersMs = usersMs }
             for mark in resume.have { wire.resume.have[mark.conversation.description] = mark.seq }
         }

@@ -36,7 +36,8 @@ package enum ServerFrameDecoder {
                     device: try FieldReader.identifier(ready.device, "ready.device"),
                     epoch: ready.epoch,
                     changes: FeedChanges(
-                        changed: try ready.changed.map(WireViews.changed), position: ready.feed,
+                        changed: try ready.changed.map(WireViews.changed),
+                        position: FeedPosition(token: ready.position),
                         isComplete: ready.complete)))
         case .changed(let list):
             return .changed(try list.changed.map(WireViews.changed), isComplete: list.complete)
@@ -63,7 +64,9 @@ package enum ServerFrameDecoder {
         case .relation(let relation): return .relation(try relation.view())
         case .page(let page): return .page(try WireViews.page(page))
         case .results(let results): return .results(try WireViews.results(results))
-        case .pong(let pong): return .pong(serverTimeMs: pong.serverTimeMs, feed: pong.feed)
+        case .pong(let pong):
+            return .pong(
+                serverTimeMs: pong.serverTimeMs, position: FeedPosition(token: pong.position))
         case .done: return .done
         case .error(let error): return .error(serviceError(error))
         case .closing(let closing):

@@ -97,7 +97,7 @@ package enum ClientFrameDecoder {
             let (conversations, users) = try watched(watch, "unwatch", limits)
             return .unwatch(conversations: conversations, users: users)
         case .activity(let activity): return .activity(isActive: activity.active)
-        case .ping(let ping): return .ping(feed: ping.hasFeed ? ping.feed : nil)
+        case .ping: return .ping
         default: return .message(try message(wire, limits))
         }
     }
@@ -125,7 +125,8 @@ package enum ClientFrameDecoder {
         return .auth(
             proof,
             resume: Resume(
-                epoch: auth.resume.epoch, feed: auth.resume.feed, have: have,
+                epoch: auth.resume.epoch, position: FeedPosition(token: auth.resume.position),
+                have: have,
                 usersMs: auth.resume.hasUsersMs ? auth.resume.usersMs : nil))
     }
 

@@ -51,10 +51,10 @@ package enum ServerFrameEncoder {
         case .presence(let presence): return .presence(writer.presence(presence))
         case .page(let page): return .page(writer.page(page))
         case .results(let results): return .results(writer.results(results))
-        case .pong(let serverTimeMs, let feed):
+        case .pong(let serverTimeMs, let position):
             var wire = WirePong()
             wire.serverTimeMs = serverTimeMs
-            wire.feed = feed
+            (wire.feed, wire.position) = (position.number, position.token)
             return .pong(wire)
         case .done: return .done(WireDone())
         case .error(let error):
@@ -87,7 +87,8 @@ package enum ServerFrameEncoder {
         wire.user = ready.user.description
         wire.device = ready.device.description
         wire.epoch = ready.epoch
-        wire.feed = ready.changes.position
+        wire.feed = ready.changes.position.number
+        wire.position = ready.changes.position.token
         wire.changed = ready.changes.changed.map(writer.changed)
         wire.complete = ready.changes.isComplete
         return wire

@@ -96,7 +96,7 @@ import Testing
     private func compare(_ events: [Event], _ model: DumbChat, _ comment: Comment) throws {
         let personal = events.filter { event in
             switch event {
-            case .entry, .mark, .work: false
+            case .entry, .mark, .unlisted: false
             default: true
             }
         }

@@ -91,6 +91,7 @@ import Testing
         let before = world
         for end in ends {
             world = before
+            world.engine.forgetCaches()
             try world.run(end)
             #expect(try !works(id), "\(end)")
         }

@@ -124,6 +124,7 @@ struct ContactTests {
         user: UserID(high: 1, low: 9), device: DeviceID(high: 1, low: 1), expiresAtMs: .max)
 
     private func remove(_ number: NodeNumber, from cluster: SimulatedCluster) throws {
+        #expect(cluster.run { cluster.node(1)?.media.report(of: 1)?.isFilled == true })
         try #require(cluster.call(1) { $0.removeNode(number, answer: $1) }).get()
     }
 

@@ -35,7 +35,7 @@ import Testing
         world.pass(.milliseconds(50))
         for number in 0..<40 {
             let heard = inbox.bodies(UInt64(number)).filter {
-                if case .feed = $0 { false } else { true }
+                if case .listed = $0 { false } else { true }
             }
             #expect(heard.count == 2)
             #expect(heard.last == .frame(.gap(group, head: 40)))

@@ -10,30 +10,27 @@ import Testing
 @testable import ChatNode
 @testable import ChatSearch
 
-/// Conversations that feeds do not list yet.
+/// Conversations that lists do not have yet.
 @Suite("Unlisted conversations")
 struct UnlistedConversationsTests {
     private static func new(_ number: UInt64) -> ConversationID {
         ConversationID(high: SplitMix64.mix(number), low: number)
     }
 
-    private static func work(_ number: UInt64, change: UInt64) -> Event {
-        .work(conversation: new(number), kind: .feeds, change: change)
-    }
+    private static func work(_ number: UInt64) -> Event { .unlisted(new(number)) }
 
-    @Test("New ones are known until their mark is gone and a while has passed, others never are")
+    @Test("New ones are known until their mark is gone and a while has passed")
     func grace() throws {
         let world = try SimulatedNode.started(seed: 1)
         let store = try #require(world.node?.store)
         let queries = ChatQueries(store.tree.snapshot())
         let unlisted = UnlistedConversations()
-        unlisted.note((1...100).map { Self.work($0, change: 1) })
-        unlisted.note((101...200).map { Self.work($0, change: 2) })
+        unlisted.note((1...100).map { Self.work($0) })
         let first = try unlisted.look().all(queries, nowNs: 1)
         #expect(Set(first.conversations) == Set((1...100).map(Self.new)) && first.isComplete)
         #expect(try unlisted.look().all(queries, nowNs: 9_000_000_000).conversations.count == 100)
         // One of them has somebody new meanwhile.
-        unlisted.note([Self.work(7, change: 1)])
+        unlisted.note([Self.work(7)])
         for seconds in 11...12 as ClosedRange<UInt64> {
             let left = try unlisted.look().all(queries, nowNs: seconds * 1_000_000_000)
             #expect(left.conversations == [Self.new(7)])
@@ -50,7 +47,7 @@ struct UnlistedConversationsTests {
         #expect(try queries.hasFeedWork(own), "the mark is still to be worked off")
         let unlisted = UnlistedConversations()
         #expect(try unlisted.look().all(queries, nowNs: 1).conversations == [own])
-        unlisted.note((1...4_096).map { Self.work($0, change: 1) })
+        unlisted.note((1...4_096).map { Self.work($0) })
         let many = try unlisted.look().all(queries, nowNs: 2_000_000_000)
         #expect(many.conversations.contains(own) && many.conversations.count <= 4_096)
         #expect(many.isComplete)

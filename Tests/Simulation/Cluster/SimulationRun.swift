@@ -175,7 +175,7 @@ package final class SimulationRun {
         finishEpisodes()
         checkRows()
         guard speakLast() else { return }
-        // Feeds follow their conversations in time of their own. Now that they have, a ping must
+        // Lists follow their conversations in time of their own. Now that they have, a ping must
         // tell every client of whatever it misses.
         for client in clients { client.drainPings = 0 }
         let settled = pass(ms: 60_000) { [clients] in clients.allSatisfy(\.isSettled) }

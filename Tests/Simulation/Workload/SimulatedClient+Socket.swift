@@ -38,7 +38,7 @@ extension SimulatedClient {
         }
         connection?.slot = slot
         session.opens()
-        let resume = epoch.map { Resume(epoch: $0, feed: feed, have: session.have) }
+        let resume = epoch.map { Resume(epoch: $0, position: position, have: session.have) }
         transmit(ClientFrame(id: "auth", body: .auth(.token(device.token), resume: resume)))
     }
 
@@ -83,7 +83,9 @@ extension SimulatedClient {
         connection?.lastHeardMs = world.nowMs
         switch frame {
         case .ready(let ready): becameReady(ready)
-        case .changed(let views, _): for view in views { changed(view) }
+        case .changed(let views, let isComplete):
+            for view in views { changed(view) }
+            connection?.isListed = isComplete
         case .sent(let sent): answered(sent, id)
         case .entry(let entry): heard(entry)
         case .gap(let conversation, let head):
@@ -92,8 +94,8 @@ extension SimulatedClient {
             pull()
         case .mark(let conversation, let mark): session.marked(conversation, mark)
         case .page(let page): pulled(page)
-        case .pong(_, let feed):
-            self.feed = max(self.feed, feed)
+        case .pong(_, let told):
+            if connection?.isListed == true, told != .start { position = told }
             if isDraining { drainPings += 1 }
         case .error(let error): refused(error, id)
         case .hello, .typing, .presence, .user, .done, .results, .closing, .mine, .relation: break
@@ -110,7 +112,8 @@ extension SimulatedClient {
         epoch = ready.epoch
         for view in ready.changes.changed { changed(view) }
         // Until all changes are listed the position is not ours to keep: a pong says so.
-        if ready.changes.isComplete { feed = max(feed, ready.changes.position) }
+        if ready.changes.isComplete { position = ready.changes.position }
+        connection?.isListed = ready.changes.isComplete
         pull()
     }
 

@@ -29,6 +29,8 @@ final class SimulatedClient: @unchecked Sendable {
         let member: SimulatedMember
         var slot: UInt64?
         var isReady = false
+        /// The whole list of changes has come.
+        var isListed = false
         /// When the last frame to the server arrives, in nanoseconds.
         var lastArrivalUp: UInt64 = 0
         var lastHeardMs: UInt64
@@ -43,7 +45,7 @@ final class SimulatedClient: @unchecked Sendable {
     var connection: Connection?
     var connectionCount: UInt64 = 0
     var pending: [UInt64: Pending] = [:]
-    var feed: FeedPosition = 0
+    var position = FeedPosition.start
     var epoch: UInt64?
     /// The node of the last socket: a resume elsewhere is worth a mark.
     var lastNode: UInt16 = 0
@@ -136,7 +138,7 @@ final class SimulatedClient: @unchecked Sendable {
                 if silent > 32_000 || (isDraining && silent > 6_000) {
                     drop(isClean: false)
                 } else if connection.isReady {
-                    transmit(ClientFrame(id: "ping", body: .ping(feed: feed)))
+                    transmit(ClientFrame(id: "ping", body: .ping))
                 }
             }
             heartbeat()

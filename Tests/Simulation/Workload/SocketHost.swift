@@ -14,6 +14,7 @@ final class SocketHost: DeliveryLoop, @unchecked Sendable {
     let lane: any Lane
     private var sockets: [UInt64: ServerSocket] = [:]
     private var nextSlot: UInt64 = 1
+    private var batchCount = 0
 
     init(node: ChatNode, machine: SimulatedMachine, clock: MachineClock) {
         self.node = node
@@ -47,6 +48,14 @@ final class SocketHost: DeliveryLoop, @unchecked Sendable {
 
     func deliver(_ batch: [Delivery]) {
         lane.submit { [self] in
+            // As an event loop with a full inbox does, now and then.
+            batchCount += 1
+            guard batchCount % 97 != 0 || batch.contains(where: { $0.event.body.frame == nil })
+            else {
+                let missed = SharedEvent(.missed)
+                for slot in sockets.keys.sorted() { sockets[slot]?.delivered(missed) }
+                return
+            }
             for delivery in batch {
                 for slot in delivery.slots { sockets[slot]?.delivered(delivery.event) }
             }

@@ -37,17 +37,17 @@ struct WholeReads {
         }
     }
 
-    /// The list of changes, as a new device reads it. A conversation may appear again.
+    /// The list of changes, as a new device reads it.
     func feed(
-        since position: FeedPosition = 0, after known: [ChangedView] = [],
+        after last: ConversationID? = nil, known: [ChangedView] = [],
         done: @escaping Done<[ChangedView]>
     ) {
         retry { node, answer in
-            node.changes(since: position, for: identity, answer: answer)
+            node.changes(since: .start, after: last, for: identity, answer: answer)
         } done: { (changes: FeedChanges) in
             let all = known + changes.changed
             if changes.isComplete { return done(all) }
-            feed(since: changes.position, after: all, done: done)
+            feed(after: changes.last, known: all, done: done)
         }
     }
 

@@ -11,7 +11,7 @@ export const offline = () => Object.assign(new Error(t("noConnectionNow")), { co
 
 export class Socket extends EventTarget {
   // `home` is another node's address, tried in turn with that of the page's own server; or null.
-  // `resume` answers {epoch, feed, have, usersMs} or null; it is told the server's time.
+  // `resume` answers {epoch, position, have, usersMs} or null; it is told the server's time.
   constructor(api, home, resume) {
     super();
     this.api = api;

@@ -23,7 +23,7 @@ export class Store extends EventTarget {
     Object.assign(this, {
       api, me: session.user, conversations: new Map(), isListed: false, newestMs: 0,
       account: {}, registration: {}, // the user's rights and settings; who may make an account
-      epoch: null, feed: 0, usersMs: 0, // as for a resume
+      epoch: null, position: "", usersMs: 0, // as for a resume
       stale: new Set(),
     });
     this.shelf = new Shelf(this.me.id);
@@ -202,13 +202,13 @@ export class Store extends EventTarget {
     if (!this.isListed) return null;
     const have = Object.fromEntries(this.sorted().filter((c) => c.history.have).slice(0, 200).map((c) => [c.id, c.history.have]));
     // A time that is still to come was told by a wrong clock.
-    return { epoch: this.epoch, feed: this.feed, have, usersMs: this.usersMs <= nowMs ? this.usersMs : 0 };
+    return { epoch: this.epoch, position: this.position, have, usersMs: this.usersMs <= nowMs ? this.usersMs : 0 };
   }
 
   async takeReady(ready) {
     const epoch = String(ready.epoch || "0");
     if (this.epoch !== null && this.epoch !== epoch) this.forgetEpoch();
-    Object.assign(this, { epoch, pendingFeed: number(ready.feed), usersMs: this.usersMs || number(ready.serverTimeMs) });
+    Object.assign(this, { epoch, pendingPosition: ready.position, usersMs: this.usersMs || number(ready.serverTimeMs) });
     this.takeChanged(ready);
     this.outbox.restore();
     this.keeper.takePushed();
@@ -226,7 +226,7 @@ export class Store extends EventTarget {
 
   // The server was restored from a backup.
   forgetEpoch() {
-    Object.assign(this, { feed: 0, isListed: false });
+    Object.assign(this, { position: "", isListed: false });
     this.users.renewedMs = 0;
     this.shelf.clear();
     for (const c of this.conversations.values()) c.forgetEpoch();
@@ -234,8 +234,8 @@ export class Store extends EventTarget {
     this.emit("restored");
   }
 
-  takePong({ feed, serverTimeMs }) {
-    this.feed = Math.max(this.feed, number(feed));
+  takePong({ position, serverTimeMs }) {
+    this.position = position || this.position;
     this.usersMs = number(serverTimeMs);
     this.follow();
   }
@@ -256,7 +256,7 @@ export class Store extends EventTarget {
   // The list is read after each connection, so unknown conversations need no more than this.
   takeChanged({ changed = [], complete }) {
     for (const one of changed) this.at(one.conversation).apply(one);
-    if (complete) this.feed = Math.max(this.feed, this.pendingFeed);
+    if (complete) this.position = this.pendingPosition;
     this.changed();
   }
 

@@ -1,0 +1,80 @@
+import ChatModel
+import LSMTree
+
+/// The rows that each message reads, decoded: a conversation's head, and the membership and marks
+/// of those who were active in it lately. ``RowTransaction`` writes through to them.
+final class HotConversation {
+    /// So many members are kept; then it begins anew.
+    private static let seatsMax = 16
+
+    private struct Seat {
+        let user: UserID
+        var member: MemberRow?
+        var marks: MarkRow?
+    }
+
+    private let id: ConversationID
+    fileprivate(set) var head: HeadRow
+    private var seats: [Seat] = []
+
+    init(_ id: ConversationID, _ head: HeadRow) { (self.id, self.head) = (id, head) }
+
+    /// The row of one who is or was a member.
+    func member(_ user: UserID, _ rows: RowTransaction) throws -> MemberRow? {
+        let seat = try seat(of: user, rows)
+        return seats[seat].member
+    }
+
+    /// Their marks as stored.
+    func marks(_ user: UserID, _ rows: RowTransaction) throws -> MarkRow? {
+        let seat = try seat(of: user, rows)
+        return seats[seat].marks
+    }
+
+    private func seat(of user: UserID, _ rows: RowTransaction) throws -> Int {
+        if let known = knownSeat(of: user) { return known }
+        let seat = Seat(
+            user: user, member: try rows.anyMember(id, user),
+            marks: try rows.row(.conversations, KeySchema.marks(id, user)))
+        if seats.count == Self.seatsMax { seats.removeAll(keepingCapacity: true) }
+        seats.append(seat)
+        return seats.count - 1
+    }
+
+    private func knownSeat(of user: UserID) -> Int? { seats.firstIndex { $0.user == user } }
+
+    fileprivate func take(_ member: MemberRow, of user: UserID) {
+        if let seat = knownSeat(of: user) { seats[seat].member = member }
+    }
+
+    fileprivate func take(_ marks: MarkRow, of user: UserID) {
+        if let seat = knownSeat(of: user) { seats[seat].marks = marks }
+    }
+}
+
+/// Heads, members and marks are written only in these ways.
+extension RowTransaction {
+    /// A conversation that exists.
+    func hot(_ conversation: ConversationID) throws -> HotConversation? {
+        if let hot = conversations.get(conversation) { return hot }
+        guard let head = try head(conversation) else { return nil }
+        let hot = HotConversation(conversation, head)
+        conversations.set(conversation, hot)
+        return hot
+    }
+
+    func put(_ head: HeadRow, of conversation: ConversationID) {
+        put(.conversations, KeySchema.head(conversation), head)
+        conversations.peek(conversation)?.head = head
+    }
+
+    func put(_ member: MemberRow, of user: UserID, in conversation: ConversationID) {
+        put(.conversations, KeySchema.member(conversation, user), member)
+        conversations.peek(conversation)?.take(member, of: user)
+    }
+
+    func put(_ marks: MarkRow, of user: UserID, in conversation: ConversationID) {
+        put(.conversations, KeySchema.marks(conversation, user), marks)
+        conversations.peek(conversation)?.take(marks, of: user)
+    }
+}
