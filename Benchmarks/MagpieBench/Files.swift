@@ -40,6 +40,16 @@ enum Files {
         return path
     }
 
+    /// Creates this process's directory for servers' data, in `given`, in TMPDIR or beside the
+    /// program. Not in /tmp by itself: that is often no disk.
+    static func makeScratchDirectory(in given: String?) throws -> String {
+        let temporary = ProcessInfo.processInfo.environment["TMPDIR"].flatMap {
+            $0.isEmpty ? nil : $0
+        }
+        let place = URL(fileURLWithPath: given ?? temporary ?? programDirectory).path
+        return try makeDirectory("\(place)/magpie-bench-\(getpid())")
+    }
+
     /// Removes a file or directory if it exists.
     static func remove(_ path: String) { try? FileManager.default.removeItem(atPath: path) }
 }

@@ -15,8 +15,8 @@ struct MagpieBench: ParsableCommand {
             """,
         version: "magpie-bench \(Versions.bench)",
         subcommands: [
-            StorageCommand.self, ReplicationCommand.self, SearchCommand.self,
-            DiskProbeCommand.self, VictimCommand.self, SearchDriverCommand.self,
+            StorageCommand.self, ReplicationCommand.self, SearchCommand.self, ChatCommand.self,
+            FeedsCommand.self, DiskProbeCommand.self, VictimCommand.self, SearchDriverCommand.self,
         ])
 }
 

@@ -22,6 +22,24 @@ final class ChildProcess {
         try process.run()
     }
 
+    /// Starts a server that gets SIGTERM when this program ends: a child has a process group of
+    /// its own, which Ctrl-C does not reach.
+    static func server(_ path: String, _ arguments: [String], log: String) throws -> ChildProcess {
+        guard let setpriv = PeerProgram.find("setpriv") else {
+            return try ChildProcess(path, arguments, log: log)
+        }
+        return try ChildProcess(setpriv, ["--pdeathsig", "TERM", path] + arguments, log: log)
+    }
+
+    /// Runs a program to its end and returns its standard output.
+    static func output(_ path: String, _ arguments: [String], log: String) throws -> Data {
+        let pipe = Pipe()
+        let process = try ChildProcess(path, arguments, log: log, pipe: pipe)
+        let output = pipe.fileHandleForReading.readDataToEndOfFile()
+        guard process.wait() == 0 else { throw EngineError("\(path): \(process.lastWords)") }
+        return output
+    }
+
     var identifier: Int32 { process.processIdentifier }
     var isRunning: Bool { process.isRunning }
 
@@ -35,8 +53,10 @@ final class ChildProcess {
     /// The last line that it said.
     var lastWords: Substring { Files.lines(log).last ?? "it said nothing" }
 
-    /// Whether its log holds a line.
-    func hasSaid(_ line: String) -> Bool { Files.lines(log).contains { $0 == line } }
+    /// Whether a line of its log starts with a word.
+    func hasSaid(_ word: String) -> Bool {
+        Files.lines(log).contains { $0.prefix { $0 != " " } == word }
+    }
 
     /// SIGTERM, and SIGKILL when that does not help within 20 seconds.
     func stop() {
@@ -93,14 +113,30 @@ struct ServerMeter {
     /// Seconds of processor of everybody but the servers and this process.
     var othersCPUSeconds: Double { machineCPUSeconds - cpuSeconds - clientCPUSeconds }
 
-    private static func cpuSeconds(of process: Int32) -> Double {
+    /// A process and all its descendants.
+    static func tree(of root: Int32) -> [Int32] {
+        let names = (try? FileManager.default.contentsOfDirectory(atPath: "/proc")) ?? []
+        let children = Dictionary(grouping: names.compactMap { Int32($0) }) { process in
+            status(of: process).dropFirst().first.flatMap { Int32($0) } ?? 0
+        }
+        func below(_ parent: Int32) -> [Int32] {
+            [parent] + (children[parent] ?? []).flatMap(below)
+        }
+        return below(root)
+    }
+
+    /// The fields of proc(5) from the third on: the state, the parent and so on.
+    private static func status(of process: Int32) -> ArraySlice<Substring> {
         let text = Files.text("/proc/\(process)/stat")
         // What follows the name, which may hold blanks.
-        guard let end = text.lastIndex(of: ")") else { return 0 }
-        let fields = text[end...].split(separator: " ").dropFirst()
-        // proc(5): utime, stime, cutime, cstime are fields 14 to 17; the state was field 3.
-        let ticks = fields.dropFirst(11).prefix(4).compactMap { Double($0) }.reduce(0, +)
-        return ticks / Double(sysconf(Int32(_SC_CLK_TCK)))
+        guard let end = text.lastIndex(of: ")") else { return [] }
+        return text[end...].split(separator: " ").dropFirst()
+    }
+
+    private static func cpuSeconds(of process: Int32) -> Double {
+        // utime, stime, cutime and cstime are fields 14 to 17.
+        let fields = status(of: process).dropFirst(11).prefix(4)
+        return fields.compactMap { Double($0) }.reduce(0, +) / Double(sysconf(Int32(_SC_CLK_TCK)))
     }
 
     private static var machineCPUSeconds: Double {

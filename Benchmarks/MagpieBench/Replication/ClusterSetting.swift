@@ -56,12 +56,8 @@ enum PeerProgram {
 
     /// The first line that a program says of its version.
     static func version(_ path: String, log: String) -> String {
-        let pipe = Pipe()
-        guard let process = try? ChildProcess(path, ["--version"], log: log, pipe: pipe) else {
-            return "unknown"
-        }
-        let text = String(decoding: pipe.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
-        process.wait()
+        let output = (try? ChildProcess.output(path, ["--version"], log: log)) ?? Data()
+        let text = String(decoding: output, as: UTF8.self)
         return String(text.split(separator: "\n").first ?? "unknown")
     }
 }
@@ -70,15 +66,15 @@ enum PeerProgram {
 enum Control {
     /// Asks once, on `loop`. `make` makes the link, `ask` asks when it is open.
     static func ask<Peer: Link>(
-        port: Int, on loop: any EventLoop,
+        port: Int, on loop: any EventLoop, seconds: Int64 = 5,
         _ make: @escaping @Sendable (@escaping (LinkEvent) -> Void) -> Peer,
         _ ask: @escaping @Sendable (Peer, @escaping Link.Answer) -> Void
     ) throws -> ByteBuffer {
         let promise = loop.makePromise(of: ByteBuffer.self)
         loop.execute {
             var link: Peer?
-            let limit = loop.assumeIsolated().scheduleTask(in: .seconds(5)) {
-                promise.fail(ProtocolError("no answer within 5 seconds"))
+            let limit = loop.assumeIsolated().scheduleTask(in: .seconds(seconds)) {
+                promise.fail(ProtocolError("no answer within \(seconds) seconds"))
             }
             link = make { event in
                 switch event {
@@ -86,7 +82,7 @@ enum Control {
                     guard let link else { return }
                     ask(link) { promise.completeWith($0.mapError { $0 as any Error }) }
                 case .closed(let reason): promise.fail(ProtocolError(reason))
-                case .acknowledged, .refused: break
+                case .acknowledged, .delivered, .refused: break
                 }
             }
             link?.connect(port: port, on: loop)

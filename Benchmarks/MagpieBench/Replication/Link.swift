@@ -7,6 +7,8 @@ enum LinkEvent {
     case opened
     /// A message stands: a majority of the servers has it on disk.
     case acknowledged(UInt64)
+    /// A message has reached this connection's user.
+    case delivered(UInt64)
     /// The server did not take a message, or does not know whether it did.
     case refused(UInt64, reason: String)
     /// The connection is over; said once.
@@ -45,6 +47,9 @@ class Link: ChannelInboundHandler {
 
     /// Sends a message.
     func send(_ number: UInt64) {}
+
+    /// Sends a sign of life.
+    func keepAlive() {}
 
     // MARK: What an engine calls
 

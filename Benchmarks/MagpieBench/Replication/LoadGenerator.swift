@@ -211,6 +211,7 @@ final class LoadGenerator: @unchecked Sendable {
     private func heard(_ event: LinkEvent, _ index: Int) {
         switch event {
         case .acknowledged(let number): acknowledge(number)
+        case .delivered: break
         case .refused(let number, let reason):
             note(reason)
             loop.assumeIsolated().scheduleTask(in: .milliseconds(20)) { self.resend(number) }

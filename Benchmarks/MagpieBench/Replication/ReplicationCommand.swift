@@ -93,19 +93,14 @@ struct ReplicationCommand: ParsableCommand {
     }
 
     func levels() throws -> [Int] {
-        try inFlight.split(separator: ",", omittingEmptySubsequences: false).map { text in
-            guard let level = Int(text), (1...100_000).contains(level) else {
-                throw UsageError("--in-flight: \"\(text)\" is no number from 1 to 100000")
-            }
-            return level
-        }
+        try ServerOptions.numbers(inFlight, in: 1...100_000, "--in-flight")
     }
 
     func run() throws {
         signal(SIGPIPE, SIG_IGN)
         let engines = try ReplicationEngine.parse(engines)
         let programs = try engines.map { ($0, try program($0)) }
-        let root = try Files.makeDirectory(place + "/magpie-bench-\(getpid())")
+        let root = try Files.makeScratchDirectory(in: directory)
         defer { Files.remove(root) }
         var setup = makeSetup(programs, in: root)
         setup.syncsPerSecondAlone = try DiskProbe.perform(
@@ -126,15 +121,6 @@ struct ReplicationCommand: ParsableCommand {
         case .etcd: try PeerProgram.path(engine, given: etcd)
         case .nats, .natsDefault: try PeerProgram.path(engine, given: natsServer)
         }
-    }
-
-    /// Where the servers' data goes. Not /tmp by itself: that is often no disk.
-    private var place: String {
-        if let directory { return directory }
-        if let given = ProcessInfo.processInfo.environment["TMPDIR"], !given.isEmpty {
-            return given
-        }
-        return Files.programDirectory
     }
 
     private func makeSetup(_ programs: [(ReplicationEngine, String)], in root: String)

@@ -1,0 +1,57 @@
+import ArgumentParser
+import Glibc
+
+/// The options that `chat` and `feeds` share.
+struct ServerOptions: ParsableArguments {
+    @Option(
+        help: ArgumentHelp(
+            "Where servers keep their data, on a disk; otherwise TMPDIR, or beside the program.",
+            valueName: "DIR"))
+    var directory: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "The server to measure; otherwise magpie beside this program.", valueName: "PATH"))
+    var magpie: String?
+
+    @Option(help: "The first of up to 36 ports on 127.0.0.1, and as many 1,000 above.")
+    var port = 23_000
+
+    @Flag(help: "One JSON object per result and line instead of the table.")
+    var json = false
+
+    func validate() throws { try Self.check(port, in: 1_024...60_000, "--port") }
+
+    /// The path of `magpie`.
+    func program() throws -> String { try PeerProgram.path(.magpie, given: magpie) }
+
+    /// Runs `measure` with a directory that is removed afterwards, and prints its lines.
+    func printLines(of measure: (String) throws -> [String]) throws {
+        signal(SIGPIPE, SIG_IGN)
+        let root = try Files.makeScratchDirectory(in: directory)
+        defer { Files.remove(root) }
+        for line in try measure(root) { Terminal.out(line) }
+    }
+
+    static func check<Value: Comparable>(
+        _ value: Value, in range: ClosedRange<Value>, _ option: String
+    ) throws {
+        guard range.contains(value) else {
+            throw ValidationError("\(option): \(range.lowerBound) to \(range.upperBound)")
+        }
+    }
+
+    /// Reads numbers after commas.
+    static func numbers(_ list: String, in range: ClosedRange<Int>, _ option: String) throws
+        -> [Int]
+    {
+        try list.split(separator: ",", omittingEmptySubsequences: false).map { text in
+            guard let number = Int(text), range.contains(number) else {
+                throw UsageError(
+                    "\(option): \"\(text)\" is no number from \(range.lowerBound) to "
+                        + "\(range.upperBound)")
+            }
+            return number
+        }
+    }
+}

@@ -1,0 +1,96 @@
+import Foundation
+import NIOCore
+
+/// A running chat server with the people of one scene, all of whom can sign in.
+///
+/// Called from the command's thread, which it may block; only `makeLink` is called on the event
+/// loop.
+protocol ChatServer: AnyObject {
+    /// The process from which all others of the server descend.
+    var process: ChildProcess { get }
+
+    /// A connection of a person. It is `opened` once messages would reach it.
+    func makeLink(_ person: Int, report: @escaping (LinkEvent) -> Void) -> Link
+    /// How often the archive holds each message up to `last`, by its number.
+    func archived(last: UInt64) throws -> [UInt8]
+    func stop()
+}
+
+/// What a server is started with.
+struct ChatSetting: Sendable {
+    let scene: Scene
+    /// Empty and the server's own.
+    let directory: String
+    /// For clients. A cluster also takes the next two, and three more 1,000 above.
+    let port: Int
+    let loop: any EventLoop
+}
+
+/// Who is connected, and who writes to whom.
+struct Scene: Sendable {
+    enum Kind: String, Encodable, Sendable {
+        /// Each person has a conversation with each other one.
+        case direct
+        /// All are in one group.
+        case group
+        /// Nobody writes.
+        case idle
+    }
+
+    let kind: Kind
+    let people: Int
+    /// Connections of each person; more than one only where nobody writes.
+    var devices = 1
+
+    /// Connection `n` is that of person `n % people`.
+    var connections: Int { people * devices }
+
+    /// How many people each message must reach.
+    var receivers: Int { kind == .group ? people - 1 : 1 }
+
+    /// People take turns.
+    func sender(of message: UInt64) -> Int { Int(message % UInt64(people)) }
+}
+
+/// The engines of the comparison.
+enum ChatEngineKind: String, CaseIterable, Encodable, Sendable {
+    case magpie
+    case cluster = "magpie-cluster"
+    case ejabberd
+    case prosody
+
+    /// What has happened to a message when it is delivered.
+    var durability: String {
+        switch self {
+        case .magpie: "synced to the log and applied"
+        case .cluster: "synced to two of three logs and applied"
+        case .ejabberd, .prosody: "committed to SQLite (WAL, synchronous=FULL)"
+        }
+    }
+
+    /// The Debian packages that it needs, the server first.
+    var packages: [String] {
+        switch self {
+        case .magpie, .cluster: []
+        case .ejabberd: ["ejabberd", "erlang-p1-sqlite3", "sqlite3"]
+        case .prosody: ["prosody", "lua-dbi-sqlite3", "sqlite3"]
+        }
+    }
+
+    /// The version of its Debian package; throws if one of its packages is missing.
+    func packageVersion(log: String) throws(UsageError) -> String {
+        let versions = packages.map { package -> Substring? in
+            let arguments = ["--show", "--showformat=${db:Status-Status} ${Version}", package]
+            let output = try? ChildProcess.output("/usr/bin/dpkg-query", arguments, log: log)
+            let words = output.map { String(decoding: $0, as: UTF8.self).split(separator: " ") }
+            return words?.first == "installed" ? words?.last : nil
+        }
+        let missing = zip(packages, versions).filter { $1 == nil }.map(\.0).joined(separator: " ")
+        guard missing.isEmpty, let version = versions.first ?? nil else {
+            throw UsageError(
+                "\(rawValue): not installed; apt-get install \(missing), "
+                    + "or leave it out of --engines")
+        }
+        return String(version)
+    }
+}

@@ -1,0 +1,100 @@
+import Foundation
+import NIOCore
+
+/// ejabberd or Prosody, with its archive in SQLite.
+///
+/// Neither server sets a journal mode. The file is created in WAL mode, which it keeps: a commit
+/// then takes one sync, fewer than with the rollback journal, and is as durable.
+final class XMPPServer: ChatServer {
+    let process: ChildProcess
+    private let setting: ChatSetting
+    private let archive: Archive
+
+    /// The database, and where in it the stanzas are.
+    struct Archive {
+        let path: String
+        let table: String
+        let column: String
+
+        init(in directory: String, table: String, column: String) throws {
+            path = try Files.makeDirectory(directory) + "/archive.sqlite"
+            self.table = table
+            self.column = column
+            // The servers use the same library, and leave its default for `synchronous` alone.
+            let modes = try run("PRAGMA journal_mode = WAL", "PRAGMA synchronous")
+            guard modes == ["wal", "2"] else {
+                throw EngineError("SQLite does not sync a WAL at each commit here: \(modes)")
+            }
+        }
+
+        /// The lines that the statements print.
+        @discardableResult
+        func run(_ statements: String...) throws -> [String] {
+            let arguments = ["-init", "/dev/null", "-bail", path] + statements
+            let output = try ChildProcess.output("/usr/bin/sqlite3", arguments, log: path + ".log")
+            return output.split(separator: 0x0A).map { String(decoding: $0, as: UTF8.self) }
+        }
+    }
+
+    /// Returns when the first person can sign in.
+    init(_ program: String, _ arguments: [String], archive: Archive, _ setting: ChatSetting) throws
+    {
+        self.setting = setting
+        self.archive = archive
+        let process = try ChildProcess.server(
+            program, arguments, log: "\(setting.directory)/server.log")
+        self.process = process
+        var failure = ""
+        let isReady = Pause.until(60) {
+            do {
+                _ = try Control.ask(port: setting.port, on: setting.loop) {
+                    XMPPLink(person: 0, scene: Scene(kind: .idle, people: 1), report: $0)
+                } _: { _, answer in
+                    answer(.success(ByteBuffer()))
+                }
+                return true
+            } catch {
+                failure = "\(error)"
+                return !process.isRunning
+            }
+        }
+        guard isReady, process.isRunning else {
+            let words = process.lastWords
+            process.stop()
+            throw EngineError("\(program) is not ready (\(failure)): \(words)")
+        }
+    }
+
+    func makeLink(_ person: Int, report: @escaping (LinkEvent) -> Void) -> Link {
+        let link = XMPPLink(person: person, scene: setting.scene, report: report)
+        link.connect(port: setting.port, on: setting.loop)
+        return link
+    }
+
+    func archived(last: UInt64) throws -> [UInt8] {
+        let (column, prefix) = (archive.column, XMPPLink.idPrefix)
+        let numbers = try archive.run(
+            """
+            SELECT substr(\(column), instr(\(column), '\(prefix)') + \(prefix.count), 16)
+            FROM \(archive.table)
+            WHERE instr(\(column), '\(prefix)') > 0 AND length(\(column)) > \(Bodies.bytes)
+            """)
+        // The sender and the receiver each have an archive; a room has one for all.
+        return try Self.count(numbers, copies: setting.scene.kind == .direct ? 2 : 1, last: last)
+    }
+
+    /// 1 for each message with exactly `copies` rows, 0 with fewer, and 2 with more.
+    static func count(_ numbers: [String], copies: Int, last: UInt64) throws -> [UInt8] {
+        var rows = [Int](repeating: 0, count: Int(last) + 1)
+        for digits in numbers {
+            guard let number = UInt64(hexDigits: digits.utf8), number <= last else {
+                throw EngineError("a message that nobody sent: \(digits)")
+            }
+            rows[Int(number)] += 1
+        }
+        return rows.map { UInt8(1 + ($0 - copies).signum()) }
+    }
+
+    /// Not SIGTERM: the data is thrown away, and taking leave of a full room takes long.
+    func stop() { process.kill() }
+}

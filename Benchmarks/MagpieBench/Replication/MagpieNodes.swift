@@ -1,0 +1,154 @@
+import Bytes
+import ChatModel
+import Foundation
+import MagpieClient
+import NIOCore
+import WireProtocol
+
+/// Running nodes of Magpie without rate limits: `magpie serve` for one, else `magpie cluster`.
+final class MagpieNodes {
+    /// The process that was started.
+    let process: ChildProcess
+    /// The nodes' processes, in order.
+    let servers: [Int32]
+    /// A connection pool to each node.
+    let pools: [HTTPClient]
+    private let loop: any EventLoop
+    private let program: String
+    private let directory: String
+    private let port: Int
+
+    /// `cluster.json`, of which this is needed.
+    private struct Index: Decodable {
+        struct Node: Decodable {
+            let pid: Int32
+        }
+
+        let nodes: [Node]
+    }
+
+    /// Returns when they serve, at `port` and the ports after it.
+    init(_ program: String, count: Int, directory: String, port: Int, loop: any EventLoop) throws {
+        let data = try Files.makeDirectory(directory) + "/data"
+        let command =
+            count == 1
+            ? ["serve", "--listen", "127.0.0.1:\(port)"]
+            : ["cluster", "--nodes", "\(count)", "--port", "\(port)"]
+        let process = try ChildProcess.server(
+            program, command + ["--data", data, "--rate-limits", "off"],
+            log: "\(directory)/magpie.log")
+        let isReady = Pause.until(60) { process.hasSaid("ready") || !process.isRunning }
+        guard isReady, process.isRunning else {
+            let words = process.lastWords
+            process.stop()
+            throw EngineError("magpie \(command[0]) is not ready: \(words)")
+        }
+        self.process = process
+        self.loop = loop
+        self.program = program
+        self.directory = directory
+        self.port = port
+        if count == 1 {
+            servers = [process.identifier]
+        } else {
+            let index = try Files.read(data + "/cluster.json")
+            servers = try JSONDecoder().decode(Index.self, from: index).nodes.map(\.pid)
+        }
+        pools = (port..<port + count).compactMap { ServerAddress("http://127.0.0.1:\($0)") }
+            .map { HTTPClient($0, on: loop, connectionsMax: 32) }
+    }
+
+    /// A caller of each node.
+    var clients: [APIClient] { pools.map { APIClient($0, .binary) } }
+
+    /// Gives an account the rights of an operator.
+    func makeOperator(_ name: String) throws {
+        let data = directory + (servers.count == 1 ? "/data" : "/data/node-1")
+        let node = ["--url", "http://127.0.0.1:\(port)", "--data", data]
+        _ = try ChildProcess.output(
+            program, ["admin", "user", "make-admin", name] + node, log: directory + "/admin.log")
+    }
+
+    /// Reads the users' conversations from a node: how often each message up to `last` is there.
+    func readBack(_ users: [MagpieLink.User], last: UInt64, from node: Int) throws -> [UInt8] {
+        let api = clients[node]
+        return try loop.wait { try await Self.count(users, last, api) }
+    }
+
+    /// How often each number stands in the conversations, and whether a text is another's.
+    private static func count(
+        _ users: [MagpieLink.User], _ last: UInt64, _ api: APIClient
+    ) async throws -> [UInt8] {
+        var times = [UInt8](repeating: 0, count: Int(last) + 2)
+        for user in users {
+            for conversation in user.conversations {
+                var seq: EntrySequence = 0
+                while true {
+                    let page = try await api.page(
+                        conversation, .after(seq), limit: 200, token: user.token
+                    )
+                    for entry in page.entries {
+                        guard case .message(let message) = entry.body, let cid = entry.cid else {
+                            continue
+                        }
+                        guard cid == MagpieLink.cid(cid.low), cid.low <= last,
+                            Array(message.content.text.utf8) == Bodies.body(cid.low)
+                        else { throw EngineError("a message that nobody sent: \(cid)") }
+                        times[Int(cid.low)] &+= 1
+                    }
+                    guard page.hasMore, let end = page.entries.last?.seq else { break }
+                    seq = end
+                }
+            }
+        }
+        return times
+    }
+
+    func stop() {
+        for pool in pools { try? pool.close().wait() }
+        process.stop()
+    }
+}
+
+extension APIClient {
+    /// Creates an account and signs it in.
+    func register(named name: String) async throws -> (user: UserID, token: String) {
+        let session = try await register(
+            Registration(
+                username: name, password: "correct horse battery", displayName: nil,
+                deviceName: "magpie-bench")
+        ).session
+        return (session.user.id, session.token)
+    }
+
+    /// Creates a group without a title.
+    func createGroup(with members: [UserID], token: String) async throws -> ConversationID {
+        let change = ChangeRequest.createGroup(members: members, title: "", cid: nil)
+        return try await createConversation(change, token: token).state.conversation
+    }
+}
+
+extension EventLoop {
+    /// Blocks the command's thread until `body` is done.
+    func wait<Value: Sendable>(_ body: @escaping @Sendable () async throws -> Value) throws -> Value
+    {
+        try makeFutureWithTask(body).wait()
+    }
+}
+
+extension Range<Int> {
+    /// The results in order, of at most `limit` calls at a time.
+    func map<Value: Sendable>(
+        atOnce limit: Int, _ transform: @escaping @Sendable (Int) async throws -> Value
+    ) async throws -> [Value] {
+        try await withThrowingTaskGroup(of: (index: Int, value: Value).self) { group in
+            var all: [(index: Int, value: Value)] = []
+            for index in self {
+                if index - lowerBound >= limit, let one = try await group.next() { all.append(one) }
+                group.addTask { (index, try await transform(index)) }
+            }
+            for try await one in group { all.append(one) }
+            return all.sorted { $0.index < $1.index }.map(\.value)
+        }
+    }
+}
