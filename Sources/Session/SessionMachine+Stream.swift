@@ -71,7 +71,11 @@ extension SessionMachine {
         guard entry.seq > stream.streamed else { return }
         let ownChange = Self.ownMembership(entry, identity.user)
         if stream.hasLeft {
-            guard ownChange == .joined else { return }
+            guard ownChange == .joined else {
+                // Former members hear no entries: the one of their return became a gap.
+                hasMissed = true
+                return
+            }
             stream.hasLeft = false
             stream.announced = max(stream.announced, entry.seq &- 1)
             streams[conversation] = stream

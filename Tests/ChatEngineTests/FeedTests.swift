@@ -54,6 +54,20 @@ import Testing
             try changed(world, for: users[1], since: early.position).map(\.conversation) == [group])
     }
 
+    @Test("A removal is listed although the position already covers the row in the list")
+    func earlyRow() throws {
+        var world = World()
+        let group = try world.group(Array(users[..<2]))
+        try world.workOff()
+        // The user's shard is applied first.
+        let touch = FeedTouch(conversation: group, change: 2, head: 3, m: 0, leftSeq: 3)
+        try world.run(.touchFeed(user: users[1], touch: touch))
+        let early = try world.ask.feedPosition()
+        try world.run(
+            .changeMembers(conversation: group, by: users[0], users: [users[1]], role: nil))
+        #expect(try changed(world, for: users[1], since: early).map(\.hasLeft) == [true])
+    }
+
     @Test("A direct conversation enters the other's list with its first message")
     func direct() throws {
         var world = World()

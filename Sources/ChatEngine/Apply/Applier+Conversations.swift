@@ -12,6 +12,7 @@ extension Applier {
             if level >= .discreet, !member.hasTakenPart, head.m == 0 {
                 takePart(user, member, in: conversation, head)
                 noteChange(conversation, &head, cameOrWent: [user], isQuiet: true)
+                try noteOwnChange(conversation, user)
             }
             return .conversation(conversation, isNew: false)
         }
@@ -19,6 +20,7 @@ extension Applier {
         // Nobody has a conversation in their list in which nothing was said to them.
         let isQuiet = level >= .discreet
         noteChange(conversation, &head, cameOrWent: isQuiet ? [user] : [], isQuiet: isQuiet)
+        try noteOwnChange(conversation, user)
         return .conversation(conversation, isNew: true)
     }
 
@@ -151,7 +153,7 @@ extension Applier {
     ) throws {
         let key = KeySchema.ownSettings(conversation, user)
         guard let change else { return rows.delete(.conversations, key) }
-        let (_, member) = try access(conversation, user)
+        _ = try access(conversation, user)
         guard change.draft?.utf8.count ?? 0 <= limits.textBytes else {
             throw ServiceError(.tooLarge, "draft: more than \(limits.textBytes) bytes")
         }
@@ -160,9 +162,7 @@ extension Applier {
         if after == before { return }
         rows.put(.conversations, key, after)
         events.append(.own(user: user, conversation, after))
-        var marks = try marks(conversation, user, member)
-        marks.turn = takeTurn()
-        rows.put(marks, of: user, in: conversation)
+        try noteOwnChange(conversation, user)
     }
 
     /// Moves marks: merged by max, clamped to the head, read raises delivered.

@@ -164,6 +164,7 @@ extension Applier {
         }
         audiences.set(conversation, audience.removing(user))
         noteChange(conversation, &head, from: before, cameOrWent: [user])
+        try noteOwnChange(conversation, user)
         return .done
     }
 

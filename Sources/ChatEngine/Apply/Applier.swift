@@ -160,6 +160,17 @@ struct Applier {
         return turn
     }
 
+    /// Notes a change that one user's feed must show although the head does not tell them. Their
+    /// list cannot stand in: a node may apply its shard before this one.
+    mutating func noteOwnChange(_ conversation: ConversationID, _ user: UserID) throws {
+        guard level >= .discreet, let member = try rows.anyMember(conversation, user) else {
+            return
+        }
+        var marks = try marks(conversation, user, member)
+        marks.turn = takeTurn()
+        rows.put(marks, of: user, in: conversation)
+    }
+
     /// Writes the head of a conversation that changed, and a dirty mark for each user whose list
     /// must hear that they came or went. Of a quiet change only these hear.
     ///

@@ -5,7 +5,8 @@ package import LSMTree
 /// rows, results and events on every replica.
 ///
 /// A step function. It reads no clock and draws no random numbers, and its caches never show in
-/// what it answers. All replicas must run with equal ``Limits``.
+/// what it answers. All replicas must run with equal ``Limits``. A copy shares the caches, so
+/// only one of the two may go on without ``forgetCaches()``.
 package struct ChatEngine {
     /// Which shard.
     package let shard: UInt16

@@ -13,7 +13,7 @@ extension ChatQueries {
     /// The conversations that a user belongs or belonged to.
     package func conversations(ever user: UserID) throws -> [ConversationID] {
         var all: [ConversationID] = []
-        try scanList(of: user) { conversation, _ in
+        try scanList(of: user, limit: .max) { conversation, _ in
             all.append(conversation)
             return true
         }

@@ -25,7 +25,7 @@ extension ChatQueries {
         var changes = FeedChanges(changed: [], position: try feedPosition(), isComplete: true)
         let known = KnownTurns(since, now: changes.position, shard: shard)
         var visitsLeft = Self.visitsMax
-        try scanList(of: user, after: last) { conversation, row in
+        try scanList(of: user, after: last, limit: .max) { conversation, row in
             changes.isComplete = changes.changed.count < limits.changedMax && visitsLeft > 0
             guard changes.isComplete else { return false }
             (changes.last, visitsLeft) = (conversation, visitsLeft - 1)
@@ -47,8 +47,10 @@ extension ChatQueries {
     ) throws -> Bool {
         if known.lacks(row.turn, of: user.slot) { return true }
         let slot = conversation.slot
-        guard row.leftSeq == nil, known.isBehind(in: slot) else { return false }
-        if known.lacks(try view.head(conversation)?.turn ?? 0, of: slot) { return true }
+        guard known.isBehind(in: slot) else { return false }
+        if row.leftSeq == nil, known.lacks(try view.head(conversation)?.turn ?? 0, of: slot) {
+            return true
+        }
         let marks: MarkRow? = try view.row(.conversations, KeySchema.marks(conversation, user))
         return known.lacks(marks?.turn ?? 0, of: slot)
     }

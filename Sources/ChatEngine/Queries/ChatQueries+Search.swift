@@ -26,9 +26,6 @@ extension ChatQueries {
         return member
     }
 
-    /// Conversations of one user that a search looks through.
-    private static var searchedMax: Int { 50_000 }
-
     /// All conversations of which the asker may read something, ascending; not complete when they
     /// are too many.
     ///
@@ -46,9 +43,9 @@ extension ChatQueries {
         }
         try scanList(of: asker) { conversation, _ in
             try add(conversation)
-            return listed.count < Self.searchedMax
+            return true
         }
-        let isComplete = listed.count < Self.searchedMax
+        let isComplete = listed.count < Self.listMax
         for conversation in unlisted { try add(conversation) }
         found.sort { $0.conversation < $1.conversation }
         return (found, isComplete)

@@ -267,8 +267,8 @@ struct MarkRow: StoredRow {
     var readM: MessageNumber
     /// Messages above `read` that are the member's own: nobody has those to read.
     var own: UInt64 = 0
-    /// Of the last change that only the member must hear of: own settings, or a mark in a large
-    /// group.
+    /// Of the last change that only the member must hear of: own settings, leaving, or a mark
+    /// in a large group.
     var turn: Turn = 0
 
     static func read(_ reader: inout ByteReader) throws -> Self {
