@@ -122,7 +122,8 @@ private struct Header {
         _ store: any ObjectStore, _ passphrase: String?, isWriting: Bool, random: any RandomSource
     ) throws -> Header {
         guard isWriting else {
-            throw BackupError("\(store.place) holds no backups: name the place that has FORMAT")
+            throw BackupError(
+                "\(store.place) holds no backups: name the very place that they were written to")
         }
         // Old backups are deleted, so nothing else may be mistaken for a part of them.
         guard try store.isEmpty() else {

@@ -115,15 +115,15 @@ def test_the_operator_sets_a_default_a_maximum_and_exemptions(start_nodes: Start
     assert exempt in admin(node, "retention")
 
     for option in ("--text", "--max-text"):
-        assert "nothing was changed" in admin(node, "retention", "set", option, "5m", status=1)
+        assert "nothing was changed" in admin(node, "retention", "set", option, "5min", status=1)
     assert "erased" not in admin(node, "retention")
-    admin(node, "retention", "set", "--text", "5m", typed="yes\n")
+    admin(node, "retention", "set", "--text", "5min", typed="yes\n")
     assert view(ada, usual)["retention"] == {"text": {"seconds": 5 * MINUTES}}
     nodes.leap(15)
     await_empty(ada, usual)
     assert [texts(ada, room) for room in (exempt, longer, forever)] == [["Hello"]] * 3
 
-    admin(node, "retention", "set", "--max-text", "10m", "--yes")
+    admin(node, "retention", "set", "--max-text", "10min", "--yes")
     await_log(node, "set retention: default text 300 s, files unset, maximum text 600 s")
     shown = view(ada, longer)
     assert shown["retention"] == shown["retentionMax"] == {"text": {"seconds": 10 * MINUTES}}

@@ -60,6 +60,7 @@ extension Admin.Erasure {
                 for line in target.json ? [json] : lines { print(line.escaped) }
                 return result.found.isEmpty && result.failures.isEmpty
             }
+            if !target.json { say("Only these very bytes were sought: capitals and spaces count.") }
         }
     }
 

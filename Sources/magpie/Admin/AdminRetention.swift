@@ -17,6 +17,14 @@ extension Admin {
 }
 
 extension Admin.Retention {
+    /// The server's retention in words; none if it keeps everything.
+    static func limits(of server: OperatorAccess) async throws -> [String] {
+        let policy = try JSONDecoder().decode(
+            Policy.self, from: await server.ask("/admin/retention"))
+        let all = [policy.standard, policy.maximum].flatMap { [$0.text, $0.files] }
+        return all.contains { $0?.isLimited == true } ? policy.lines : []
+    }
+
     struct Show: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Show the default, the maximum and the conversations that are exempt.",
@@ -35,8 +43,8 @@ extension Admin.Retention {
             abstract:
                 "Set the default for conversations that have not chosen, or the maximum for all.",
             discussion: """
-                Each is "keep", a time after sending such as 90d or 1y, or "received": once every \
-                member has read it, and after 30 days at the latest. It applies to earlier \
+                Each is "keep", a time after sending such as 90d, 6mo or 1y, or "received": once \
+                every member has read it, and after 30 days at the latest. It applies to earlier \
                 messages too, at once and for good, so the command asks first.
 
                 Examples:
@@ -128,6 +136,8 @@ extension Lifetime {
         switch text.lowercased() {
         case "keep": break
         case "received": untilReceived = true
+        case let text where text.contains(/[0-9]\s*m\s*$/):
+            throw ValidationError("write mo for months, or min for minutes")
         default: seconds = try TimeSpan(text).milliseconds / 1_000
         }
     }

@@ -60,16 +60,26 @@ struct Import: AsyncParsableCommand {
     func run() async throws {
         let server = dryRun ? nil : try await access.find()
         let base = try await server?.outsideURL()
-        try await Blocking.run {
+        var retention: [String] = []
+        if let server { retention = try await Admin.Retention.limits(of: server) }
+        try await Blocking.run { [retention] in
             let export = try Export(path: file, timeZone: zone ?? .current, dateOrder: dateOrder)
             // An import can't be taken back, so wrong options must show first.
             let survey = try ImportSurvey(export)
             let owners = try survey.owners(accounts)
             print("\(export.program.name): \(survey.summary)")
             for sentence in export.assumptions { print(sentence.escaped) }
-            guard let server, let base else { return survey.show() }
+            guard let server, let base else {
+                if export.isDateOrderGuessed { print("The import itself will need --date-order.") }
+                return survey.show()
+            }
             if export.isDateOrderGuessed {
                 throw CommandFailure("its dates can be read both ways: give --date-order")
+            }
+            if !retention.isEmpty {
+                print("This server erases old messages or files, imported ones too:")
+                for line in retention { print("  \(line)") }
+                try confirm("Import, and lose what is older?", isConfirmed: isatty(0) == 0)
             }
             let importer = try Importer(export, survey, owners: owners, to: server)
             defer { importer.showResult(base: base) }

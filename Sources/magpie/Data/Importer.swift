@@ -25,7 +25,7 @@ final class Importer {
     private var waiting: [ChatImport.Message] = []
     /// The first and the last message that this run has added to it.
     private var added: (first: ClientMessageID, last: ClientMessageID)?
-    private var (seen, messageCount, fileCount) = (0, 0, 0)
+    private var (seen, messageCount, fileCount, knownCount) = (0, 0, 0, 0)
     private var progress = Progress()
 
     /// `owners` are the accounts that exist, by the keys of their authors.
@@ -51,7 +51,12 @@ final class Importer {
         try authors.compactMap { person in
             progress.show { _ in "\(people.count) of \(authors.count) authors" }
             let count = invitations.count
-            try add(person, as: scope.map { "\($0)\0\(person.key)" } ?? person.key)
+            do {
+                try add(person, as: scope.map { "\($0)\0\(person.key)" } ?? person.key)
+            } catch let error as ServiceError {
+                let remedy = error.code == .conflict ? ": leave this author out of --as" : ""
+                throw CommandFailure(error.detail + remedy)
+            }
             guard invitations.count == count, owners[person.key] == nil else { return nil }
             return people[person.key].map { ($0.name, $0.username) }
         }
@@ -84,6 +89,11 @@ final class Importer {
             "New here: \(counted(messageCount, "message")), \(counted(fileCount, "file")), "
                 + "\(counted(invitations.count, "account"))."
         )
+        if knownCount > 0 {
+            print(
+                "Here already: \(counted(knownCount, "message")). "
+                    + "Files and edits that those lacked then are not added.")
+        }
         if !invitations.isEmpty {
             print(
                 "\nSend each person their link. Whoever opens it within 30 days gets the account."
@@ -103,7 +113,9 @@ final class Importer {
     private func add(_ person: Person, as key: String) throws {
         let latin = person.name.applyingTransform(.toLatin, reverse: false)?
             .folding(options: .diacriticInsensitive, locale: nil)
-        let wish = person.username ?? (latin ?? person.name).replacing(" ", with: ".")
+        let words = (latin ?? person.name).split(separator: " ")
+            .filter { $0.contains { $0.isLetter || $0.isNumber } }
+        let wish = person.username ?? words.joined(separator: ".")
         let request = ImportRequest.person(
             key: key, name: String(person.name.prefix(255)), wish: wish,
             account: owners[person.key])
@@ -182,6 +194,7 @@ final class Importer {
             throw CommandFailure("the server's answer does not fit: use its release of magpie")
         }
         let lacking = Set(cids)
+        knownCount += waiting.count - cids.count
         var (batch, writer) = ([ImportedMessage](), ByteWriter())
         for message in waiting {
             if lacking.contains(cid(message.key)) {

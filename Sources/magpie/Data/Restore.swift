@@ -70,7 +70,14 @@ struct Restore: AsyncParsableCommand {
             """
             Restored backup \(name) of \(UTCTime(ms: result.manifest.origin.atMs)): \
             \(counted(result.messageCount, "message")), \(counted(result.fileCount, "file")).
-            Erased again, as later backups say: \(counted(result.erasedCount, "message")).
+            """)
+        if result.erasedCount > 0 {
+            print(
+                "Erased again, as later backups say: \(counted(result.erasedCount, "message")), "
+                    + "with their files. --with-erased brings them back.")
+        }
+        print(
+            """
             What was erased or deleted after \(UTCTime(ms: result.erasuresKnownUntilMs)) is back.
             \(newKeys ? "Everybody signs in again." : "People are still signed in.")
             Next: serve \(data) alone, or as node \(node) of a cluster whose other nodes \
