@@ -84,12 +84,12 @@ def test_admins_choose_how_long_things_are_kept(serve: Serve, tabs: Tabs) -> Non
 def test_expired_messages_leave_the_page_and_the_device(site: Site, tabs: Tabs) -> None:
     """Also a device that was away. The conversation keeps its place, and nothing is unread."""
     ada, ben = Member(site), named(site, "Ben")
-    room = ada.direct(ben)
+    room = ben.group(ada, title="Ben")
     with ben.connect() as live:
         for number in range(150):
             live.write(room, f"Secret {number}")
-        live.attempt("edit", conversation=room, target=150, text="Secret, edited")
-        live.attempt("pin", conversation=room, target=150)
+        live.attempt("edit", conversation=room, target=152, text="Secret, edited")
+        live.attempt("pin", conversation=room, target=152)
     wait_until(lambda: bool(ada.hits("edited")), "the edit in the index")
     ada.say(ada.group(title="Newer"), "Hello")
     asked: list[str] = []
