@@ -6,6 +6,7 @@ import uuid
 from pathlib import Path
 from typing import Any
 
+import pytest
 from people import Site
 from playwright.sync_api import Request, expect
 from rooms import Member
@@ -37,6 +38,7 @@ def photos(folder: Path, count: int) -> list[Path]:
     return files
 
 
+@pytest.mark.slow
 def test_ten_large_photos_open_with_less_than_500_kb(
     site: Site, tabs: Tabs, own_folder: Path, screenshots: Path
 ) -> None:
