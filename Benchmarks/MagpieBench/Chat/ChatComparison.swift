@@ -92,7 +92,7 @@ final class ChatComparison {
     private func deliver(
         at rates: [Int], _ engine: ChatEngineKind, _ server: any ChatServer, _ audience: Audience
     ) throws -> [DeliveryResult] {
-        waitUntilQuiet(server)
+        ServerMeter.waitUntilQuiet { meter(server) }
         var last = try audience.perform(rate: rates[0], seconds: options.warmUp).tally
         var runs: [(outcome: Audience.Outcome, usage: ServerUsage)] = []
         for rate in rates {
@@ -107,15 +107,6 @@ final class ChatComparison {
         progress.note("\(engine.rawValue), \(last.scene.kind): reading the archive")
         let archived = try server.archived(last: last.numbers.upperBound - 1)
         return runs.map { DeliveryResult(engine, $0.outcome, $0.usage, archived: archived) }
-    }
-
-    /// What is left to do of starting and signing in must not count for the first rate.
-    private func waitUntilQuiet(_ server: any ChatServer) {
-        _ = Pause.until(5) {
-            let before = meter(server).cpuSeconds
-            Pause.milliseconds(500)
-            return meter(server).cpuSeconds - before < 0.075
-        }
     }
 
     private func meter(_ server: any ChatServer) -> ServerMeter {

@@ -113,6 +113,16 @@ struct ServerMeter {
     /// Seconds of processor of everybody but the servers and this process.
     var othersCPUSeconds: Double { machineCPUSeconds - cpuSeconds - clientCPUSeconds }
 
+    /// What is left to do of starting and signing in must not count for the first measurement.
+    /// Magpie, for one, reserves room on the disk, a piece each second.
+    static func waitUntilQuiet(_ meter: () -> ServerMeter) {
+        _ = Pause.until(40) {
+            let before = meter().cpuSeconds
+            Pause.seconds(1.5)
+            return meter().cpuSeconds - before < 0.1
+        }
+    }
+
     /// A process and all its descendants.
     static func tree(of root: Int32) -> [Int32] {
         let names = (try? FileManager.default.contentsOfDirectory(atPath: "/proc")) ?? []

@@ -20,16 +20,17 @@ final class MagpieCluster: ReplicaCluster, @unchecked Sendable {
     var servers: [Int32] { nodes?.servers ?? [] }
 
     /// Settings in words.
-    static func settings(groups: Int, members: Int) -> String {
+    static func settings(groups: Int, members: Int, shards: Int?) -> String {
         """
-        magpie cluster --nodes 3 --rate-limits off, 16 data shards; \(groups) groups of \(members) \
-        (the sender, the others away); connections dealt to the nodes
+        magpie cluster --nodes 3 --rate-limits off\(shards.map { " --shards \($0)" } ?? ""); \
+        \(groups) groups of \(members) (the sender, the others away); connections dealt to the nodes
         """
     }
 
     func start() throws {
         let nodes = try MagpieNodes(
-            setting.program, count: ClusterSetting.servers, directory: setting.directory,
+            setting.program, count: ClusterSetting.servers, shards: setting.options.shards,
+            directory: setting.directory,
             port: setting.port, loop: setting.loop)
         self.nodes = nodes
         let (setting, clients) = (setting, nodes.clients)

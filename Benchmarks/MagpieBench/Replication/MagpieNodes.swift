@@ -28,14 +28,19 @@ final class MagpieNodes {
     }
 
     /// Returns when they serve, at `port` and the ports after it.
-    init(_ program: String, count: Int, directory: String, port: Int, loop: any EventLoop) throws {
+    init(
+        _ program: String, count: Int, shards: Int? = nil, directory: String, port: Int,
+        loop: any EventLoop
+    ) throws {
         let data = try Files.makeDirectory(directory) + "/data"
         let command =
             count == 1
             ? ["serve", "--listen", "127.0.0.1:\(port)"]
             : ["cluster", "--nodes", "\(count)", "--port", "\(port)"]
         let process = try ChildProcess.server(
-            program, command + ["--data", data, "--rate-limits", "off"],
+            program,
+            command + ["--data", data, "--rate-limits", "off"]
+                + (shards.map { ["--shards", "\($0)"] } ?? []),
             log: "\(directory)/magpie.log")
         let isReady = Pause.until(60) { process.hasSaid("ready") || !process.isRunning }
         guard isReady, process.isRunning else {

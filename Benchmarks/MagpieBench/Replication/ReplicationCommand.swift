@@ -51,6 +51,9 @@ struct ReplicationCommand: ParsableCommand {
     @Option(help: "Magpie: members of each group; all but the sender are away.")
     var members = 2
 
+    @Option(help: "Magpie: data shards; otherwise its default.")
+    var shards: Int?
+
     @Option(help: "NATS: streams to which messages are dealt.")
     var natsStreams = 1
 
@@ -135,7 +138,8 @@ struct ReplicationCommand: ParsableCommand {
             let text =
                 switch engine {
                 case .magpie:
-                    MagpieCluster.settings(groups: connections * conversations, members: members)
+                    MagpieCluster.settings(
+                        groups: connections * conversations, members: members, shards: shards)
                 case .etcd: EtcdCluster.settings
                 case .nats, .natsDefault: NatsCluster.settings(engine, streams: natsStreams)
                 }

@@ -109,6 +109,7 @@ final class ReplicationRun {
         let loop = group.any()
         var last: UInt64 = 0
         var all: [LoadMeasurement] = []
+        ServerMeter.waitUntilQuiet { ServerMeter(servers: cluster.servers, directory: root) }
         for inFlight in levels {
             progress.step("\(cluster.engine.rawValue), \(inFlight) in flight")
             let generator = try makeGenerator(
