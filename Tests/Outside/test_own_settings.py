@@ -2,7 +2,6 @@
 
 from people import Site
 from rooms import Member
-from servers import wait_until
 
 SETTINGS = {
     "mutedUntilMs": "4102444800000",
@@ -46,7 +45,10 @@ def test_own_settings_wait_for_a_device_that_was_away(sites: list[Site]) -> None
     room = ada.group()
     ada.await_listed(room)
     with ada.connect() as live:
-        known = {"epoch": live.ready["epoch"], "position": live.ask({"ping": {}})["pong"]["position"]}
+        known = {
+            "epoch": live.ready["epoch"],
+            "position": live.ask({"ping": {}})["pong"]["position"],
+        }
     mine = ada.change("PATCH", f"/v1/conversations/{room}/mine", SETTINGS)
     for site in sites:
         with ada.at(site).resume(**known) as back:

@@ -15,7 +15,8 @@ package enum UpgradeCheckpoint {
     /// In the checkpoint: it is taking the place of the present data.
     static let returnMark = "RETURNING"
 
-    /// Takes one if an earlier release has run here last; true when it did. Before anything is opened.
+    /// Takes one if an earlier release has run here last; true when it did. Called before anything
+    /// is opened.
     package static func takeIfUpgraded(_ directory: String, seams: NodeSeams) throws -> Bool {
         let files = seams.fileSystem
         let lock = try DataDirectory.lock(directory, files)

@@ -44,8 +44,8 @@ struct RollBack: AsyncParsableCommand {
         guard let source = source ?? nodes.map(\.node).first(where: { $0 == first.firstFounder })
         else {
             throw CommandFailure(
-                "node \(first.firstFounder) is not among these directories: say with --source which "
-                    + "node gives its checkpoint to all, the same on every machine")
+                "node \(first.firstFounder) is not among these directories: say with --source "
+                    + "which node gives its checkpoint to all, the same on every machine")
         }
         // The others give their rows up only when the source is through.
         nodes = nodes.filter { $0.node != source } + nodes.filter { $0.node == source }

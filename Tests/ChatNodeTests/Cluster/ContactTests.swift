@@ -1,4 +1,5 @@
 import ChatEngine
+import ChatMedia
 import ChatModel
 import FanOut
 import Platform
