@@ -26,6 +26,7 @@ package struct ByteWriter: Sendable {
     }
 
     /// Appends a fixed-width integer, little endian.
+    @specialized(where Value == UInt64)
     package mutating func write<Value: FixedWidthInteger>(fixed value: Value) {
         withUnsafeBytes(of: value.littleEndian) { bytes.append(contentsOf: $0) }
     }

@@ -11,6 +11,9 @@ package struct OrderedKey: Sendable {
     }
 
     /// Appends an unsigned integer, big endian.
+    @specialized(where Value == UInt64)
+    @specialized(where Value == UInt16)
+    @specialized(where Value == UInt8)
     package mutating func append<Value: FixedWidthInteger & UnsignedInteger>(_ value: Value) {
         withUnsafeBytes(of: value.bigEndian) { bytes.append(contentsOf: $0) }
     }

@@ -1,11 +1,11 @@
 /// A queue in which owners take turns: who has much waiting delays others by one item at most.
-@frozen
+@frozen @usableFromInline
 package struct FairQueue<Owner: Hashable, Item> {
     /// Whose turns come, in their order.
     @usableFromInline package var turns: ArraySlice<Owner> = []
     @usableFromInline package var waiting: [Owner: ArraySlice<Item>] = [:]
     /// Items in all.
-    package var count = 0
+    @usableFromInline package var count = 0
 
     /// An empty queue.
     @inlinable package init() {}
@@ -15,20 +15,26 @@ package struct FairQueue<Owner: Hashable, Item> {
 
     /// Adds an item behind the owner's others.
     @inlinable package mutating func append(_ item: Item, of owner: Owner) {
-        if waiting[owner] == nil { turns.append(owner) }
-        waiting[owner, default: []].append(item)
+        if let index = waiting.index(forKey: owner) {
+            waiting.values[index].append(item)
+        } else {
+            waiting[owner] = [item]
+            turns.append(owner)
+        }
         count += 1
     }
 
     /// Takes the first item of whose turn it is. Owners that are `skipped` keep their places.
     @inlinable package mutating func popFirst(skipping skipped: Set<Owner> = []) -> Item? {
-        guard let place = turns.firstIndex(where: { !skipped.contains($0) }) else { return nil }
+        guard let place = turns.firstIndex(where: { !skipped.contains($0) }),
+            let index = waiting.index(forKey: turns[place])
+        else { return nil }
         let owner = place == turns.startIndex ? turns.removeFirst() : turns.remove(at: place)
-        let item = waiting[owner]?.popFirst()
-        if waiting[owner]?.isEmpty == false {
-            turns.append(owner)
+        let item = waiting.values[index].popFirst()
+        if waiting.values[index].isEmpty {
+            waiting.remove(at: index)
         } else {
-            waiting[owner] = nil
+            turns.append(owner)
         }
         count -= 1
         return item
