@@ -48,25 +48,17 @@ enum SearchDocuments {
     static func hasLink(_ text: String) -> Bool {
         var text = text
         return text.withUTF8 { bytes in
-            var start = 0
-            while start + 8 <= bytes.count {
-                if bytes[start] | 0x20 == UInt8(ascii: "h"), isLink(bytes[start...]) {
-                    return true
-                }
-                start += 1
-            }
-            return false
+            bytes.indices.contains { bytes[$0] == UInt8(ascii: ":") && isLink(bytes, colon: $0) }
         }
     }
 
-    private static func isLink(_ bytes: Slice<UnsafeBufferPointer<UInt8>>) -> Bool {
-        for scheme in ["http://", "https://"] {
-            let count = scheme.utf8.count
-            guard bytes.count > count else { continue }
-            let isScheme = zip(bytes, scheme.utf8).allSatisfy { $0 == $1 || $0 | 0x20 == $1 }
-            if isScheme, bytes[bytes.startIndex + count] > 0x20 { return true }
+    private static func isLink(_ bytes: UnsafeBufferPointer<UInt8>, colon: Int) -> Bool {
+        guard colon + 3 < bytes.count, bytes[(colon + 1)...].starts(with: "//".utf8),
+            bytes[colon + 3] > 0x20
+        else { return false }
+        return ["http", "https"].contains { scheme in
+            bytes[..<colon].suffix(scheme.utf8.count).elementsEqual(scheme.utf8) { $0 | 0x20 == $1 }
         }
-        return false
     }
 }
 
