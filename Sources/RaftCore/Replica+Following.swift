@@ -19,7 +19,10 @@ extension Replica {
             replace(with: entries[conflict...])
         }
         let last = previousIndex + LogIndex(entries.count)
+        // Word of a commit needs no answer. If it was also a probe, the leader repeats it.
+        let isNotice = entries.isEmpty && min(commit, last) > commitIndex
         learnCommit(min(commit, last))
+        if isNotice { return }
         sendWhenDurable(.appendReply(match: last), to: peer)
     }
 
