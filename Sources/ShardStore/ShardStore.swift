@@ -152,7 +152,9 @@ package final class ShardStore: Sendable {
 
     private var applyOutlets: ApplyLoop.Outlets {
         ApplyLoop.Outlets(
-            applied: { [consensusBox] in consensusBox.putCompletion(.applied($0)) },
+            applied: { [consensusBox] in
+                consensusBox.putCompletion(.applied($0), isHandedOver: $1)
+            },
             failed: failed,
             installed: { [consensusBox, applyBox] position in
                 applyBox.putCompletion(.resume(position.shard))

@@ -53,22 +53,25 @@ final class SharedThreads: @unchecked Sendable {
     /// Queues a job; `isHandedOver` says that the job that calls ends soon.
     fileprivate func submit(_ job: @escaping Job, to lane: SharedLane, isHandedOver: Bool) {
         let worker = isHandedOver ? WorkerSlot.current : nil
-        monitor.change { state in
-            if lane.isStopped { return }
+        let mustWake = monitor.change { state in
+            if lane.isStopped { return false }
             lane.jobs.append(job)
-            if lane.isQueued { return }
+            if lane.isQueued { return false }
             lane.isQueued = true
             state.runnable.append(lane)
             if let worker, worker.threads === self, !worker.hasPromised {
                 worker.hasPromised = true
-            } else {
-                wakeOne(state)
+                return false
             }
+            if state.stopping == 0 { return state.sleeping > 0 }
+            wakeOne(state)
+            return false
         }
+        // Outside the lock, or the thread would wake up only to wait for it.
+        if mustWake { monitor.notifyOne() }
     }
 
-    /// Wakes a thread for one more runnable lane. Under the lock: who began to wait for the end of
-    /// a lane meanwhile would take the signal for itself.
+    /// Wakes a thread for one more runnable lane, under the lock.
     private func wakeOne(_ state: State) {
         if state.sleeping == 0 { return }
         if state.stopping > 0 { monitor.notifyAll() } else { monitor.notifyOne() }
@@ -90,7 +93,8 @@ final class SharedThreads: @unchecked Sendable {
         keepPromise()
         var isWaiting = false
         let timer = monitor.run { state -> MonitorStep<ThreadLane?> in
-            if isWaiting { state.stopping -= 1 }
+            // This wait may take a signal that is on its way to a sleeping thread: wake them all.
+            if isWaiting { state.stopping -= 1 } else { monitor.notifyAll() }
             isWaiting = !isInside && lane.isQueued
             lane.isStopped = true
             if isWaiting {

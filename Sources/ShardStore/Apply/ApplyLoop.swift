@@ -62,7 +62,7 @@ final class ApplyLoop: @unchecked Sendable {
 
     /// Who gets what the lane makes; all of it is called on the lane and returns at once.
     struct Outlets: Sendable {
-        let applied: @Sendable ([(shard: ShardID, index: LogIndex)]) -> Void
+        let applied: @Sendable ([(shard: ShardID, index: LogIndex)], _ isLast: Bool) -> Void
         let failed: @Sendable (StoreFailure) -> Void
         /// A snapshot's rows are in the tree for good.
         let installed: @Sendable (ShardPosition) -> Void
@@ -119,11 +119,11 @@ final class ApplyLoop: @unchecked Sendable {
 
     /// Takes a batch of inputs, in order.
     func take(_ inputs: [Input]) {
-        for input in inputs {
+        for (place, input) in inputs.enumerated() {
             // What comes behind an entry that could not be applied can't be either.
             if isFailed { return }
             switch input {
-            case .decided(let entries): apply(entries)
+            case .decided(let entries): apply(entries, isLast: place == inputs.count - 1)
             case .job(let job): job.run()
             case .pin(let shard, let answer): answer(pin(shard))
             case .install(let position, let ingest, let answer): install(position, ingest, answer)
@@ -139,7 +139,8 @@ final class ApplyLoop: @unchecked Sendable {
 
     // MARK: Decided entries
 
-    private func apply(_ entries: [DecidedEntry]) {
+    /// - Parameter isLast: the lane has little to do afterwards.
+    private func apply(_ entries: [DecidedEntry], isLast: Bool = false) {
         var applied: [ShardID: LogIndex] = [:]
         for decided in entries {
             if held[decided.shard] != nil {
@@ -157,7 +158,7 @@ final class ApplyLoop: @unchecked Sendable {
             applied[decided.shard] = decided.entry.index
             if let position = files.position(of: decided.shard) { marks.note(position) }
         }
-        outlets.applied(applied.keys.sorted().map { ($0, applied[$0] ?? 0) })
+        outlets.applied(applied.keys.sorted().map { ($0, applied[$0] ?? 0) }, isLast)
         lookAtTables()
     }
 

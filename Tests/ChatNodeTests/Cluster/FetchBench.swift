@@ -141,7 +141,7 @@ final class FetchBench {
                 configuration: configuration, clock: clock, meters: NodeMeters(),
                 shares: WorkShares(Limits(), clock: clock)),
             outlets: ApplyLoop.Outlets(
-                applied: { _ in }, failed: { _ in },
+                applied: { _, _ in }, failed: { _ in },
                 installed: { [store] in store.applyBox.putCompletion(.resume($0.shard)) },
                 tellMarks: { _ in }, verified: { _ in }))
     }
