@@ -124,6 +124,14 @@ package final class Replicator: @unchecked Sendable {
         positions[group].map { groups[$0].replica.role == .leader } ?? false
     }
 
+    /// True while this node leads a group of several replicas and has an undecided entry.
+    package func awaitsFollowers(_ group: GroupID) -> Bool {
+        guard let position = positions[group], groups[position].replica.role == .leader,
+            !groups[position].replica.isAlone
+        else { return false }
+        return groups[position].replica.commitIndex < groups[position].replica.log.lastIndex
+    }
+
     /// Who leads a group, as far as this node knows.
     package func leader(of group: GroupID) -> ReplicaID? {
         positions[group].flatMap { groups[$0].replica.leader }

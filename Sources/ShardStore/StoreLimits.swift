@@ -10,6 +10,8 @@ package enum StoreLimits {
     static let commandBytesMax = 64 << 20
     /// Bytes of commands in one log entry.
     package static let entryBytesMax = 512 << 10
+    /// Bytes of a shard's commands that go at once, whatever is under way.
+    static let gatheredBytesMax = 64 << 10
     /// Bytes of a shard's log entries that are proposed and not yet applied.
     package static let unappliedBytesMax = 8 << 20
     /// Inputs that wait for the apply lane, completions apart.

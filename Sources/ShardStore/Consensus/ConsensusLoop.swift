@@ -13,12 +13,13 @@ struct Proposal: Sendable {
     let answer: Answer<CommandResult>
 }
 
-/// The consensus lane: proposals in, one log entry per shard and drain, decided entries out; and
-/// everything that nodes say to each other about it.
+/// The consensus lane: proposals in, decided entries out; and everything that nodes say to each
+/// other about it.
 ///
-/// Batching is by waiting for the disk, not by a timer: while a turn of the log is being synced,
-/// proposals gather; the next turn takes them all. An entry is bounded by
-/// ``StoreLimits/entryBytesMax``, so a burst becomes several.
+/// Batching is by waiting, not by a timer. While a turn of the log is being synced, entries gather;
+/// the next turn takes them all. While other nodes have yet to answer, a shard's commands gather;
+/// the next entry or frame takes them all. An entry is bounded by ``StoreLimits/entryBytesMax``, so
+/// a burst becomes several.
 ///
 /// A command for a shard that another node leads goes there in one hop; its answer comes from the
 /// own apply lane, when the entry that holds it is applied *here*: so whoever was answered finds
@@ -43,6 +44,14 @@ final class ConsensusLoop: @unchecked Sendable {
         case tick
         /// The node stops: what is not decided by now is answered with that.
         case stop
+
+        /// Part of a commit's usual course. Anything else, a tick for one, ends all gathering.
+        var isRoutine: Bool {
+            switch self {
+            case .proposal, .read, .peer(.frame), .logTurn, .applied: true
+            default: false
+            }
+        }
     }
 
     /// Who gets what the lane makes; all of it is called on the lane and returns at once.
@@ -74,6 +83,23 @@ final class ConsensusLoop: @unchecked Sendable {
         let source: Source
     }
 
+    /// Commands of one shard that wait to travel together.
+    private struct Gathered {
+        var own: [Proposal] = []
+        var forwarded: [CommandGroup] = []
+        var bytes = 0
+
+        mutating func add(_ proposal: Proposal) {
+            own.append(proposal)
+            bytes += proposal.command.count
+        }
+
+        mutating func add(_ commandGroup: CommandGroup) {
+            forwarded.append(commandGroup)
+            bytes += commandGroup.commands.byteCount
+        }
+    }
+
     /// Those who wait for one entry, until it is decided.
     struct Pending {
         let term: Term
@@ -90,6 +116,7 @@ final class ConsensusLoop: @unchecked Sendable {
     let outlets: Outlets
     let events: ShardStore.Events
     let cluster: ClusterLinks
+    private var gathered: [GroupID: Gathered] = [:]
     var pending: [GroupID: [LogIndex: [Pending]]] = [:]
     /// Entries whose waiters give up at a tick, in that order.
     var deadlines: [(tick: UInt64, shard: GroupID, index: LogIndex)] = []
@@ -126,15 +153,13 @@ final class ConsensusLoop: @unchecked Sendable {
 
     /// Takes a batch of inputs, in order.
     func take(_ inputs: [Input]) {
-        var commandGroups: [GroupID: [CommandGroup]] = [:]
-        var own: [GroupID: [Proposal]] = [:]
         for input in inputs {
             switch input {
-            case .proposal(let proposal): own[proposal.shard, default: []].append(proposal)
+            case .proposal(let proposal): gathered[proposal.shard, default: .init()].add(proposal)
             case .read(let barrier): open(barrier)
             case .peer(let event):
                 if let (shard, commandGroup) = take(event) {
-                    commandGroups[shard, default: []].append(commandGroup)
+                    gathered[shard, default: .init()].add(commandGroup)
                 }
             case .logTurn(let completion):
                 replicator.completed(completion)
@@ -149,12 +174,23 @@ final class ConsensusLoop: @unchecked Sendable {
             case .stop: isStopped = true
             }
         }
-        for shard in Set(own.keys).union(commandGroups.keys).sorted() {
-            propose(group(own[shard] ?? []) + (commandGroups[shard] ?? []), to: shard)
-        }
+        if !gathered.isEmpty { proposeGathered(mayWait: inputs.allSatisfy(\.isRoutine)) }
         drain()
         if replicator.isWriting, turnStart == nil { turnStart = clock.monotonicNanoseconds() }
         if isStopped { abandon() }
+    }
+
+    private func proposeGathered(mayWait: Bool) {
+        for shard in gathered.keys.sorted() where !mayWait || !keepsGathering(shard) {
+            guard let commands = gathered.removeValue(forKey: shard) else { continue }
+            propose(group(commands.own) + commands.forwarded, to: shard)
+        }
+    }
+
+    /// True while other nodes have yet to answer for the shard's last commands, and few wait.
+    private func keepsGathering(_ shard: GroupID) -> Bool {
+        guard gathered[shard]?.bytes ?? 0 < StoreLimits.gatheredBytesMax else { return false }
+        return replicator.awaitsFollowers(shard) || forwarding.windows[shard] != nil
     }
 
     /// Commands that came together wait together, as many as an entry takes: a group for each
