@@ -77,7 +77,7 @@ class Node:
             cluster["peerListen"] = listen
         self.config.write_text(json.dumps({
             "data": str(self.data), "listen": self.network.listen(self.number), "publicUrl": self.url,
-            "rateLimits": False, "memory": 64, "cluster": cluster}, indent=1))
+            "rateLimits": False, "memory": 64, "shards": 4, "cluster": cluster}, indent=1))
 
     def start(self, clock=None):
         """Starts it, with a clock that is `clock` seconds off."""

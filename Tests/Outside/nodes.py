@@ -133,7 +133,8 @@ class Nodes:
             for node in self.all
         ]
         for node in self.all:
-            node.settings |= settings
+            # Several shards, so that several nodes lead.
+            node.settings |= {"shards": 4} | settings
             if count > 1:
                 node.settings["cluster"] = {"name": "test", "number": node.number, "nodes": members}
 

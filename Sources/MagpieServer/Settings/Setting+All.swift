@@ -144,7 +144,7 @@ extension Setting {
             \.scrubMegabytes, default: 4,
             "Megabytes of tables and files read again per second to find damage; 0 for none."),
         Setting(
-            "shards", flag: "shards", .number(1...64, of: "shards"), \.shards, default: 4,
+            "shards", flag: "shards", .number(1...64, of: "shards"), \.shards, default: 1,
             "Data shards of a new server or cluster. One that exists keeps its number."),
     ]
 
