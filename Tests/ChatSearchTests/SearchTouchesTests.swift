@@ -25,22 +25,19 @@ struct SearchTouchesTests {
         event(conversation, seq, .message(Message(content: .init(text: "x"), revision: seq)))
     }
 
-    @Test("A run of a conversation is one item; edits and erasures touch what they change")
+    @Test("New messages come along; edits and erasures touch what they change")
     func runs() {
         let touches = SearchTouches(shards: 3)
-        touches.note(1, upTo: 7, (1...9).map { Self.message(1, $0) })
+        touches.note(1, upTo: 7, (1...2).map { Self.message(1, $0) })
         touches.note(2, upTo: 3, [Self.message(2, 4), Self.event(2, 5, .erase(target: 2))])
         touches.note(
             1, upTo: 8, [Self.event(1, 10, .edit(target: 3, content: .init(text: "y")))])
         touches.note(1, upTo: 9, [Self.event(1, 11, .settings(title: "t"))])
         let batch = touches.take()
-        #expect(
-            batch.touches == [
-                .init(shard: 1, conversation: Self.conversation(1), seqs: 1...9),
-                .init(shard: 2, conversation: Self.conversation(2), seqs: 4...4),
-                .init(shard: 2, conversation: Self.conversation(2), seqs: 2...2),
-                .init(shard: 1, conversation: Self.conversation(1), seqs: 3...3),
-            ])
+        #expect(batch.touches.map(\.shard) == [1, 1, 2, 2, 1])
+        #expect(batch.touches.map(\.conversation) == [1, 1, 2, 2, 1].map(Self.conversation))
+        #expect(batch.touches.map(\.seqs) == [1...1, 2...2, 4...4, 2...2, 3...3])
+        #expect(batch.touches.map(\.entry?.seq) == [1, 2, 4, nil, nil])
         #expect(batch.applied == [0, 9, 3] && !batch.isEmpty && batch.lost.isEmpty)
         #expect(touches.take().isEmpty)
     }

@@ -160,6 +160,7 @@ struct ForwardingTests {
         bench.lead(3, term: 1)
         bench.propose("n1")
         bench.propose("n2")
+        bench.tick()
         let sent = bench.sent()
         #expect(sent.map(\.texts) == [["n1"], ["n2"]])
         bench.refuse(sent[0].request, from: 3)
@@ -169,6 +170,18 @@ struct ForwardingTests {
         bench.refuse(sent[1].request, from: 3)
         bench.tick()
         #expect(bench.sent().flatMap(\.texts) == ["n1", "n2", "n3"])
+    }
+
+    @Test("What comes while a batch is on its way follows in one, when that is answered")
+    func gathers() throws {
+        let bench = try Bench()
+        bench.lead(2, term: 1)
+        for text in ["a", "b", "c"] { bench.propose(text) }
+        let sent = bench.sent()
+        #expect(sent.map(\.texts) == [["a"]])
+        let request = try #require(sent.first).request
+        bench.receive(.proposed(request: request, .accepted(index: 1, term: 1, offset: 0)), from: 2)
+        #expect(bench.sent().map(\.texts) == [["b", "c"]])
     }
 
     @Test("A window that was refused in part is refused whole; the next one is taken")
