@@ -174,7 +174,9 @@ final class ConsensusLoop: @unchecked Sendable {
             case .stop: isStopped = true
             }
         }
-        if !gathered.isEmpty { proposeGathered(mayWait: inputs.allSatisfy(\.isRoutine)) }
+        if !gathered.isEmpty {
+            proposeGathered(mayWait: !isStopped && inputs.allSatisfy(\.isRoutine))
+        }
         drain()
         if replicator.isWriting, turnStart == nil { turnStart = clock.monotonicNanoseconds() }
         if isStopped { abandon() }
