@@ -131,7 +131,7 @@ enum NodeLimits {
     /// Touches of lists that are proposed and not yet applied.
     static let touchesInFlightMax = 4_096
     /// Changed names of each shard that are looked at when a client comes back.
-    static let profileScanMax = 2_000
+    static let profileScanMax = 8_000
     /// Those of them that it hears of.
     static let profilesMax = 200
     /// By so much clocks of nodes may differ there.

@@ -136,6 +136,7 @@ class Cluster(Service):
             except (OSError, OverflowError):
                 continue
         command = [str(BINARIES / "magpie"), "cluster", "--nodes", "3", "--rate-limits", "off"]
+        command += ["--shards", "4"]
         super().__init__([*command, "--data", str(folder), "--port", str(first)], folder)
         while not self.first_line().startswith("ready"):
             pass

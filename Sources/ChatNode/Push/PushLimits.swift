@@ -7,7 +7,7 @@ enum PushLimits {
     /// So long after its first message a burst takes further ones.
     static let burstMs: Milliseconds = 5_000
     /// Bursts that wait in one shard. Above it, messages are found in the rows later.
-    static let burstsMax = 8_192
+    static let burstsMax = 32_768
     /// Conversations that a sweep of the rows looks at before other work has its turn.
     static let sweepPage = 256
     /// Pushes that wait. Above it, the service with the most loses one.

@@ -18,7 +18,7 @@ struct Admin: AsyncParsableCommand {
               magpie admin user reset-password bea
               magpie admin status --url http://127.0.0.1:8081
               magpie admin shards --url http://127.0.0.1:8081 --json
-              magpie admin transfer --shard 3 --node 2 --url http://127.0.0.1:8081
+              magpie admin transfer --shard 1 --node 2 --url http://127.0.0.1:8081
             """,
         subcommands: [
             Server.self, User.self, Invite.self, Report.self, Settings.self, Status.self,
