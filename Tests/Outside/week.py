@@ -53,6 +53,11 @@ NO_SERVER = (
     "ERR_CONNECTION_(REFUSED|RESET)|ERR_EMPTY_RESPONSE|status of 50[34]|response code: 503"
     "|closed before (receiving a handshake|the connection is established)"
 )
+NOTE_SHOWING = """() => {
+  const show = ServiceWorkerRegistration.prototype.showNotification.bind(registration);
+  self.hasShown = false;
+  registration.showNotification = (...all) => show(...all).then(() => (self.hasShown = true));
+}"""
 
 
 @dataclass(frozen=True)
@@ -235,7 +240,11 @@ class Device:
         session.send("ServiceWorker.enable")
         wait_until(lambda: blank.evaluate("true") and bool(found), "a registered service worker")
         target = {"origin": self.site.url, "registrationId": found[0]["registrationId"]}
+        # Chromium forgets a notification if it is asked for its list while it shows one.
+        worker = self.context.service_workers[-1]
+        worker.evaluate(NOTE_SHOWING)
         session.send("ServiceWorker.deliverPushMessage", {**target, "data": push.text})
+        wait_until(lambda: worker.evaluate("self.hasShown"), "the worker shows a notification")
         shown = [push.notification["title"], push.notification["body"]]
         wait_until(lambda: shown in self.notifications(), f"the notification {shown}")
         blank.close()
