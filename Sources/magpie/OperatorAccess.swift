@@ -64,7 +64,7 @@ struct OperatorAccess: Sendable {
                 return try OperatorAccess(
                     url: OperatorAccess.usualURL, token: nil, servers: servers)
             }
-            guard let access = try await OperatorAccess.awaiting(server) else {
+            guard let access = await OperatorAccess(to: server) else {
                 // The usual address may be another server's, which must not carry this out.
                 throw CommandFailure("the server (process \(server.process)) is starting")
             }
@@ -109,19 +109,6 @@ struct OperatorAccess: Sendable {
     init?(to server: RunningServer) async {
         guard let url = await Self.address(of: server) else { return nil }
         self.init(url: url, token: server.token, isProven: true)
-    }
-
-    /// The same with a few tries: a busy machine is slow to answer, and the kernel's list of
-    /// sockets may leave one out while others come and go.
-    private static func awaiting(_ server: RunningServer) async throws -> OperatorAccess? {
-        if let access = await OperatorAccess(to: server) { return access }
-        for _ in 0..<3 {
-            try await ContinuousClock().sleep(for: .milliseconds(500))
-            guard let server = RunningServer.all().first(where: { $0.process == server.process })
-            else { continue }
-            if let access = await OperatorAccess(to: server) { return access }
-        }
-        return nil
     }
 
     /// Access by a URL that a person wrote.

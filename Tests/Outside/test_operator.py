@@ -5,8 +5,10 @@ import json
 import os
 import pty
 import resource
+import socket
 import subprocess
 import threading
+from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
@@ -32,6 +34,15 @@ def test_a_server_that_speaks_tls(serve: Serve, certificate: Certificate) -> Non
         result = admin("user", "add", "grace", "--data", str(server.data))
         assert result.returncode == 0, result.stderr
         server.stop()
+
+
+def test_a_machine_on_which_much_else_listens(server: Server) -> None:
+    """The kernel's list of sockets is read to its end."""
+    with ExitStack() as others:
+        for _ in range(500):
+            others.enter_context(socket.create_server(("127.0.0.1", 0)))
+        result = admin("status", "--data", str(server.data))
+    assert result.returncode == 0, result.stderr
 
 
 def test_an_account_has_the_name_that_others_see(server: Server) -> None:

@@ -13,14 +13,16 @@ package struct ListeningSocket: Equatable, Sendable {
     /// All of them.
     package static func all(proc: String = "/proc") -> [ListeningSocket] {
         ["tcp", "tcp6"].flatMap { name in
-            parse((try? String(contentsOfFile: "\(proc)/net/\(name)", encoding: .utf8)) ?? "")
+            // `String(contentsOfFile:)` ends at the first short read, here after some 25 sockets.
+            let table = try? FileHandle(forReadingAtPath: "\(proc)/net/\(name)")?.readToEnd()
+            return parse(String(decoding: table ?? Data(), as: UTF8.self))
         }
     }
 
     /// The listening ones of a table in the kernel's form, whose first line names the columns.
     static func parse(_ table: String) -> [ListeningSocket] {
-        table.split(separator: "\n").dropFirst().compactMap { line in
-            let fields = line.split(separator: " ")
+        table.utf8.split(separator: UInt8(ascii: "\n")).dropFirst().compactMap { line in
+            let fields = line.split(separator: UInt8(ascii: " ")).map(Substring.init)
             // Number, own address, the other's, state; 0A is LISTEN.
             guard fields.count > 9, fields[3] == "0A", let inode = UInt64(fields[9]) else {
                 return nil
