@@ -130,7 +130,7 @@ enum NodeLimits {
     static let dirtyConversationsMax = 65_536
     /// Touches of lists that are proposed and not yet applied.
     static let touchesInFlightMax = 4_096
-    /// Changed names of each shard that are looked at when a client comes back.
+    /// Changed names that are looked at when a client comes back, shared evenly by the data shards.
     static let profileScanMax = 8_000
     /// Those of them that it hears of.
     static let profilesMax = 200

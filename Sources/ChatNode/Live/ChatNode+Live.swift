@@ -145,7 +145,8 @@ extension ChatNode {
                     // Clocks of nodes differ, and rows may be here later than on the one before.
                     let changed = try queries.changedProfiles(
                         since: ms - min(ms, NodeLimits.profileSlackMs),
-                        shards: shards.all.map { UInt16($0) }, limit: NodeLimits.profileScanMax)
+                        shards: shards.all.map { UInt16($0) },
+                        limit: NodeLimits.profileScanMax / Int(shards.dataShards))
                     return try queries.acquaintances(of: user, among: Set(changed))
                 }
             }

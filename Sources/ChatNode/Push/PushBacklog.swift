@@ -48,12 +48,15 @@ final class PushBacklog: Sendable {
     }
 
     private let shards: Mutex<[Shard]>
+    /// Of one shard.
     private let burstsMax: Int
 
     /// - Parameter applied: how far each shard is in the tables; what follows will be noted.
-    init(applied: [LogIndex], burstsMax: Int = PushLimits.burstsMax) {
+    init(applied: [LogIndex]) {
         shards = Mutex(applied.map { Shard(applied: $0, gapUpTo: $0) })
-        self.burstsMax = burstsMax
+        let dataShards = max(1, applied.count - 1)
+        // Half of it takes a page of a sweep.
+        burstsMax = max(PushLimits.burstsMax / dataShards, 2 * PushLimits.sweepPage)
     }
 
     private func change<Value: Sendable>(_ shard: GroupID, _ body: (inout Shard) -> Value) -> Value
