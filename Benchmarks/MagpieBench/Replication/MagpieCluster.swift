@@ -59,12 +59,13 @@ final class MagpieCluster: ReplicaCluster, @unchecked Sendable {
     // MARK: What a run asks for
 
     /// `GET /status`, of which this is needed.
-    private struct Nodes: Decodable {
-        struct Node: Decodable {
-            let groupsLed: Int
+    private struct Status: Decodable {
+        struct Shard: Decodable {
+            let shard: Int
+            let leader: Int?
         }
 
-        let nodes: [Node]
+        let shards: [Shard]
     }
 
     func leader() throws -> Int {
@@ -78,9 +79,14 @@ final class MagpieCluster: ReplicaCluster, @unchecked Sendable {
         guard reply.status == 200 else {
             throw EngineError("/status answers \(reply.status)")
         }
-        let led = try JSONDecoder().decode(Nodes.self, from: Data(reply.body)).nodes.map(
-            \.groupsLed)
-        return led.indices.max { led[$0] < led[$1] } ?? 0
+        // Shard 0 takes no messages, and nodes count from 1.
+        let leaders = try JSONDecoder().decode(Status.self, from: Data(reply.body)).shards
+            .filter { $0.shard != 0 }.compactMap(\.leader)
+        let led = { (node: Int) in leaders.count { $0 == node } }
+        guard let node = leaders.max(by: { led($0) < led($1) }) else {
+            throw EngineError("no data shard has a leader")
+        }
+        return node - 1
     }
 
     func makeLink(
