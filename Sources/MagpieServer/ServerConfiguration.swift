@@ -4,6 +4,7 @@ import ChatNode
 import Configuration
 package import Gateway
 package import Logging
+import Secrets
 
 /// What the server is told; ``ServerSettings`` reads it from all sources, and ``Setting/all`` says
 /// what each part means.
@@ -26,6 +27,8 @@ package struct ServerConfiguration: Sendable, Equatable {
     package var isRateLimited: Bool
     /// By how many times they are higher than usual.
     package var rateFactor: Int
+    /// `strong`, or `weak` for tests.
+    package var passwordHashing: String
     /// Days without use after which a device is signed out.
     package var deviceDays: Int
     /// Seconds after which a silent user is offline.
@@ -88,6 +91,7 @@ package struct ServerConfiguration: Sendable, Equatable {
         var node = NodeConfiguration(directory: data)
         node.publicURL = publicURL
         node.isPushing = push.isOn
+        node.passwordCost = passwordHashing == "weak" ? .weak : .standard
         node.memoryBudget = memoryMegabytes << 20
         node.diskBudget = diskBudgetMegabytes.map { UInt64($0) << 20 }
         node.dataShards = UInt32(shards)
@@ -118,6 +122,7 @@ extension ServerConfiguration {
         registration = try values.requiredString(forKey: "registration", as: Registration.Mode.self)
         isRateLimited = try values.requiredBool(forKey: "rateLimits")
         rateFactor = try values.requiredInt(forKey: "rateFactor")
+        passwordHashing = try values.requiredString(forKey: "passwordHashing")
         deviceDays = try values.requiredInt(forKey: "deviceDays")
         presenceSeconds = try values.requiredInt(forKey: "presenceTtl")
         jitsiURL = values.string(forKey: "jitsiUrl")

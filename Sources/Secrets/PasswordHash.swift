@@ -16,6 +16,8 @@ package enum PasswordHash {
 
         /// 16 MiB and five passes: OWASP's choice for little memory.
         package static let standard = Cost(logN: 14, r: 8, p: 5)
+        /// Costs next to nothing, and protects as much: for tests.
+        package static let weak = Cost(logN: 2, r: 8, p: 1)
 
         package init(logN: UInt8, r: UInt8, p: UInt8) {
             self.logN = logN

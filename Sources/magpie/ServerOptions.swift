@@ -16,6 +16,7 @@ struct ServerOptions: ParsableArguments {
     @Option("registration") var registration: String?
     @Option("rateLimits") var rateLimits: String?
     @Option("rateFactor") var rateFactor: String?
+    @Option("passwordHashing") var passwordHashing: String?
     @Option("deviceDays") var deviceDays: String?
     @Option("presenceTtl") var presenceTtl: String?
     @Option("jitsiUrl") var jitsiUrl: String?

@@ -31,7 +31,7 @@ import WireProtocol
                 fileSystem: LinuxFileSystem(), clock: LinuxClock(), random: SystemRandom(),
                 scheduler: ThreadScheduler())
             var configuration = NodeConfiguration(directory: directory)
-            configuration.passwordCost = .init(logN: 4, r: 8, p: 1)
+            configuration.passwordCost = .weak
             configuration.segmentBytes = 1 << 20
             configuration.isPushing = true
             let settled = configuration

@@ -1,5 +1,6 @@
 """What the tests share: servers that end with the test, a certificate, a browser."""
 
+import os
 import re
 import tempfile
 from collections.abc import Callable, Iterator
@@ -20,6 +21,11 @@ StartNodes = Callable[..., Nodes]
 Keep = Callable[[Program], None]
 # For rules in which no second node has a part.
 one_node = pytest.mark.parametrize("service", ["server"], ids=["one node"], indirect=True)
+
+
+def pytest_configure() -> None:
+    """Spares the servers a quarter of a second for each of thousands of accounts."""
+    os.environ["MAGPIE_PASSWORD_HASHING"] = "weak"
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:

@@ -2,16 +2,20 @@ import ChatNode
 import Configuration
 
 extension ServerSettings {
-    /// What was given and does no harm, though it is not what somebody wanted.
+    /// What was given and works, though it is hardly what somebody wanted.
     func warnings(machineMegabytes: Int) -> [String] {
-        let passedOver = layers.flatMap(\.warnings)
-        guard isGiven("memory"), let memory = reader.int(forKey: "memory"),
-            memory > machineMegabytes
-        else { return passedOver }
-        return passedOver + [
-            "\(place("memory")) is \(memory), but this process can have \(machineMegabytes) "
-                + "megabytes; give it half of them"
-        ]
+        var warnings = layers.flatMap(\.warnings)
+        if isGiven("memory"), let memory = reader.int(forKey: "memory"), memory > machineMegabytes {
+            warnings.append(
+                "\(place("memory")) is \(memory), but this process can have \(machineMegabytes) "
+                    + "megabytes; give it half of them")
+        }
+        if reader.string(forKey: "passwordHashing") == "weak" {
+            warnings.append(
+                "\(place("passwordHashing")) is weak, so whoever gets the data can guess "
+                    + "passwords quickly; leave it out unless this is a test")
+        }
+        return warnings
     }
 
     /// What was given and does not go together: a sentence for each.

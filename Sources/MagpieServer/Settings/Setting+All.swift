@@ -38,6 +38,10 @@ extension Setting {
             "rateFactor", flag: "rate-factor", .number(1...1_000, of: "times"), \.rateFactor,
             default: 1, "By how many times these limits are higher than usual."),
         Setting(
+            "passwordHashing", flag: "password-hashing", .choice(["strong", "weak"]),
+            \.passwordHashing, default: "strong",
+            "How new passwords are hashed; weak is for tests that make thousands of accounts."),
+        Setting(
             "deviceDays", flag: "device-days", .number(1...3_650, of: "days"), \.deviceDays,
             default: 180, "Days without use after which a device is signed out."),
         Setting(

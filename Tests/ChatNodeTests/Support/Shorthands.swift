@@ -11,7 +11,7 @@ extension NodeConfiguration {
     /// Small enough for a few messages to fill segments and memtables; without rate limits.
     static var small: NodeConfiguration {
         var configuration = NodeConfiguration(directory: "/magpie")
-        configuration.passwordCost = .init(logN: 2, r: 8, p: 1)
+        configuration.passwordCost = .weak
         configuration.segmentBytes = 64 << 10
         configuration.pinnedSegmentsMax = 8
         configuration.memoryBudget = 256 << 10

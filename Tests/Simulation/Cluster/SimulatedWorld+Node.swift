@@ -12,7 +12,7 @@ extension SimulatedWorld {
     /// The configuration of a member, small enough that tables, cuts and segments come often.
     func configuration(of member: SimulatedMember) -> NodeConfiguration {
         var configuration = NodeConfiguration(directory: "/magpie")
-        configuration.passwordCost = .init(logN: 2, r: 8, p: 1)
+        configuration.passwordCost = .weak
         configuration.segmentBytes = options.segmentBytes
         configuration.pinnedSegmentsMax = 8
         configuration.memoryBudget = options.memoryBudget
