@@ -11,7 +11,10 @@ let settings: [SwiftSetting] = [
     .enableUpcomingFeature("ExistentialAny"),
     .enableUpcomingFeature("MemberImportVisibility"),
     .enableUpcomingFeature("InternalImportsByDefault"),
+    .unsafeFlags(["-enable-testing", "-assert-config", "Debug"], .when(traits: ["Testable"])),
 ]
+/// Optimizing tests takes longer than it saves.
+let testSettings = settings + [.unsafeFlags(["-Onone"])]
 
 let asyncHTTPClient = Target.Dependency.product(
     name: "AsyncHTTPClient", package: "async-http-client")
@@ -58,7 +61,7 @@ func tests(
 ) -> Target {
     .testTarget(
         name: "\(name)Tests", dependencies: [.byName(name: name)] + dependencies,
-        resources: copies.map { .copy($0) }, swiftSettings: settings)
+        resources: copies.map { .copy($0) }, swiftSettings: testSettings)
 }
 
 /// Engines to compare with, linked into the benchmarks only where their headers are installed.
@@ -81,7 +84,10 @@ let package = Package(
     traits: [
         .trait(
             name: "PlantedBugs",
-            description: "Bugs that the simulator must catch; never in a product.")
+            description: "Bugs that the simulator must catch; never in a product."),
+        .trait(
+            name: "Testable",
+            description: "A release build that tests can look into, with all assertions."),
     ],
     dependencies: [
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),

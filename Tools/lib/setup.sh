@@ -57,11 +57,13 @@ need_disk() {
 
 build() {
     if [ ! -d .build/"$1" ]; then
-        say "First $1 build: 6 to 12 minutes on 2 cores, about 2 GB in .build. Later ones take seconds to a minute."
+        say "First $1 build: 10 to 25 minutes on 2 cores, about 2 GB in .build. Later ones take seconds to a minute."
         need_disk 3
     fi
     local configuration=$1
     shift
+    # One build for tests and programs: optimized, with all assertions.
+    [ "${TESTABLE:-}" != true ] || set -- --traits Testable "$@"
     # Nobody debugs a build of CI.
     [ "${CI:-}" != true ] || set -- -debug-info-format none "$@"
     swift build -c "$configuration" "$@" >&2 || fail "the build failed; the errors stand above"
