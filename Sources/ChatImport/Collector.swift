@@ -12,7 +12,9 @@ final class Collector {
         var pinned: Set<String> = []
         fileprivate var places: [(atMs: UInt64, bytes: Range<UInt64>)] = []
         fileprivate var keys: Set<UInt64> = []
-        fileprivate var members: Set<String> = []
+        /// The time and the place of each author's last message.
+        fileprivate var authors: [String: (atMs: UInt64, start: UInt64)] = [:]
+        fileprivate var reactors: Set<String> = []
         fileprivate var mentioned: Set<String> = []
         private var repeats: [String: Int] = [:]
 
@@ -39,6 +41,7 @@ final class Collector {
     private var people: [Person] = []
     private var numbers: [String: Int] = [:]
     private var unnamed: Set<String> = []
+    private var inactive: Set<String> = []
     private var announced: Set<String> = []
     private var openDrafts = 0
     /// Whether something at this place has been omitted.
@@ -53,9 +56,11 @@ final class Collector {
     /// The key of the person `id`. The first name sticks; `fallback` serves until there is one.
     @discardableResult
     func person(
-        _ id: String, name: String? = nil, username: String? = nil, fallback: String? = nil
+        _ id: String, name: String? = nil, username: String? = nil, fallback: String? = nil,
+        isActive: Bool = true
     ) -> String {
         let key = prefix + id
+        if !isActive { inactive.insert(key) }
         let name = name?.trimmed.nonEmpty
         if let number = numbers[key] {
             if let name, !announced.contains(key), unnamed.remove(key) != nil {
@@ -131,10 +136,13 @@ final class Collector {
             return isExplained ? () : try omit(.empty)
         }
         guard draft.keys.insert(Self.hash(message.key)).inserted else { return }
-        draft.members.insert(message.author)
-        for reaction in message.reactions { draft.members.formUnion(reaction.by) }
+        for reaction in message.reactions { draft.reactors.formUnion(reaction.by) }
         draft.mentioned.formUnion(resolve(message.text).mentions)
-        draft.places.append((message.atMs, try spool.append(message)))
+        let bytes = try spool.append(message)
+        draft.places.append((message.atMs, bytes))
+        if message.atMs >= draft.authors[message.author]?.atMs ?? 0 {
+            draft.authors[message.author] = (message.atMs, bytes.lowerBound)
+        }
     }
 
     /// Hands on the conversation and its messages. Its key gets the program's prefix here.
@@ -145,9 +153,11 @@ final class Collector {
         }
         place = conversation.title.nonEmpty ?? conversation.key
         if draft.places.isEmpty { return try omit(.emptyConversation) }
-        let conversation = complete(conversation, with: draft.members)
-        for key in conversation.members + draft.mentioned.sorted() {
+        let conversation = complete(conversation, with: draft)
+        let named = draft.mentioned.union(draft.reactors).union(draft.authors.keys)
+        for key in conversation.members + named.sorted() {
             guard announced.insert(key).inserted, let number = numbers[key] else { continue }
+            people[number].isActive = !inactive.contains(key)
             try each(.person(people[number]))
         }
         try each(.conversation(conversation))
@@ -157,6 +167,9 @@ final class Collector {
             var message = try spool.message(at: place.bytes)
             (message.text, message.mentions) = resolve(message.text)
             message.reactions = Self.merge(message.reactions)
+            message.isFarewell =
+                conversation.former.contains(message.author)
+                && draft.authors[message.author]?.start == place.bytes.lowerBound
             if draft.pinned.contains(message.key) { message.isPinned = true }
             if let target = message.replyTo, !draft.has(target) { message.replyTo = nil }
             if let edited = message.editedAtMs, edited < message.atMs { message.editedAtMs = nil }
@@ -165,13 +178,24 @@ final class Collector {
         }
     }
 
-    private func complete(_ conversation: Conversation, with authors: Set<String>) -> Conversation {
+    /// Where the export lists a group's members, nobody else may go on reading it.
+    private func complete(_ conversation: Conversation, with draft: Draft) -> Conversation {
         var whole = conversation
-        let members = authors.union(conversation.members)
+        let listed = Set(conversation.members)
+        var members = listed.union(draft.authors.keys)
+        if whole.isDirect, listed.count == 2, members.subtracting(listed).isSubset(of: inactive) {
+            members = listed
+        } else if whole.isDirect || listed.isEmpty {
+            members.formUnion(draft.reactors)
+        } else {
+            whole.former = members.subtracting(listed)
+        }
         whole.key = prefix + whole.key
         whole.members = members.sorted()
         whole.isDirect = whole.isDirect && members.count == 2
-        whole.owner = whole.owner.flatMap { members.contains($0) ? $0 : nil }
+        whole.owner = whole.owner.flatMap {
+            members.contains($0) && !whole.former.contains($0) && !inactive.contains($0) ? $0 : nil
+        }
         whole.title =
             whole.title.trimmed.nonEmpty
             ?? whole.members.compactMap { numbers[$0].map { people[$0].name } }.sorted().prefix(8)

@@ -14,6 +14,8 @@ package struct Person: Equatable, Sendable {
     package var name: String
     /// The user name in the other program. It may be taken or invalid here.
     package var username: String?
+    /// False for bots and closed accounts, which nobody is to take over.
+    package var isActive = true
 }
 
 /// A chat, channel or group with at least one message.
@@ -26,9 +28,11 @@ package struct Conversation: Equatable, Sendable {
     package var description = ""
     /// A private chat of exactly two members.
     package var isDirect = false
-    /// Keys of people, among them everyone who wrote or reacted.
+    /// Keys of people. Everyone who wrote is among them, but for bots in a private chat.
     package var members: [String] = []
-    /// The member who created it, if the export says so.
+    /// Those of them who wrote, and whom the export does not list as members any more.
+    package var former: Set<String> = []
+    /// The present member who created it, if the export says so.
     package var owner: String?
 }
 
@@ -36,7 +40,7 @@ package struct Conversation: Equatable, Sendable {
 package struct Message: Equatable, Sendable {
     /// Unique in its conversation, and the same in later exports.
     package var key: String
-    /// The key of a member.
+    /// The key of a person.
     package var author: String
     /// Since 1970 in UTC.
     package var atMs: UInt64
@@ -54,13 +58,15 @@ package struct Message: Equatable, Sendable {
     package var reactions: [Reaction] = []
     /// Whether it is pinned in its conversation.
     package var isPinned = false
+    /// It is the last one of a former member.
+    package var isFarewell = false
 }
 
 /// One emoji under a message.
 package struct Reaction: Equatable, Sendable {
     /// The emoji itself, not a code.
     package var emoji: String
-    /// Keys of members; never empty.
+    /// Keys of people; never empty.
     package var by: [String]
 }
 

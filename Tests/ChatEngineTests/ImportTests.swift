@@ -52,6 +52,18 @@ import Testing
         #expect(try entries == before && !world.holds("canary".utf8))
     }
 
+    @Test mutating func aFormerMemberReadsUpToTheirLastMessage() throws {
+        var (last, later) = (message(1, "bye"), message(2, "secret"))
+        (last.isFarewell, later.author) = (true, Author(user: ann, cid: Make.cid(2)))
+        for one in [last, later] { try world.run(.imported(group, .messages([one]))) }
+        #expect(try entries.map(\.atMs) == [100, 100, 100, 100, 200])
+        #expect(try world.ask.page(of: group, asker: bob)?.entries.last?.seq == 4)
+        try world.run(.changeMembers(conversation: group, by: ann, users: [bob], role: .member))
+        let before = try entries
+        try world.run(.imported(group, .messages([last])))
+        #expect(try entries == before)
+    }
+
     @Test mutating func oneBadMessageRefusesItsBatchWhole() throws {
         let result = try world.run(
             .imported(group, .messages([message(1, "good"), message(2, "")])))

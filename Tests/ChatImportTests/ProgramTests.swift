@@ -96,8 +96,45 @@ import Testing
                 && chat.messages[1].replyTo == first.key)
         #expect(first.reactions.map(\.by) == [["slack:U1", "slack:U9"]])
         #expect(try first.files.map(chat.contents) == ["hello"])
-        #expect(chat.conversations.map(\.members) == [["slack:B1", "slack:U1", "slack:U9"]])
+        #expect(chat.conversations.map(\.members) == [["slack:B1/CI", "slack:U1", "slack:U9"]])
+        #expect(chat.conversations[0].former == ["slack:B1/CI", "slack:U9"])
         #expect(chat.reasons == ["deleted message", "conversation without messages"])
+    }
+
+    @Test("who is not listed leaves after their last message, and no bot or closed account owns")
+    func formerMembers() throws {
+        func user(_ name: String, _ more: String) -> String {
+            #"{"type": "user", "user": {"username": "\#(name)", \#(more) "teams": [{"name": "t", "#
+                + #""channels": [{"name": "c", "roles": "channel_admin"}]}]}}"#
+        }
+        func post(_ name: String, _ time: Int, _ more: String = "") -> String {
+            #"{"type": "post", "post": {"team": "t", "channel": "c", "message": "m", \#(more) "#
+                + #""user": "\#(name)", "create_at": \#(time)}}"#
+        }
+        let lines = [
+            #"{"type": "version", "version": 1}"#, user("al", #""delete_at": 5,"#), user("bo", ""),
+            post("cy", 2), post("cy", 1),
+            post("bo", 3, #""reactions": [{"user": "di", "emoji_name": "+1"}],"#),
+            post("bo", 4, #""props": {"override_username": "CI"},"#),
+        ]
+        let chat = try Imported(lines.joined(separator: "\n"))
+        #expect(chat.authors == ["cy", "cy", "bo", "CI"])
+        #expect(chat.messages.map(\.isFarewell) == [false, true, false, true])
+        let channel = chat.conversations[0]
+        #expect(channel.owner == "mattermost:bo" && !channel.members.contains("mattermost:di"))
+        #expect(chat.people.values.filter { !$0.isActive }.map(\.name).sorted() == ["CI", "al"])
+    }
+
+    @Test("a bot writes under many names, and leaves a private chat private")
+    func bots() throws {
+        let chat = try Imported(zip: [
+            "dms.json": #"[{"id": "D1", "members": ["U1", "U2"]}]"#,
+            "D1/2024-03-15.json": #"""
+            [{"bot_id": "B1", "username": "al", "text": "a", "ts": "1710500400.1"},
+             {"bot_id": "B1", "username": "bo", "text": "b", "ts": "1710500400.2"}]
+            """#,
+        ])
+        #expect(chat.authors == ["al", "bo"] && chat.conversations[0].isDirect)
     }
 
     @Test("Mattermost's posts and replies are sorted, and its Markdown becomes markup")

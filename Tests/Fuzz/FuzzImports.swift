@@ -38,7 +38,7 @@ package enum FuzzImports {
 
     private struct Promises {
         var people: Set<String> = []
-        var members: Set<String> = []
+        var gone: Set<String> = []
         var keys: Set<String> = []
         var atMs: UInt64 = 0
 
@@ -49,12 +49,15 @@ package enum FuzzImports {
                 precondition(people.insert(person.key).inserted, "a person comes once")
                 precondition(!person.name.isEmpty, "a person has a name")
             case .conversation(let conversation):
-                (members, keys, atMs) = (Set(conversation.members), [], 0)
+                let members = Set(conversation.members)
+                (gone, keys, atMs) = ([], [], 0)
                 precondition(members.isSubset(of: people), "members are announced")
                 precondition(!conversation.isDirect || members.count == 2, "direct means two")
             case .message(let message):
                 let involved = [message.author] + message.reactions.flatMap(\.by)
-                precondition(members.isSuperset(of: involved), "only members write and react")
+                precondition(people.isSuperset(of: involved), "authors are announced")
+                precondition(!gone.contains(message.author), "a farewell is the last message")
+                if message.isFarewell { gone.insert(message.author) }
                 precondition(people.isSuperset(of: message.mentions), "mentions are announced")
                 precondition(message.replyTo.map(keys.contains) ?? true, "replies look back")
                 precondition(keys.insert(message.key).inserted, "keys are unique")

@@ -143,6 +143,28 @@ def test_an_import_on_three_nodes(start_nodes: StartNodes, own_folder: Path) -> 
     assert NOTHING_NEW in bring(second, export)
 
 
+def test_a_former_member_reads_only_up_to_their_last_message(node: Node, own_folder: Path) -> None:
+    """And a bot gets neither the group nor a link."""
+    day = [
+        {"user": "U7", "text": "Goodbye", "ts": "1710500400.1"},
+        {"bot_id": "B7", "username": "Pager", "text": "Alarm", "ts": "1710500401.1"},
+        {"user": "U8", "text": "Now that she is gone", "ts": "1710500402.1"},
+    ]
+    files = {
+        "users.json": [{"id": "U7", "name": "gone"}, {"id": "U8", "name": "stays"}],
+        "groups.json": [{"id": "G7", "name": "board", "members": ["U8"], "creator": "U7"}],
+        "board/2024-03-15.json": day,
+    }
+    links = links_in(bring(node, Export(exports.write(own_folder / "x", files), "Slack", [], {})))
+    assert links.keys() == {"gone", "stays"}
+    gone, stays = (take_over(node.site, links[name]) for name in ("gone", "stays"))
+    wait_until(lambda: bool(stays.listed()), "the group is listed")
+    [room] = stays.listed()
+    assert stays.roles(room) == {stays.id: "OWNER"}
+    assert texts(stays, room) == [message["text"] for message in day]
+    assert texts(gone, room) == ["Goodbye"]
+
+
 def test_an_account_is_taken_over_once(node: Node, own_folder: Path) -> None:
     """Nobody signs in before. An operator can make another link, until then."""
     links = links_in(bring(node, chat_of_two(own_folder, "Una Vale", "Udo Berg")))

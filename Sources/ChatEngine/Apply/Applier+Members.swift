@@ -118,7 +118,7 @@ extension Applier {
             &head, hears: audience)
     }
 
-    private mutating func remove(
+    mutating func remove(
         _ user: UserID, from conversation: ConversationID, by actor: UserID, _ actorRole: Role,
         _ before: HeadRow
     ) throws -> CommandResult {

@@ -54,6 +54,7 @@ extension Applier {
         let (first, told, nowMs) = (head.seq + 1, events.count, stampMs)
         let audience = try audience(conversation)
         let newcomers = head.m == 0 ? listedByFirstMessage(head, audience) : []
+        var leaving: [UserID] = []
         for message in messages where try rows.imported(conversation, message.author.cid) == nil {
             var content = message.content
             content.replyTo = try message.replyTo.flatMap { try rows.imported(conversation, $0) }
@@ -65,12 +66,17 @@ extension Applier {
                 .message(body), from: message.author.user, cid: message.author.cid,
                 to: conversation, &head, hears: audience)
             try surround(entry, message, head)
+            if message.isFarewell, head.kind == .group { leaving.append(entry.from) }
         }
         guard head.seq >= first else { return }
         // Old messages are no news: nobody is notified.
         events.removeSubrange(told...)
         events.append(.entries(conversation, first...head.seq, audience: audience))
         noteChange(conversation, &head, cameOrWent: newcomers)
+        for user in leaving where try rows.member(conversation, user)?.role == .member {
+            let (present, _) = try access(conversation, user)
+            _ = try remove(user, from: conversation, by: user, .member, present)
+        }
     }
 
     /// The rows beside a message's own.

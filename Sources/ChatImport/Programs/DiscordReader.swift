@@ -91,10 +91,14 @@ struct DiscordReader {
     }
 
     private func person(_ user: JSON) -> String? {
-        let name = user["name"].text
-        return user["id"].text.map {
-            out.person($0, name: user["nickname"].text ?? name, username: name)
-        }
+        guard let id = user["id"].text else { return nil }
+        let (name, isBot) = (user["name"].text, user["isBot"].isTrue)
+        // A webhook writes under many names.
+        let isHook = isBot && user["discriminator"].integer ?? 0 == 0
+        return out.person(
+            isHook ? "\(id)/\(name ?? "")" : id, name: user["nickname"].text ?? name,
+            username: name,
+            isActive: !isBot)
     }
 
     /// Below a person's text, embeds are previews of its links; bots say everything in them.

@@ -55,24 +55,25 @@ final class MattermostReader {
             guard let channel = channel(entry["name"], in: entry["team"]) else { return }
             if let title = entry["display_name"].text { channel.conversation.title = title }
             channel.conversation.description = entry["purpose"].text ?? entry["header"].text ?? ""
-        case "user", "bot": meet(entry)
+        case "user", "bot":
+            meet(entry, isActive: type == "user" && entry["delete_at"].integer ?? 0 == 0)
         case "post": try read(thread: entry, in: channel(entry["channel"], in: entry["team"]))
         case "direct_post": try read(thread: entry, in: channel(of: entry["channel_members"]))
         default: break
         }
     }
 
-    private func meet(_ user: JSON) {
+    private func meet(_ user: JSON, isActive: Bool) {
         guard let username = user["username"].text else { return }
         usernames.insert(username)
         let full = ["first_name", "last_name"].compactMap { user[$0].text }.joined(separator: " ")
         let name = full.nonEmpty ?? user["nickname"].text ?? user["display_name"].text ?? username
-        let key = out.person(username, name: name, username: username)
+        let key = out.person(username, name: name, username: username, isActive: isActive)
         for team in user["teams"].array {
             for membership in team["channels"].array {
                 guard let channel = channel(membership["name"], in: team["name"]) else { continue }
                 channel.conversation.members.append(key)
-                if membership["roles"].text?.contains("channel_admin") == true {
+                if isActive, membership["roles"].text?.contains("channel_admin") == true {
                     channel.conversation.owner = channel.conversation.owner ?? key
                 }
             }
@@ -124,8 +125,11 @@ final class MattermostReader {
             return nil
         }
         let text = [post["message"].text ?? "", Markup.text(ofCards: post["props"]["attachments"])]
+        let hook = post["props"]["override_username"].text
+        let author =
+            hook.map { out.person("webhook/\($0)", name: $0, isActive: false) } ?? person(user)
         var message = Message(
-            key: draft.unusedKey("\(atMs)-\(user)"), author: person(user), atMs: atMs,
+            key: draft.unusedKey("\(atMs)-\(user)"), author: author, atMs: atMs,
             editedAtMs: Moment.milliseconds(post["edit_at"].integer),
             text: markup(text.joined(separator: "\n")), replyTo: root,
             isPinned: post["is_pinned"].isTrue)

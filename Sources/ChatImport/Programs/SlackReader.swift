@@ -64,7 +64,9 @@ final class SlackReader {
         return id.map {
             out.person(
                 $0, name: name, username: account["name"].text,
-                fallback: $0 == "USLACKBOT" ? "Slackbot" : nil)
+                fallback: $0 == "USLACKBOT" ? "Slackbot" : nil,
+                isActive: $0 != "USLACKBOT" && !account["is_bot"].isTrue
+                    && !account["deleted"].isTrue)
         }
     }
 
@@ -124,7 +126,10 @@ final class SlackReader {
         let botName = entry["username"].text ?? entry["bot_profile"]["name"].text
         let user = entry["user"].text ?? entry["comment"]["user"].text
         if let user, botName == nil { return meet(user, profile, account: profile) }
-        return (user ?? entry["bot_id"].text ?? botName).map { out.person($0, name: botName) }
+        if let user { return out.person(user, name: botName) }
+        // A bridge or a webhook writes under many names.
+        let id = [entry["bot_id"].text, botName].compactMap(\.self).joined(separator: "/")
+        return id.nonEmpty.map { out.person($0, name: botName, isActive: false) }
     }
 
     /// Slack's own export has only links. Tools that fetch the files put each into a folder of its

@@ -97,6 +97,8 @@ package struct ImportedMessage: Equatable, Sendable {
     package var reactions: [Reaction] = []
     /// It is pinned, as far as there is room.
     package var isPinned = false
+    /// Its author leaves the group after the messages of this command.
+    package var isFarewell = false
 
     package init(author: Author, atMs: Milliseconds, content: MessageContent) {
         (self.author, self.atMs, self.content) = (author, atMs, content)
@@ -114,7 +116,9 @@ package struct ImportedMessage: Equatable, Sendable {
                 message.reactions.append(
                     Reaction(emoji: try reader.readText(), user: try reader.readID()))
             }
-            message.isPinned = try reader.readFlag()
+            let flags = try reader.readByte()
+            guard flags < 4 else { throw .invalid(offset: reader.offset - 1, what: "flags") }
+            (message.isPinned, message.isFarewell) = (flags & 1 != 0, flags & 2 != 0)
             messages.append(message)
         }
         return messages
@@ -138,6 +142,6 @@ package struct ImportedMessage: Equatable, Sendable {
             writer.write(text: reaction.emoji)
             writer.write(id: reaction.user)
         }
-        writer.write(flag: isPinned)
+        writer.write(UInt8((isPinned ? 1 : 0) | (isFarewell ? 2 : 0)))
     }
 }

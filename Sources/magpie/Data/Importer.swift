@@ -19,6 +19,8 @@ final class Importer {
     private var omissions: Omissions
     private var people: [String: (id: UserID, name: String, username: String)] = [:]
     private var invitations: [(name: String, username: String, code: InvitationID)] = []
+    private var inactive: Set<String> = []
+    private var accountCount = 0
     private var source: Conversation?
     /// It is opened with its first batch, whose time its members join at.
     private var opened: (id: ConversationID, members: [UserID])?
@@ -50,14 +52,14 @@ final class Importer {
     func add(_ authors: [Person], scope: String?) throws -> [(name: String, username: String)] {
         try authors.compactMap { person in
             progress.show { _ in "\(people.count) of \(authors.count) authors" }
-            let count = invitations.count
+            let count = accountCount
             do {
                 try add(person, as: scope.map { "\($0)\0\(person.key)" } ?? person.key)
             } catch let error as ServiceError {
                 let remedy = error.code == .conflict ? ": leave this author out of --as" : ""
                 throw CommandFailure(error.detail + remedy)
             }
-            guard invitations.count == count, owners[person.key] == nil else { return nil }
+            guard accountCount == count, owners[person.key] == nil else { return nil }
             return people[person.key].map { ($0.name, $0.username) }
         }
     }
@@ -87,7 +89,7 @@ final class Importer {
     func showResult(base: String) {
         print(
             "New here: \(counted(messageCount, "message")), \(counted(fileCount, "file")), "
-                + "\(counted(invitations.count, "account"))."
+                + "\(counted(accountCount, "account"))."
         )
         if knownCount > 0 {
             print(
@@ -121,14 +123,19 @@ final class Importer {
             account: owners[person.key])
         guard case .person(let id, let username, let code) = try ask(request) else { return }
         people[person.key] = (id, person.name, username)
-        if let code { invitations.append((person.name, username, code)) }
+        if !person.isActive { inactive.insert(person.key) }
+        guard let code else { return }
+        accountCount += 1
+        if person.isActive { invitations.append((person.name, username, code)) }
     }
 
     private func open(_ source: Conversation, atMs: Milliseconds) throws -> ConversationID {
         if let opened { return opened.id }
         let members = source.members.compactMap { people[$0]?.id }
+        let present = source.members.filter { !source.former.contains($0) }
         // Somebody who has an account can manage the group at once.
-        let founder = source.owner ?? source.members.first { owners[$0] != nil }
+        let able = present.filter { owners[$0] != nil } + present.filter { !inactive.contains($0) }
+        let founder = source.owner ?? able.first ?? present.first
         guard let owner = founder.flatMap({ people[$0]?.id }) ?? members.first else {
             throw CommandFailure("\(source.title) has no members")
         }
@@ -174,6 +181,7 @@ final class Importer {
             let start = text.prefix(bytes: limits.textBytes)
             (part.text, part.files) = (String(start), Array(files.prefix(limits.mediaPerMessage)))
             (text, files) = (text[start.endIndex...], files.dropFirst(part.files.count))
+            part.isFarewell = message.isFarewell && text.isEmpty && files.isEmpty
             if !parts.isEmpty {
                 part.key += "\0\(parts.count)"
                 (part.replyTo, part.reactions, part.isPinned) = (nil, [], false)
@@ -202,7 +210,9 @@ final class Importer {
                 converted.write(to: &writer)
                 batch.append(converted)
             }
-            if writer.count > Self.batchBytesMax || batch.count == ImportChange.messagesMax {
+            let isFull =
+                writer.count > Self.batchBytesMax || batch.count == ImportChange.messagesMax
+            if isFull || message.isFarewell {
                 try send(&batch, to: id)
                 writer.removeAll()
             }
@@ -226,18 +236,22 @@ final class Importer {
     {
         guard let author = people[message.author]?.id else { return nil }
         let place = "\(source.title), \(UTCTime(ms: message.atMs))"
-        let content = MessageContent(
+        var content = MessageContent(
             text: message.text,
             mentions: message.mentions.prefix(limits.mentionsPerMessage).compactMap {
                 people[$0]?.id
             },
             media: try message.files.compactMap { try upload($0, by: author, at: place) })
-        if content.text.isEmpty, content.media.isEmpty { return nil }
+        if content.text.isEmpty, content.media.isEmpty {
+            // Without it, its author would stay in the group.
+            guard message.isFarewell, let file = message.files.first else { return nil }
+            content.text = String(file.name.suffix(255))
+        }
         var result = ImportedMessage(
             author: Author(user: author, cid: cid(message.key)), atMs: message.atMs,
             content: content)
         (result.editedAtMs, result.isPinned) = (message.editedAtMs, message.isPinned)
-        result.replyTo = message.replyTo.map(cid)
+        (result.replyTo, result.isFarewell) = (message.replyTo.map(cid), message.isFarewell)
         let reactions = message.reactions.flatMap { reaction in
             reaction.by.compactMap { people[$0] }.map {
                 ImportedMessage.Reaction(emoji: reaction.emoji, user: $0.id)
