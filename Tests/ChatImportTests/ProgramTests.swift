@@ -101,6 +101,31 @@ import Testing
         #expect(chat.reasons == ["deleted message", "conversation without messages"])
     }
 
+    @Test("Slack's forwards, blocks and outside files are text, and a thread keeps its start")
+    func slackTexts() throws {
+        let chat = try Imported(zip: [
+            "channels.json": #"[{"id": "C1", "name": "c"}]"#,
+            "c/2024-03-15.json": #"""
+            [{"user": "U1", "ts": "1710500401.0", "text": "see",
+              "attachments": [{"is_share": true, "author_name": "Ada", "text": "a"},
+               {"text": "b"}]},
+             {"user": "U1", "ts": "1710500402.0", "text": "Sums", "blocks": [
+              {"type": "header", "text": {"text": "Sums"}},
+              {"type": "section", "fields": [{"text": "c"}]},
+              {"type": "table", "rows": [[{"text": "d"}, {"elements": [{"text": "e"}]}]]}]},
+             {"user": "U1", "ts": "1710500403.0",
+              "files": [{"name": "Plan", "is_external": true, "url_private": "https://e.org/p"}]},
+             {"user": "U1", "ts": "1710500404.0", "thread_ts": "1710500404.0",
+              "files": [{"id": "F1", "name": "f.png"}]}]
+            """#,
+        ])
+        #expect(
+            chat.texts == [
+                "see\n_Forwarded from Ada_\n> a", "Sums\nc\nd | e", "Plan (https://e.org/p)",
+                "f.png",
+            ])
+    }
+
     @Test("who is not listed leaves after their last message, and no bot or closed account owns")
     func formerMembers() throws {
         func user(_ name: String, _ more: String) -> String {

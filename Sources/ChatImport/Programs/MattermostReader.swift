@@ -124,7 +124,9 @@ final class MattermostReader {
             try out.omit(reason)
             return nil
         }
-        let text = [post["message"].text ?? "", Markup.text(ofCards: post["props"]["attachments"])]
+        let text = [
+            post["message"].text ?? "", Markup.text(ofCards: post["props"]["attachments"].array),
+        ]
         let hook = post["props"]["override_username"].text
         let author =
             hook.map { out.person("webhook/\($0)", name: $0, isActive: false) } ?? person(user)

@@ -98,19 +98,24 @@ final class SlackReader {
         guard let key = entry["ts"].text, let atMs = Moment.seconds(key),
             let author = author(of: entry)
         else { return try out.omit(.unreadable) }
-        // Below a person's text, cards are previews of its links.
-        let hasCards = entry["text"].text == nil || entry["bot_id"].exists
-        let text = [
-            entry["text"].text, hasCards ? Markup.text(ofCards: entry["attachments"]) : nil,
-        ]
         var message = Message(
             key: key, author: author, atMs: atMs,
             editedAtMs: Moment.seconds(entry["edited"]["ts"].text),
-            text: markup(text.compactMap(\.self).joined(separator: "\n"), hasMentions: true),
+            text: markup(SlackText.of(entry), hasMentions: true),
             replyTo: entry["thread_ts"].text, isPinned: !entry["pinned_to"].array.isEmpty)
         let files = entry["files"].exists ? entry["files"].array : [entry["file"]]
         for file in files where file.exists && subtype != "file_comment" {
-            message.files += try attachment(file, of: day)
+            if file["is_external"].isTrue, let address = file["url_private"].text {
+                message.text += "\n" + Markup.link(file["name"].text, to: address)
+            } else {
+                message.files += try attachment(file, of: day)
+            }
+        }
+        // Replies and reactions need a message, even if its files are missing.
+        if message.text.isEmpty, message.files.isEmpty,
+            entry["reactions"].exists || message.replyTo == key
+        {
+            message.text = files.compactMap { $0["name"].text }.joined(separator: "\n")
         }
         for reaction in entry["reactions"].array {
             try out.react(

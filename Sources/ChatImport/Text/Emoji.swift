@@ -74,14 +74,16 @@ enum Emoji {
         smiling_face_with_3_hearts 🥰 face_with_raised_eyebrow 🤨 face_with_hand_over_mouth 🤭
         smiling_imp 😈 see_no_evil 🙈 hear_no_evil 🙉 speak_no_evil 🙊 poop 💩 hankey 💩 alien 👽
         heart ❤ hearts ♥ heartbeat 💓 heartpulse 💗 gift_heart 💝 cupid 💘 kiss 💋 100 💯 boom 💥
-        zzz 💤 dash 💨 sweat_drops 💦 dizzy 💫 tada 🎉 gift 🎁 birthday 🎂 cake 🍰 medal 🏅 dart 🎯
+        zzz 💤 dash 💨 sweat_drops 💦 dizzy 💫 tada 🎉 gift 🎁 birthday 🎂 cake 🍰 medal 🎖 dart 🎯
         white_check_mark ✅ x ❌ warning ⚠ question ❓ exclamation ❗ bangbang ‼ interrobang ⁉
         no_entry_sign 🚫 rotating_light 🚨 construction 🚧 sos 🆘 ok 🆗 new 🆕 cool 🆒 top 🔝
         red_circle 🔴 arrow_up ⬆ arrow_down ⬇ arrow_left ⬅ arrow_right ➡ repeat 🔁 recycle ♻
         star ⭐ star2 🌟 zap ⚡ sunny ☀ ocean 🌊 earth_africa 🌍 earth_americas 🌎 bulb 💡 mag 🔍
         coffee ☕ tea 🍵 beer 🍺 beers 🍻 champagne 🍾 pizza 🍕 apple 🍎 eggplant 🍆 soccer ⚽
-        dog 🐶 cat 🐱 bee 🐝 computer 💻 email 📧 phone ☎ link 🔗 book 📖 pencil 📝 pencil2 ✏
+        dog 🐶 cat 🐱 bee 🐝 computer 💻 email ✉ phone ☎ link 🔗 book 📖 pencil 📝 pencil2 ✏
         mega 📣 loudspeaker 📢 moneybag 💰 gem 💎 art 🎨 notes 🎶 car 🚗 bike 🚲 house 🏠
+        mouse 🐭 cow 🐮 tiger 🐯 rabbit 🐰 whale 🐳 horse 🐴 pig 🐷 calendar 📆 date 📅 train 🚋
+        santa 🎅 fries 🍟 icecream 🍦 cocktail 🍸 headphones 🎧 football 🏈 basketball 🏀 tv 📺
         checkered_flag 🏁 zero 0️⃣ one 1️⃣ two 2️⃣ three 3️⃣ four 4️⃣ five 5️⃣ six 6️⃣ seven 7️⃣
         eight 8️⃣ nine 9️⃣ us 🇺🇸 gb 🇬🇧 de 🇩🇪 fr 🇫🇷 es 🇪🇸 it 🇮🇹 jp 🇯🇵 kr 🇰🇷 cn 🇨🇳 ru 🇷🇺
         """

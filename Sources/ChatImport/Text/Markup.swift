@@ -33,8 +33,8 @@ enum Markup {
     }
 
     /// The text of the cards that bots post in Slack and Mattermost, one part a line.
-    static func text(ofCards cards: JSON) -> String {
-        cards.array.flatMap { card -> [String] in
+    static func text(ofCards cards: [JSON]) -> String {
+        cards.flatMap { card -> [String] in
             let fields = card["fields"].array.map {
                 [$0["title"].text, $0["value"].text].compactMap(\.self).joined(separator: ": ")
             }
