@@ -44,7 +44,7 @@ final class SlackReader {
                     unread.removeValue(forKey: list.folder + $0 + "/") ?? []
                 }
             }
-            try read(channel: id, copies[0].info, list: copies[0].list.fileName, days: days)
+            try read(channel: id, copies.map(\.info), list: copies[0].list.fileName, days: days)
         }
         for folder in unread.filter({ !$0.value.isEmpty }).keys.sorted() {
             out.place = folder
@@ -70,15 +70,17 @@ final class SlackReader {
         }
     }
 
-    private func read(channel id: String, _ info: JSON, list: String, days: [String]) throws {
-        let draft = out.begin()
+    private func read(channel id: String, _ copies: [JSON], list: String, days: [String]) throws {
+        let (info, draft) = (copies[0], out.begin())
         draft.pinned = Set(info["pins"].array.compactMap { $0["id"].text })
         for day in days {
             try readArray(day) { try read($0, of: day, into: draft) }
         }
         var conversation = Conversation(
             key: id, title: "", isDirect: list == "dms.json",
-            members: info["members"].array.compactMap(\.text).map { out.person($0) },
+            members: copies.flatMap { $0["members"].array }.compactMap(\.text).map {
+                out.person($0)
+            },
             owner: info["creator"].text.map { out.person($0) })
         // Chats of several people have names like `mpdm-ann--bo--cy-1`.
         if !["dms.json", "mpims.json"].contains(list) {

@@ -3,8 +3,8 @@ enum SlackText {
     /// In Slack's own markup.
     static func of(_ entry: JSON) -> String {
         let (written, cards) = (entry["text"].text, entry["attachments"].array)
-        // Blocks of rich text repeat the text; for others it is only a summary. Slack cuts it here.
-        let summary = String(written?.prefix(40_000) ?? "")
+        // Blocks of rich text repeat the text; for others it is only a summary.
+        let summary = Set([written ?? ""] + (written ?? "").parts(separatedBy: "\n"))
         let blocks = ([entry] + cards.filter { !isPreview($0) }).flatMap { $0["blocks"].array }
             .filter { !["rich_text", "actions"].contains($0["type"].text) }
         var lines = [written ?? ""] + blocks.flatMap(texts).filter { !summary.contains($0) }
@@ -26,7 +26,10 @@ enum SlackText {
 
     /// A row of a table is one line.
     private static func texts(in block: JSON) -> [String] {
-        if let text = block["text"].text ?? block["url"].text { return [text] }
+        let text = block["text"].text
+        if let address = block["url"].text { return ["<\(address)|\(text ?? "")>"] }
+        if let user = block["user_id"].text { return ["<@\(user)>"] }
+        if let text = text ?? block["name"].text.map({ ":\($0):" }) { return [text] }
         let rows = block["rows"].array.map { row in
             row.array.map { texts(in: $0).joined() }.joined(separator: " | ")
         }

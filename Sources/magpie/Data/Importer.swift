@@ -22,6 +22,8 @@ final class Importer {
     private var inactive: Set<String> = []
     private var accountCount = 0
     private var source: Conversation?
+    /// Its present members. One account may stand for a former member too.
+    private var staying: Set<UserID> = []
     /// It is opened with its first batch, whose time its members join at.
     private var opened: (id: ConversationID, members: [UserID])?
     private var waiting: [ChatImport.Message] = []
@@ -72,6 +74,9 @@ final class Importer {
                 case .conversation(let next):
                     try close()
                     source = next
+                    staying = Set(
+                        next.members.filter { !next.former.contains($0) }
+                            .compactMap { people[$0]?.id })
                 case .message(let message):
                     waiting += parts(of: message)
                     seen += 1
@@ -131,12 +136,15 @@ final class Importer {
 
     private func open(_ source: Conversation, atMs: Milliseconds) throws -> ConversationID {
         if let opened { return opened.id }
-        let members = source.members.compactMap { people[$0]?.id }
-        let present = source.members.filter { !source.former.contains($0) }
-        // Somebody who has an account can manage the group at once.
-        let able = present.filter { owners[$0] != nil } + present.filter { !inactive.contains($0) }
-        let founder = source.owner ?? able.first ?? present.first
-        guard let owner = founder.flatMap({ people[$0]?.id }) ?? members.first else {
+        // The first whose account is not deleted owns it. Somebody who has an account can manage
+        // the group at once.
+        func rank(_ key: String) -> Int {
+            if source.former.contains(key) { return 4 }
+            return key == source.owner ? 0 : owners[key] != nil ? 1 : inactive.contains(key) ? 3 : 2
+        }
+        let members = source.members.sorted { (rank($0), $0) < (rank($1), $1) }
+            .compactMap { people[$0]?.id }
+        guard let owner = members.first else {
             throw CommandFailure("\(source.title) has no members")
         }
         let others = members.filter { $0 != owner }
@@ -251,7 +259,8 @@ final class Importer {
             author: Author(user: author, cid: cid(message.key)), atMs: message.atMs,
             content: content)
         (result.editedAtMs, result.isPinned) = (message.editedAtMs, message.isPinned)
-        (result.replyTo, result.isFarewell) = (message.replyTo.map(cid), message.isFarewell)
+        result.replyTo = message.replyTo.map(cid)
+        result.isFarewell = message.isFarewell && !staying.contains(author)
         let reactions = message.reactions.flatMap { reaction in
             reaction.by.compactMap { people[$0] }.map {
                 ImportedMessage.Reaction(emoji: reaction.emoji, user: $0.id)
