@@ -83,8 +83,9 @@ struct ChatCommand: ParsableCommand {
     }
 
     func run() throws {
-        #if DEBUG
-            Terminal.error("This is a debug build: its load generator will bound the results.")
+        #if DEBUG || Testable
+            Terminal.error(
+                "This build is for tests, and too slow to measure: swift build -c release")
         #endif
         try allowOpenFiles(for: max(people, group, idle))
         try servers.printLines { root in
