@@ -164,7 +164,9 @@ final class ResumableUpload: @unchecked Sendable {
     private func readPart(_ index: Int, _ node: ChatNode) throws -> [UInt8] {
         do {
             return try node.blobs.bytes(part(at: bounds[index]))
-        } catch .corrupt {
+        } catch {
+            // Swift 6.3 crashes on `catch .corrupt` when it optimizes with assertions.
+            guard case .corrupt = error else { throw error }
             for offset in bounds[index...] { node.blobs.remove(part(at: offset)) }
             bounds.removeSubrange((index + 1)...)
             throw ServiceError.otherOffset(offset)
