@@ -141,6 +141,7 @@ def test_a_cluster_is_recovered_from_one_node(start_nodes: StartNodes) -> None:
     assert third.site.call("GET", "/readyz").status == 503
     chat.write(second.site)
 
+    third.kill()
     first.restart()
     third.restart(wiped=True)
     await_voters(second)
