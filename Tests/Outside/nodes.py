@@ -56,10 +56,22 @@ class Node:
         """Waits until it serves."""
 
         def is_ready() -> bool:
-            assert self.process and self.process.poll() is None, self.log.read_text()[-2000:]
+            assert self.process and self.process.poll() is None, "it has ended"
             return listens(self.port) and self.site.call("GET", "/readyz").status == 200
 
-        wait_until(is_ready, f"node {self.number} is ready", 120)
+        try:
+            wait_until(is_ready, f"node {self.number} is ready", 120)
+        except AssertionError as error:
+            error.add_note(self.log.read_text()[-2000:])
+            raise
+
+    def await_acquainted(self) -> None:
+        """Waits until it has heard that all nodes serve. Only then is a user's home node fixed."""
+
+        def knows_all() -> bool:
+            return all(node["ready"] for node in self.site.call("GET", "/status").json()["nodes"])
+
+        wait_until(knows_all, f"node {self.number} knows that all serve")
 
     def kill(self) -> None:
         """As kill -9."""
