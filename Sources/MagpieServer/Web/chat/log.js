@@ -7,13 +7,13 @@ import { isShown } from "../message/summary.js";
 import { $, arrange, isLookedAt, say } from "../parts/dom.js";
 import { logParts } from "./timeline.js";
 
-const AROUND = 16; // entries beyond each edge of the screen
-const LEAST_PIXELS = 30; // of an entry
-const END_PIXELS = 8, FOUND_MS = 1500;
+const AROUND = 12, STEP = 4; // entries beyond each edge of the screen, and how many of them one task adds
+const LINE_PIXELS = 38; // of a message of one line
+const READ_PIXELS = 60, END_PIXELS = 8, FOUND_MS = 1500;
 
 export class Log {
   constructor(store, selection) {
-    Object.assign(this, { store, selection, box: $("entries"), c: null });
+    Object.assign(this, { store, selection, box: $("entries"), c: null, around: 0 });
     this.box.onscroll = () => this.scrolled();
     this.box.addEventListener("keydown", (event) => this.walk(event));
     new ResizeObserver(() => this.paint()).observe(this.box);
@@ -117,16 +117,28 @@ export class Log {
     return step < 0 ? found.reverse() : found;
   }
 
+  // How many entries to paint beyond the screen. In a new place the screen comes first, and the rest in further tasks.
+  widen(entries, at, screen) {
+    const near = [...this.collect(entries, at - 1, -1, screen), ...this.collect(entries, at, 1, screen)];
+    const painted = new Set(this.nodes.map((node) => Number(node.dataset.seq)));
+    const isKnown = near.filter(({ seq }) => painted.has(seq)).length > Math.min(near.length, screen) / 2;
+    if (!isKnown) this.around = 0;
+    clearTimeout(this.widening);
+    if (near.length && this.around < AROUND) this.widening = setTimeout(() => { this.around += STEP; this.paint(); });
+    return this.around;
+  }
+
   paint() {
     const { c, box, store } = this;
     if (!this.isInSight) { this.top = null; return; } // behind another column, where nothing can be measured
     this.noteScroll();
     if (c.unread && !isLookedAt() && (this.wasRead || this.fresh === null)) this.fresh = c.read;
     this.wasRead = !c.unread;
-    const { history } = c, { view, view: { entries } } = history, { place } = this, screen = Math.ceil(box.clientHeight / LEAST_PIXELS);
-    const at = place ? indexOf(entries, place.seq) : entries.length, after = this.collect(entries, at, 1, screen + AROUND);
-    const wanted = AROUND + Math.max(0, screen - after.length), before = this.collect(entries, at - 1, -1, wanted + 1);
-    const needsOlder = before.length <= wanted, needsNewer = after.length < screen + AROUND, previous = needsOlder ? null : before.shift();
+    const { history } = c, { view, view: { entries } } = history, { place } = this, screen = Math.ceil(box.clientHeight / LINE_PIXELS);
+    const at = place ? indexOf(entries, place.seq) : entries.length, around = this.widen(entries, at, screen);
+    const below = Math.ceil(screen * (1 - (place?.share || 0))) + around, after = this.collect(entries, at, 1, below);
+    const wanted = around + Math.max(0, screen - after.length), before = this.collect(entries, at - 1, -1, wanted + 1);
+    const needsOlder = before.length <= wanted, needsNewer = after.length < below, previous = needsOlder ? null : before.shift();
     this.have = history.have;
     this.reachesStart = needsOlder && !view.moreBefore;
     this.reachesEnd = needsNewer && !history.context;
@@ -155,7 +167,7 @@ export class Log {
     $("newest").hidden = !this.place || (this.reachesEnd && !c.unread && this.toBottom < box.clientHeight);
     say($("newest-count"), c.unread && String(c.unread));
     if (this.moving || !this.have || !isLookedAt() || !c.history.isLoaded) return;
-    const { nodes } = this, last = nodes.findLast((node) => node.offsetTop + Math.min(node.offsetHeight, 2 * LEAST_PIXELS) <= box.scrollTop + box.clientHeight);
+    const { nodes } = this, last = nodes.findLast((node) => node.offsetTop + Math.min(node.offsetHeight, READ_PIXELS) <= box.scrollTop + box.clientHeight);
     const seq = Math.min(this.have, this.reachesEnd && last === nodes.at(-1) ? Infinity : Number(last?.dataset.seq || 0));
     this.store.marks.read(c, seq);
   }
