@@ -57,7 +57,7 @@ need_disk() {
 
 build() {
     if [ ! -d .build/"$1" ]; then
-        say "First $1 build: 10 to 25 minutes on 2 cores, about 2 GB in .build. Later ones take seconds to a minute."
+        say "First $1 build: 10 to 25 minutes on 2 cores, about 2 GB in .build. Later ones take seconds to minutes."
         need_disk 3
     fi
     local configuration=$1
