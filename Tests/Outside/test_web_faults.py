@@ -3,6 +3,7 @@
 import re
 import secrets
 import time
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
@@ -77,6 +78,17 @@ def devtools(page: Page) -> CDPSession:
 def message(page: Page, text: str) -> Locator:
     """The message with exactly this text."""
     return page.locator("#entries .msg", has=page.get_by_text(text, exact=True))
+
+
+def wheel_until(page: Page, pixels: int, condition: Callable[[], bool], what: str) -> None:
+    """Scrolls the log in steps: one turn goes only as far as messages are painted."""
+
+    def has_arrived() -> bool:
+        page.mouse.wheel(0, pixels)
+        return condition()
+
+    page.hover("#entries")
+    wait_until(has_arrived, what)
 
 
 def paste(page: Page, text: str) -> None:
@@ -346,9 +358,7 @@ def test_a_conversation_opens_at_the_first_unread_message(talk: Talk) -> None:
     wait_until(lambda: talk.unread() < 27, "a mark for what is on the screen")
     assert talk.unread() == 27 - seen
     expect(page.locator("#newest-count")).to_have_text(str(27 - seen))
-    page.hover("#entries")
-    page.mouse.wheel(0, 2000)
-    wait_until(lambda: talk.unread() == 0, "a mark for the rest")
+    wheel_until(page, 300, lambda: talk.unread() == 0, "a mark for the rest")
 
 
 def test_a_button_leads_back_to_the_newest_message(talk: Talk) -> None:
@@ -358,8 +368,7 @@ def test_a_button_leads_back_to_the_newest_message(talk: Talk) -> None:
     expect_uncovered(page, "Old 60")
     button = page.get_by_label("Go to the newest messages")
     expect(button).to_be_hidden()
-    page.hover("#entries")
-    page.mouse.wheel(0, -900)
+    wheel_until(page, -300, button.is_visible, "the button")
     expect(message(page, "Old 60")).not_to_be_in_viewport()
     button.click()
     expect_uncovered(page, "Old 60")
