@@ -35,7 +35,7 @@ final class BenchStore: Sendable {
 
     /// Opens a store, or makes it, and starts it.
     init(directory: String, options: ShardStoreOptions, makeRows: @escaping RowMaker) throws {
-        leave = { [window] in window.leave(isGood: Self.isGood($0)) }
+        leave = { [window] in window.leave($0) }
         store = try ShardStore(
             fileSystem: LinuxFileSystem(), directory: directory, clock: LinuxClock(),
             scheduler: ThreadScheduler(), options: options,
@@ -49,7 +49,10 @@ final class BenchStore: Sendable {
 
     /// Commits a command and waits until it is durable and visible.
     func commit(_ command: [UInt8], _ ticket: CommitTicket) throws {
-        submit(command) { ticket.post(isGood: Self.isGood($0)) }
+        submit(command) {
+            ticket.note($0)
+            ticket.post()
+        }
         try ticket.wait()
     }
 
@@ -65,10 +68,6 @@ final class BenchStore: Sendable {
         while !store.submit(command, to: Self.shard, answer: answer) {
             _ = Latch().wait(.milliseconds(1))
         }
-    }
-
-    private static func isGood(_ result: Result<CommandResult, ServiceError>) -> Bool {
-        if case .success = result { true } else { false }
     }
 
     /// Returns when everything sent is durable and visible.

@@ -1,11 +1,12 @@
+import ChatModel
 import Glibc
 import Synchronization
 
 /// Lets one writer wait for one commit after the other.
-// A semaphore is made for several threads; `isFailed` is atomic.
+// A semaphore is made for several threads.
 final class CommitTicket: @unchecked Sendable {
     private let semaphore: UnsafeMutablePointer<sem_t>
-    private let isFailed = Atomic<Bool>(false)
+    private let failure = Mutex<ServiceError?>(nil)
 
     init() {
         semaphore = .allocate(capacity: 1)
@@ -18,17 +19,24 @@ final class CommitTicket: @unchecked Sendable {
         semaphore.deallocate()
     }
 
-    /// Wakes the writer.
-    func post(isGood: Bool) {
-        if !isGood { isFailed.store(true, ordering: .releasing) }
-        sem_post(semaphore)
+    /// Keeps the first failure, for ``check()``.
+    func note(_ result: Result<CommandResult, ServiceError>) {
+        if case .failure(let error) = result { failure.withLock { $0 = $0 ?? error } }
     }
 
-    /// Waits for ``post(isGood:)``.
+    /// Throws when a write has failed.
+    func check() throws {
+        guard let error = failure.withLock({ $0 }) else { return }
+        throw EngineError("magpie: a write failed: \(error)")
+    }
+
+    /// Wakes the writer.
+    func post() { sem_post(semaphore) }
+
+    /// Waits for ``post()``.
     func wait() throws {
         while sem_wait(semaphore) != 0 {}
-        let isBad = isFailed.load(ordering: .acquiring)
-        if isBad { throw EngineError("magpie: the log or tree failed") }
+        try check()
     }
 }
 
@@ -58,14 +66,14 @@ final class WriteWindow: @unchecked Sendable {
             if underWay.load(ordering: .sequentiallyConsistent) <= count { break }
             try ticket.wait()
         }
+        try ticket.check()
     }
 
     /// Gives a place back.
-    func leave(isGood: Bool) {
+    func leave(_ result: Result<CommandResult, ServiceError>) {
+        ticket.note(result)
         let left = underWay.subtract(1, ordering: .sequentiallyConsistent).newValue
-        if isGood, left > awaited.load(ordering: .sequentiallyConsistent) { return }
-        if isWaiting.exchange(false, ordering: .sequentiallyConsistent) {
-            ticket.post(isGood: isGood)
-        }
+        if left > awaited.load(ordering: .sequentiallyConsistent) { return }
+        if isWaiting.exchange(false, ordering: .sequentiallyConsistent) { ticket.post() }
     }
 }
