@@ -232,6 +232,23 @@ struct ForwardingTests {
         #expect(bench.loop?.forwarding.refused.isEmpty == true)
     }
 
+    @Test("What waited for a leader becomes several entries when one can't take it")
+    func muchWaited() throws {
+        let bench = try Bench(votes: [1])
+        let loop = try #require(bench.loop)
+        let errors = Recorded<ServiceError>()
+        let command = [UInt8](repeating: 1, count: StoreLimits.entryBytesMax)
+        let proposal = Proposal(shard: Bench.shard, command: command) {
+            if case .failure(let error) = $0 { errors.add(error) }
+        }
+        let before = try #require(loop.replicator.replica(of: Bench.shard)?.log.lastIndex)
+        loop.park(
+            loop.forwarding.batch([proposal, proposal, proposal], deadline: 1_000), of: Bench.shard)
+        bench.tick()
+        #expect(errors.take().isEmpty)
+        #expect(loop.replicator.replica(of: Bench.shard)?.log.lastIndex == before + 3)
+    }
+
     @Test("A leader whose own commands wait takes those of others")
     func othersGoOn() throws {
         let bench = try Bench(votes: [1])

@@ -24,12 +24,20 @@ struct Forwarding {
         /// The place of the first among the shard's commands: what is sent again keeps it.
         let age: UInt64
 
-        /// A part of the batch.
-        subscript(_ range: Range<Int>) -> Batch {
-            if range.count == proposals.count { return self }
-            return Batch(
-                proposals: Array(proposals[range]), deadline: deadline,
-                age: age + UInt64(range.lowerBound))
+        /// The batch in pieces of which each fits into a log entry.
+        var parts: [Batch] {
+            var parts: [Batch] = []
+            var first = 0
+            while first < proposals.count {
+                let next = proposals.endOfEntry(from: first) { $0.command.count }
+                if next - first == proposals.count { return [self] }
+                parts.append(
+                    Batch(
+                        proposals: Array(proposals[first..<next]), deadline: deadline,
+                        age: age + UInt64(first)))
+                first = next
+            }
+            return parts
         }
 
         var commands: CommandList {
@@ -145,14 +153,8 @@ extension ConsensusLoop {
 
     /// Sends a batch, in frames that an entry can take.
     private func send(_ batch: Forwarding.Batch, of shard: GroupID, to node: NodeNumber) {
-        var first = 0
-        while first < batch.proposals.count {
-            let next = batch.proposals.endOfEntry(from: first) { $0.command.count }
-            guard sendPart(batch[first..<next], of: shard, to: node) else {
-                return park(batch[first..<batch.proposals.count], of: shard)
-            }
-            first = next
-        }
+        let unsent = batch.parts.drop { sendPart($0, of: shard, to: node) }
+        for part in unsent { park(part, of: shard) }
     }
 
     private func sendPart(
@@ -278,8 +280,7 @@ extension ConsensusLoop {
             return
         }
         if replicator.isLeading(shard), !membership.isClockOff {
-            if !batches.isEmpty { propose(batches.map(Self.commandGroup), to: shard) }
-            return
+            return propose(batches.flatMap(\.parts).map(Self.commandGroup), to: shard)
         }
         let node = leaderNode(of: shard)
         for batch in batches {

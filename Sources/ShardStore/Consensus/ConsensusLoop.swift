@@ -200,14 +200,7 @@ final class ConsensusLoop: @unchecked Sendable {
     private func group(_ proposals: [Proposal]) -> [CommandGroup] {
         meters.tookCommands(bytes: Forwarding.bytes(proposals))
         let batch = forwarding.batch(proposals, deadline: tickCount + StoreLimits.commandTicks)
-        var groups: [CommandGroup] = []
-        var first = 0
-        while first < proposals.count {
-            let next = proposals.endOfEntry(from: first) { $0.command.count }
-            groups.append(Self.commandGroup(batch[first..<next]))
-            first = next
-        }
-        return groups
+        return batch.parts.map(Self.commandGroup)
     }
 
     /// Notes how long the log's turn took, once it is over.
