@@ -38,6 +38,8 @@ package enum FuzzImports {
 
     private struct Promises {
         var people: Set<String> = []
+        var members: Set<String> = []
+        var isDirect = false
         var gone: Set<String> = []
         var keys: Set<String> = []
         var atMs: UInt64 = 0
@@ -49,13 +51,15 @@ package enum FuzzImports {
                 precondition(people.insert(person.key).inserted, "a person comes once")
                 precondition(!person.name.isEmpty, "a person has a name")
             case .conversation(let conversation):
-                let members = Set(conversation.members)
+                (members, isDirect) = (Set(conversation.members), conversation.isDirect)
                 (gone, keys, atMs) = ([], [], 0)
                 precondition(members.isSubset(of: people), "members are announced")
-                precondition(!conversation.isDirect || members.count == 2, "direct means two")
+                precondition(!isDirect || members.count == 2, "direct means two")
             case .message(let message):
                 let involved = [message.author] + message.reactions.flatMap(\.by)
                 precondition(people.isSuperset(of: involved), "authors are announced")
+                // A bot may write in a private chat.
+                precondition(isDirect || members.contains(message.author), "only members write")
                 precondition(!gone.contains(message.author), "a farewell is the last message")
                 if message.isFarewell { gone.insert(message.author) }
                 precondition(people.isSuperset(of: message.mentions), "mentions are announced")
