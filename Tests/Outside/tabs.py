@@ -132,7 +132,7 @@ def scroll_until(page: Page, text: str, *, up: bool) -> list[str]:
     def is_there() -> bool:
         stretch = page.locator("#entries").evaluate(
             """(box, up) => {
-              box.scrollTop = up ? 0 : box.scrollHeight;
+              (up ? box.firstElementChild : box.lastElementChild)?.scrollIntoView({ block: "center" });
               return [...box.querySelectorAll(".msg[data-seq] .body")]
                 .map((body) => [Number(body.closest(".msg").dataset.seq), body.textContent]);
             }""",

@@ -1,7 +1,7 @@
 // The reader's place in the open conversation, and what counts as read.
 //
-// Only the entries around the screen are painted, however many are loaded. The place is the first entry in sight and
-// how far down it ends; or the end, which then holds whatever grows or shrinks.
+// Only the entries around the screen are painted, however many are loaded; blank room stands for the others. The place
+// is the first entry in sight and how far down it ends; or the end, which then holds whatever grows or shrinks.
 import { indexOf } from "../data/entry.js";
 import { isShown } from "../message/summary.js";
 import { $, arrange, isLookedAt, say } from "../parts/dom.js";
@@ -93,10 +93,15 @@ export class Log {
   }
 
   measure() {
-    const { box } = this, node = this.nodes.find((one) => one.offsetTop + one.offsetHeight > box.scrollTop);
-    const isAtEnd = this.reachesEnd && this.toBottom < END_PIXELS;
+    const { box, nodes } = this, { entries } = this.c.history.view;
+    const node = nodes.find((one) => one.offsetTop + one.offsetHeight > box.scrollTop) || nodes.at(-1);
     this.top = box.scrollTop;
-    this.place = isAtEnd || !node ? null : { seq: Number(node.dataset.seq), bottom: node.offsetTop + node.offsetHeight - box.scrollTop };
+    this.place = null;
+    if (!node || (!this.hasHole && this.toBottom < END_PIXELS)) return;
+    const seq = Number(node.dataset.seq), top = node.offsetTop - box.scrollTop, bottom = top + node.offsetHeight;
+    const isBlank = (bottom <= 0 && !this.reachesEnd) || top >= box.clientHeight;
+    const guess = isBlank && entries[Math.max(0, Math.min(entries.length - 1, indexOf(entries, seq) - Math.round(top / LINE_PIXELS)))];
+    this.place = guess ? { seq: guess.seq, share: 0 } : { seq, bottom };
   }
 
   scrolled() {
@@ -136,12 +141,17 @@ export class Log {
     this.wasRead = !c.unread;
     const { history } = c, { view, view: { entries } } = history, { place } = this, screen = Math.ceil(box.clientHeight / LINE_PIXELS);
     const at = place ? indexOf(entries, place.seq) : entries.length, around = this.widen(entries, at, screen);
-    const below = Math.ceil(screen * (1 - (place?.share || 0))) + around, after = this.collect(entries, at, 1, below);
-    const wanted = around + Math.max(0, screen - after.length), before = this.collect(entries, at - 1, -1, wanted + 1);
+    const { share = 0, bottom = 0 } = place || {}, above = Math.min(screen, Math.floor(screen * share + bottom / LINE_PIXELS));
+    const below = Math.ceil(screen * (1 - share)) + around, after = this.collect(entries, at, 1, below);
+    const wanted = around + Math.max(above, screen - after.length), before = this.collect(entries, at - 1, -1, wanted + 1);
     const needsOlder = before.length <= wanted, needsNewer = after.length < below, previous = needsOlder ? null : before.shift();
     this.have = history.have;
     this.reachesStart = needsOlder && !view.moreBefore;
-    this.reachesEnd = needsNewer && !history.context;
+    this.hasHole = Boolean(history.context);
+    this.reachesEnd = needsNewer && !this.hasHole;
+    history.isBeingRead = Boolean(place || this.moving);
+    box.style.setProperty("--above", `${needsOlder ? 0 : (indexOf(entries, previous.seq) + 1) * LINE_PIXELS}px`);
+    box.style.setProperty("--below", `${needsNewer ? 0 : (entries.length - 1 - indexOf(entries, after.at(-1).seq)) * LINE_PIXELS}px`);
     const hadFocus = box.contains(document.activeElement);
     arrange(box, logParts(store, c, [...before, ...after], { previous, reachesStart: this.reachesStart, reachesEnd: this.reachesEnd, fresh: this.fresh, chosen: this.selection.chosen }));
     if (hadFocus && !box.contains(document.activeElement)) box.focus({ preventScroll: true });
