@@ -1,4 +1,7 @@
 // The unsent text of a conversation. Each key puts it on the shelf; after a pause it follows the user to other devices.
+//
+// On the shelf, `leftAt` is the revision of `mine` at which the text left for the server, as long as no answer has come.
+import { number } from "./entry.js";
 
 const PAUSE_MS = 1500; // without a key, before it is saved
 const WRITING_MS = 15_000; // for this long after a key, no other device replaces the text
@@ -13,7 +16,7 @@ export class Draft {
   }
 
   type(text) {
-    Object.assign(this, { text, isUnsaved: true, typedAt: text ? performance.now() : -Infinity });
+    Object.assign(this, { text, isUnsaved: true, leftAt: undefined, typedAt: text ? performance.now() : -Infinity });
     this.shelve();
     clearTimeout(this.timer);
     this.timer = setTimeout(() => this.save(), PAUSE_MS);
@@ -26,19 +29,24 @@ export class Draft {
 
   // It was sent. It leaves the shelf only after the outbox is there.
   clear() {
-    Object.assign(this, { text: "", replyTo: 0, isUnsaved: true, typedAt: -Infinity });
+    Object.assign(this, { text: "", replyTo: 0, isUnsaved: true, leftAt: undefined, typedAt: -Infinity });
     this.store.outbox.queue(() => { this.shelve(); this.save(); });
   }
 
+  get record() {
+    const { text, replyTo, isUnsaved, leftAt } = this;
+    return { id: this.conversation.id, text, replyTo, isUnsaved, leftAt };
+  }
+
+  // A text that the server has comes from there.
   shelve() {
-    const { text, replyTo, isUnsaved } = this, record = { id: this.conversation.id, text, replyTo, isUnsaved };
-    this.store.shelf.put("drafts", record);
-    this.store.shelf.tellTabs("draft", record);
+    this.store.shelf.put("drafts", this.isUnsaved ? this.record : { ...this.record, text: "" });
+    this.store.shelf.tellTabs("draft", this.record);
   }
 
   // From the shelf, or from another tab.
-  restore({ text, replyTo, isUnsaved }) {
-    Object.assign(this, { text, replyTo, isUnsaved, isInDoubt: isUnsaved });
+  restore({ text, replyTo, isUnsaved, leftAt }) {
+    Object.assign(this, { text, replyTo, isUnsaved, leftAt, isInDoubt: isUnsaved });
     if (!isUnsaved) this.stored = text;
   }
 
@@ -51,13 +59,23 @@ export class Draft {
     this.stored = stored;
   }
 
+  // The page closed before the answer came. Whatever the server has taken since is this text, or a later one.
+  async yieldToLater() {
+    const { mine } = await this.store.learn(this.conversation.id);
+    if (number(mine.revision) > this.leftAt) Object.assign(this, { text: mine.draft || "", isUnsaved: false });
+    this.leftAt = undefined;
+    this.store.changed();
+  }
+
   // One request at a time, so that an older text never overtakes a newer one. What is too long stays on this device.
   async save() {
     const { store, conversation } = this;
     if (this.isSaving || !this.isUnsaved || !store.link.isReady || conversation.left) return;
     this.isSaving = true;
     try {
+      if (this.leftAt !== undefined) await this.yieldToLater();
       while (this.isUnsaved && bytesOf(this.text) <= store.link.limits.textBytes) {
+        store.shelf.put("drafts", { ...this.record, leftAt: number(conversation.mine.revision) });
         this.isUnsaved = false;
         if (this.text !== this.stored || this.isInDoubt) await store.setMine(conversation, { draft: this.text });
         this.isInDoubt = false;
@@ -66,6 +84,7 @@ export class Draft {
     } catch {
       this.isUnsaved = true; // the next key or connection tries again
       this.isInDoubt = true; // perhaps only the answer was lost
+      if (!document.hidden) this.shelve(); // a page that closes sees its requests fail, although they arrive
     } finally { this.isSaving = false; }
   }
 }
