@@ -2,18 +2,20 @@
 //
 // The tab that holds the socket sends them in the order in which they were written. A retry repeats the item's id as
 // its cid. An item is {id, conversation, epoch, order, body, files, error?, triedAt?, isCancelled?}; `triedAt` is the head at
-// its first try.
+// its first try. One that was cancelled after a try stays for a day, without its content: it may still arrive.
 import { isPassing, uuid } from "./api.js";
 import { number } from "./entry.js";
 
-const RETRY_MS = 500, LONGEST_RETRY_MS = 30_000;
+const RETRY_MS = 500, LONGEST_RETRY_MS = 30_000, WATCH_MS = 86_400_000;
 
 export class Outbox {
   constructor(store) {
     Object.assign(this, {
       store, shelf: store.shelf, items: new Map(), uploads: new Map(), flushing: new Set(), unshelved: new Set(), writes: Promise.resolve(),
       retries: new Map(), // conversation → {failures, timer}
+      watched: new Set(), // cancelled items that the server did not have when this connection asked
     });
+    store.link.addEventListener("ready", () => this.watched.clear());
     this.shelf.addEventListener("outbox", () => this.restore());
   }
 
@@ -84,9 +86,16 @@ export class Outbox {
     this.flush(item.conversation);
   }
 
-  async cancel(item) {
-    for (const id of item.files) this.dropUpload(id);
-    await this.amend(item.id, { isCancelled: true, error: null });
+  // With `file`, only that one, if the message has others and has not left.
+  async cancel(id, file) {
+    const item = this.items.get(id);
+    if (!item) return;
+    const files = file && item.triedAt === undefined ? item.files.filter((one) => one !== file) : [];
+    const dropped = item.files.filter((one) => !files.includes(one));
+    this.items.set(id, { ...item }); // a send under way keeps the item as it was
+    this.amend(id, files.length ? { files } : { files, body: {}, isCancelled: true, cancelledAtMs: Date.now(), error: null });
+    for (const one of dropped) this.dropUpload(one);
+    await this.write(() => this.shelf.delete("files", ...dropped));
     this.flush(item.conversation);
   }
 
@@ -98,6 +107,7 @@ export class Outbox {
   remove({ id, files }) {
     this.items.delete(id);
     this.unshelved.delete(id);
+    this.watched.delete(id);
     for (const file of files) this.dropUpload(file);
     this.write(() => Promise.all([this.shelf.delete("outbox", id), files.length && this.shelf.delete("files", ...files)]));
   }
@@ -111,6 +121,7 @@ export class Outbox {
   settle({ cid }) {
     const item = this.items.get(cid);
     if (item && !item.isCancelled) this.remove(item);
+    else if (this.watched.delete(cid) && item) this.flush(item.conversation);
   }
 
   // ---- sending ----
@@ -122,7 +133,7 @@ export class Outbox {
     if (this.flushing.has(conversation)) return;
     this.flushing.add(conversation);
     while (link.isReady && link.isHolder) {
-      const item = [...this.items.values()].find((one) => one.conversation === conversation && !one.error && !this.letsOthersPass(one));
+      const item = [...this.items.values()].find((one) => one.conversation === conversation && !one.error && !this.watched.has(one.id) && !this.letsOthersPass(one));
       if (!item || !await this.attempt(item, () => (item.isCancelled ? this.takeBack(item) : this.send(item)))) break;
     }
     this.flushing.delete(conversation);
@@ -145,6 +156,7 @@ export class Outbox {
       await run();
       this.retries.delete(item.conversation);
     } catch (error) {
+      this.watched.delete(item.id);
       if (isPassing(error) || (isTakingBack && error.code === "internal")) {
         this.flushLater(item.conversation, error.retryAfterMs);
         return false;
@@ -161,7 +173,11 @@ export class Outbox {
     this.retries.set(conversation, { failures: failures + 1, timer: setTimeout(() => this.flush(conversation), waitMs) });
   }
 
-  isWanted({ id }) { return this.items.has(id) && !this.items.get(id).isCancelled; }
+  // Whether nothing of it was cancelled meanwhile.
+  isWanted({ id, files }) {
+    const now = this.items.get(id);
+    return Boolean(now) && !now.isCancelled && now.files.length === files.length;
+  }
 
   // Since it was written the server was restored, so the seqs that it names may belong to other messages.
   isOfLostEpoch({ epoch }) { return Boolean(epoch) && epoch !== this.store.epoch; }
@@ -177,11 +193,14 @@ export class Outbox {
   // A send that was tried may have arrived although its answer has not. Then the message is erased.
   async takeBack(item) {
     const c = this.store.at(item.conversation);
+    let isOver = item.triedAt === undefined || Date.now() - item.cancelledAtMs > WATCH_MS;
+    this.watched.add(item.id);
     for (let after = item.triedAt && this.isOfLostEpoch(item) ? 0 : item.triedAt; after !== undefined;) {
       const { entries } = await c.history.pull({ after, limit: 200 }), entry = entries.find(({ cid }) => cid === item.id);
       if (entry && !entry.message.erased) await this.store.write(c, "erase", { target: entry.seq, forAll: true });
+      isOver ||= Boolean(entry);
       after = entry ? undefined : entries.at(-1)?.seq;
     }
-    this.remove(item);
+    if (isOver) this.remove(item);
   }
 }
