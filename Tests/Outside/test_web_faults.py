@@ -3,7 +3,6 @@
 import re
 import secrets
 import time
-from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
@@ -16,6 +15,7 @@ from rooms import Member
 from servers import wait_until
 from tabs import Tabs, enter, press, row, write
 from test_locations import has_location, make, run
+from week import await_frame
 
 MINUTE_MS = 60_000
 
@@ -78,17 +78,6 @@ def devtools(page: Page) -> CDPSession:
 def message(page: Page, text: str) -> Locator:
     """The message with exactly this text."""
     return page.locator("#entries .msg", has=page.get_by_text(text, exact=True))
-
-
-def wheel_until(page: Page, pixels: int, condition: Callable[[], bool], what: str) -> None:
-    """Scrolls the log in steps: one turn goes only as far as messages are painted."""
-
-    def has_arrived() -> bool:
-        page.mouse.wheel(0, pixels)
-        return condition()
-
-    page.hover("#entries")
-    wait_until(has_arrived, what)
 
 
 def paste(page: Page, text: str) -> None:
@@ -154,6 +143,72 @@ def test_a_message_that_was_cancelled_offline_is_never_sent(talk: Talk) -> None:
     page.reload()
     write(page, "Still here")
     assert talk.texts(3) == ["Before", "After", "Still here"]
+
+
+def test_a_cancelled_message_that_arrives_late_is_erased(talk: Talk) -> None:
+    """D1: the old connection delivers it after the new one has looked for it."""
+    page = talk.open()
+    page.evaluate(
+        """() => {
+          const { send, close } = WebSocket.prototype;
+          let old;
+          Object.assign(WebSocket.prototype, {
+            send(frame) {
+              if (!frame.includes("I quit")) return send.call(this, frame);
+              old = this;
+              window.deliver = () => send.call(this, frame);
+            },
+            close() { if (this !== old) close.call(this); },
+          });
+        }"""
+    )
+    write(page, "I quit")
+    wait_until(lambda: page.evaluate("'deliver' in window"), "the send")
+    page.evaluate("dispatchEvent(new Event('offline'))")
+    message(page, "I quit").get_by_role("button", name="Cancel").click()
+    page.evaluate("dispatchEvent(new Event('online'))")
+    write(page, "After")
+    assert talk.texts(1) == ["After"]
+    page.evaluate("deliver()")
+    wait_until(lambda: talk.received(2)[1].get("erased"), "its erasure")
+
+
+def test_one_file_of_several_is_cancelled(talk: Talk, own_folder: Path) -> None:
+    """D1: the others and the caption go."""
+    large, small = own_folder / "a", own_folder / "b"
+    large.write_bytes(secrets.token_bytes(7_000_000))
+    small.write_text("Milk")
+    page = talk.open()
+    line = devtools(page)
+    speeds = {"offline": False, "latency": 0, "downloadThroughput": -1}
+    line.send("Network.enable")
+    line.send("Network.emulateNetworkConditions", {**speeds, "uploadThroughput": 100_000})
+    page.set_input_files("#file", [large, small])
+    expect(page.locator("#tray .thing.doc")).to_have_count(2)
+    write(page, "The list")
+    page.locator("#entries").get_by_label("Cancel a,").click()
+    [sent] = talk.received(1)
+    assert (sent["text"], [file["name"] for file in sent["media"]]) == ("The list", ["b"])
+
+
+def test_a_draft_of_a_closed_page_gives_way_to_a_later_one(talk: Talk) -> None:
+    """D2: the page did not hear that its own was saved."""
+    page, mine = talk.open(), f"/v1/conversations/{talk.room}/mine"
+
+    def saved() -> str:
+        return str(talk.ada.get(mine.removesuffix("/mine")).get("mine", {}).get("draft"))
+
+    address = page.url
+    page.evaluate(
+        "() => { const real = fetch; fetch = (...call) => new Promise(() => real(...call)); }"
+    )
+    page.fill("#text", "On the laptop")
+    wait_until(lambda: saved() == "On the laptop", "the first draft")
+    page.goto("about:blank")
+    talk.ada.change("PATCH", mine, {"draft": "On the phone"})
+    page.goto(address)
+    expect(page.locator("#text")).to_have_value("On the phone")
+    assert saved() == "On the phone"
 
 
 def test_messages_and_drafts_outlive_their_tab(talk: Talk) -> None:
@@ -358,7 +413,9 @@ def test_a_conversation_opens_at_the_first_unread_message(talk: Talk) -> None:
     wait_until(lambda: talk.unread() < 27, "a mark for what is on the screen")
     assert talk.unread() == 27 - seen
     expect(page.locator("#newest-count")).to_have_text(str(27 - seen))
-    wheel_until(page, 300, lambda: talk.unread() == 0, "a mark for the rest")
+    page.hover("#entries")
+    page.mouse.wheel(0, 2000)
+    wait_until(lambda: talk.unread() == 0, "a mark for the rest")
 
 
 def test_a_button_leads_back_to_the_newest_message(talk: Talk) -> None:
@@ -368,11 +425,29 @@ def test_a_button_leads_back_to_the_newest_message(talk: Talk) -> None:
     expect_uncovered(page, "Old 60")
     button = page.get_by_label("Go to the newest messages")
     expect(button).to_be_hidden()
-    wheel_until(page, -300, button.is_visible, "the button")
+    page.hover("#entries")
+    page.mouse.wheel(0, -900)
     expect(message(page, "Old 60")).not_to_be_in_viewport()
     button.click()
     expect_uncovered(page, "Old 60")
     expect(button).to_be_hidden()
+
+
+def test_unsent_messages_that_fill_the_screen_are_scrolled_through(talk: Talk) -> None:
+    """D10: painting leaves the reader among them."""
+    talk.fill(40, "Old", is_read=True)
+    page = talk.open()
+    page.context.set_offline(True)
+    for number in range(1, 19):
+        write(page, f"Unsent {number}")
+    expect(message(page, "Unsent 18")).to_be_in_viewport()
+    page.hover("#entries")
+    page.mouse.wheel(0, -200)
+    expect(message(page, "Unsent 18")).not_to_be_in_viewport()
+    page.set_viewport_size({"width": 1200, "height": 690})
+    await_frame(page)
+    expect(message(page, "Unsent 12")).to_be_in_viewport()
+    expect(message(page, "Old 40")).not_to_be_in_viewport()
 
 
 def test_a_long_conversation_costs_what_is_on_the_screen(talk: Talk) -> None:
