@@ -249,7 +249,7 @@ let package = Package(
             [
                 "Bytes", "Platform", "RaftCore", "ChatModel", "Secrets", "FanOut", "LSMTree",
                 "Replication", "ShardStore", "ChatEngine", "ChatSearch", "Session", "ChatNode",
-                "BlobStore", "ChatMedia", "Backup",
+                "BlobStore", "ChatMedia", "Backup", "RecordLog",
             ], path: "Tests/Simulation"),
         library(
             "Fuzz",

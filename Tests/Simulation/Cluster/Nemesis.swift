@@ -1,6 +1,7 @@
 import ChatModel
 import ChatNode
 import Platform
+import RecordLog
 import Replication
 
 /// Fate: strikes the cluster with the run's kinds of faults at drawn times, and takes them back
@@ -280,21 +281,20 @@ final class Nemesis: @unchecked Sendable {
             path.hasSuffix(".log")
                 && member.disk.contents(path)?.prefix(8).contains { $0 != 0 } == true
         }
-        // Corruption in the last batch of the log cannot be told from a torn tail: unless the log
-        // had the time to say how far it is durable, its newest segment is spared.
-        let spared = member.quietProbes >= 4 ? nil : living.last
         // Files of the search index are many, and corruption in one does less.
         let sparesIndex = world.draw(4) > 0
         let targets = member.disk.paths.filter { path in
             let isLog = path.hasSuffix(".log")
             if sparesIndex, path.contains("/search/") { return false }
-            return path != spared && !path.contains("/damaged-")
-                && !path.hasSuffix("LOCK") && (!isLog || living.contains(path))
+            return !path.contains("/damaged-") && !path.hasSuffix("LOCK")
+                && (!isLog || living.contains(path))
         }
-        guard let path = world.pick(targets), let bytes = member.disk.contents(path) else {
-            return false
-        }
-        let written = bytes.indices.filter { bytes[$0] != 0 }
+        // The newest segment is one file among many, and the one in which rot must be told from
+        // a torn write.
+        let chosen = world.draw(3) == 0 ? living.last : world.pick(targets)
+        guard let path = chosen, let bytes = member.disk.contents(path) else { return false }
+        let end = path == living.last ? provenEnd(of: path, on: member.disk) : bytes.count
+        let written = bytes.indices.prefix(end).filter { bytes[$0] != 0 }
         guard let offset = world.pick(written) else { return false }
         member.disk.flipBit(path, offset: offset, bit: world.draw(8))
         member.rottenPath = path
@@ -302,5 +302,17 @@ final class Nemesis: @unchecked Sendable {
         world.trace.note("node \(member.number): a bit of \(path) flips at byte \(offset)")
         world.marks.reach(.bitFlipped)
         return true
+    }
+
+    /// Below here rot in a segment can't look like a torn write: its second highest mark. The
+    /// record with the highest may not be synced.
+    private func provenEnd(of path: String, on disk: SimulatedFileSystem) -> Int {
+        guard let id = UInt64(path.suffix(20).prefix(16), radix: 16),
+            let file = try? disk.open(path, .read)
+        else { return 0 }
+        defer { file.close() }
+        let fields = ((try? RecordDump.lines(file, id: id)) ?? []).map { $0.split(separator: " ") }
+        let marks = Set(fields.compactMap { $0[0] == "mark" ? Int($0[1]) : nil })
+        return marks.sorted().dropLast().last ?? 0
     }
 }

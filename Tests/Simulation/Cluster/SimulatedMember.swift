@@ -36,9 +36,6 @@ package final class SimulatedMember: @unchecked Sendable {
     private(set) var lives: UInt64 = 0
     /// Set by a fault that destroys what was durable, until the node is whole again.
     var isCorrupt = false
-    /// Looks in a row at which nothing new was in its logs.
-    var quietProbes = 0
-    var lastIndexes: [UInt64] = []
     /// Its disk was replaced by an empty one, and it has not come back.
     var isEmpty = false
     /// A file with a corrupt bit, which may be found late.

@@ -57,10 +57,7 @@ extension SimulatedWorld {
 
     /// Checks one node's replicas as they are now.
     private func look(at member: SimulatedMember) {
-        guard let node = member.node else {
-            member.quietProbes = 0
-            return
-        }
+        guard let node = member.node else { return }
         let store = node.store
         ownership.goes(member.number, by: node.clusterMap)
         if member.isCorrupt, member.isServing, votesEverywhere(store) { member.isCorrupt = false }
@@ -70,14 +67,8 @@ extension SimulatedWorld {
                 "node \(member.number) has \(store.tree.memtableBytes) bytes of rows in "
                     + "memory, \(options.memoryBudget) are given for everything")
         }
-        var lasts: [UInt64] = []
-        defer {
-            member.quietProbes = lasts == member.lastIndexes ? member.quietProbes + 1 : 0
-            member.lastIndexes = lasts
-        }
         for shard in shards {
             guard let replica = store.replicator.replica(of: shard) else { continue }
-            lasts += [replica.log.lastIndex, replica.durableIndex, replica.term]
             if let rule = replica.brokenInvariant() {
                 verdict.fail(
                     .consensus, "node \(member.number), shard \(shard): not so: \(rule)")
