@@ -102,6 +102,26 @@ def test_hits_read_as_the_messages_do(site: Site, tabs: Tabs) -> None:
         expect(page.locator("#hits .act")).to_have_text([text, f"New group “{text}”"])
 
 
+def test_people_and_groups_are_named_as_they_are_shown(site: Site, tabs: Tabs) -> None:
+    """Or by the beginning of a word of that."""
+    ada, grete = Member(site), Member(site, site.register(displayName="Gretchen Müller"))
+    family = ada.group(grete, title="Berg family")
+    grete.say(family, "Cake at three")
+    grete.say(ada.direct(grete), "Cake for you")
+    ada.say(family, "Cake again")
+    wait_until(lambda: len(ada.hits("cake")) == 3, "all messages in the index")
+    page = tabs.sign_in(ada)
+    look_for(page, "")
+    for operators, texts in {
+        "from:gretch": ["Cake for you", "Cake at three"],
+        '-from:"Gretchen Muller"': ["Cake again"],
+        "in:berg": ["Cake again", "Cake at three"],
+        "in:Gretchen": ["Cake for you"],
+    }.items():
+        page.fill("#query", f"{operators} cake")
+        expect(page.locator("#hits .found")).to_have_text(texts)
+
+
 def test_hits_are_ordered_by_time_or_by_fit(site: Site, tabs: Tabs) -> None:
     """The newest come first until the user asks for the best."""
     ada = Member(site)

@@ -1,5 +1,6 @@
 // The search for messages. One question at a time; while one is under way, only what was asked last waits.
 import { t } from "../parts/words.js";
+import { withKnownNames } from "./names.js";
 
 const PART = 20;
 const DAYS = t("hintDays");
@@ -55,7 +56,7 @@ export class Query {
     const { fields } = this;
     if (this.isAsking || !fields) return;
     this.isAsking = true;
-    const results = await this.store.search({ ...fields, cursor, limit: PART, utcOffsetMinutes: -new Date().getTimezoneOffset() }).catch((problem) => ({ problem }));
+    const results = await this.search(fields, cursor).catch((problem) => ({ problem }));
     this.isAsking = false;
     if (fields !== this.fields) return this.timer || this.run();
     this.answered = fields;
@@ -63,6 +64,15 @@ export class Query {
     this.error = results.problem?.message || "";
     if (!this.error) this.take(results);
     this.store.changed();
+  }
+
+  // `fields` keeps the query that was answered, which its cursor needs.
+  async search(fields, cursor) {
+    const ask = () => this.store.search({ ...fields, cursor, limit: PART, utcOffsetMinutes: -new Date().getTimezoneOffset() });
+    const results = await ask(), q = cursor ? fields.q : withKnownNames(this.store, fields.q, results.notUnderstood || []);
+    if (q === fields.q) return results;
+    fields.q = q;
+    return ask();
   }
 
   take(results) {
