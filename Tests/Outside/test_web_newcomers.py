@@ -128,6 +128,20 @@ def test_the_details_of_a_group(site: Site, tabs: Tabs) -> None:
 # ---- messages ----
 
 
+def test_a_newcomer_has_not_read_what_was_said_before(site: Site, tabs: Tabs) -> None:
+    """Although the server's marks of a new member begin behind it."""
+    ada, ben, cleo = Member(site), Member(site), named(site, "Cleo")
+    room = ada.group(ben, title="Team")
+    ada.say(room, "Before")
+    ada.add(room, cleo)
+    page = tabs.sign_in(ada)
+    row(page, "Team").click()
+    message(page, "Before").locator(".bubble").click(button="right")
+    press(page, "Who has read it")
+    expect(page.locator("#dialog")).to_contain_text("It has not reached anybody else yet.")
+    expect(page.locator("#entries .read")).to_have_count(0)
+
+
 def test_forwarded_words_name_their_author(site: Site, tabs: Tabs) -> None:
     """The user's own go as they are. The dialog takes arrows and Enter."""
     ada, ben = Member(site), named(site, "Ben Okri")

@@ -51,9 +51,11 @@ export function showMembers(store, c) {
 }
 
 export function showReaders(store, c, { seq, from }) {
+  // The marks of a new member begin behind all that was said before.
+  const skipped = new Set([from, store.me.id, ...c.members.filter(({ joinedSeq }) => joinedSeq > seq).map(({ user }) => user)]);
   const read = async (fields) => {
     const { items, cursor } = await partOf(store, c, "marks", fields);
-    return { cursor, items: items.filter(({ user, delivered }) => user !== from && user !== store.me.id && delivered >= seq).sort((a, b) => b.read - a.read) };
+    return { cursor, items: items.filter(({ user, delivered }) => !skipped.has(user) && delivered >= seq).sort((a, b) => b.read - a.read) };
   };
   const markRow = (mark) => row(personHead(store.user(mark.user)), tag(mark.read >= seq ? t("hasRead") : capital(t("delivered"))));
   ask(t("whoHasReadIt"), [new Listing({ read, row: markRow, empty: t("nobodyHasIt") }).node]);

@@ -16,7 +16,7 @@ function readersIn(store, c, messages, reachesEnd) {
   const readers = new Map();
   for (const { user, read } of c.marks.values()) {
     const at = indexOf(messages, read + 1) - 1, entry = messages[at];
-    if (!entry || user === store.me.id || !c.members.some((member) => member.user === user) || (at === messages.length - 1 && !reachesEnd)) continue;
+    if (!entry || user === store.me.id || !c.members.some((member) => member.user === user && !(member.joinedSeq > entry.seq)) || (at === messages.length - 1 && !reachesEnd)) continue;
     if (!messages.slice(at).some(({ from }) => from === user)) readers.set(entry.seq, [...(readers.get(entry.seq) || []), user]);
   }
   return readers;
