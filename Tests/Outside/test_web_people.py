@@ -48,8 +48,12 @@ def test_devices_are_signed_out(site: Site, tabs: Tabs) -> None:
     sees(lost, "This device was signed out")
     expect(page.locator("#pages li")).to_have_count(2)
     press(page, "Password")
-    page.get_by_label("Current password").fill(PASSWORD)
+    page.get_by_label("Current password").fill("a wrong one")
     page.get_by_label("New password").fill("another sentence")
+    tabs.expected.append("403")
+    press(page, "Change password")
+    sees(page, "That is not your current password.")
+    page.get_by_label("Current password").fill(PASSWORD)
     press(page, "Change password")
     expect(page.locator("#toast")).to_contain_text("1 other device signed out")
 

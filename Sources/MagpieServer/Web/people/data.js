@@ -5,6 +5,11 @@ import { toast, warn } from "../parts/dialog.js";
 import { el } from "../parts/dom.js";
 import { t } from "../parts/words.js";
 
+// For a call that the user's password must prove.
+export function blamePassword(problem) {
+  throw /password: does not match/i.test(problem.message) ? new Error(t("notYourPassword")) : problem;
+}
+
 export const hasPassword = (store) => !store.me.guest && !store.account.provider;
 export const passwordField = (label, autocomplete) => field(label, { type: "password", required: true, minLength: 8, maxLength: 256, autocomplete });
 
@@ -25,7 +30,7 @@ function deletion(store, exit) {
   }
   const confirm = () => {
     const proof = hasPassword(store) && passwordField(t("yourPassword"), "current-password"), erases = checkbox(t("alsoEraseAllMyMessages"));
-    const remove = () => store.api.call("DELETE", "v1/me", { password: proof.control?.value, eraseMessages: erases.control.checked });
+    const remove = () => store.api.call("DELETE", "v1/me", { password: proof.control?.value, eraseMessages: erases.control.checked }).catch(blamePassword);
     warn(t("deleteYourAccount"), [t("thisCannotBeUndone"), proof, erases], () => exit.after(remove, t("yourAccountWasDeleted")), t("delete"));
   };
   return [

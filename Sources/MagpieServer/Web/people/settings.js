@@ -6,7 +6,7 @@ import { attempt, toast } from "../parts/dialog.js";
 import { el } from "../parts/dom.js";
 import { showPages } from "../parts/pages.js";
 import { LANGUAGES, t } from "../parts/words.js";
-import { dataPage, hasPassword, passwordField } from "./data.js";
+import { blamePassword, dataPage, hasPassword, passwordField } from "./data.js";
 import { devicesPage } from "./devices.js";
 import { invitationsPage } from "./invitations.js";
 import { themePick } from "./own.js";
@@ -74,5 +74,5 @@ function password(store, again) {
   const old = passwordField(t("currentPassword"), "current-password"), next = passwordField(t("newPassword"), "new-password");
   const forManagers = el("input", { hidden: true, autocomplete: "username", value: store.me.username });
   return [form([t("passwordNote"), forManagers, old, next], t("changePassword"),
-    () => change(store, { currentPassword: old.control.value, password: next.control.value }).then(again))];
+    () => change(store, { currentPassword: old.control.value, password: next.control.value }).then(again, blamePassword))];
 }
