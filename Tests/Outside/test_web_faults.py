@@ -164,9 +164,9 @@ def test_a_cancelled_message_that_arrives_late_is_erased(talk: Talk) -> None:
     )
     write(page, "I quit")
     wait_until(lambda: page.evaluate("'deliver' in window"), "the send")
-    page.evaluate("dispatchEvent(new Event('offline'))")
+    page.context.set_offline(True)
     message(page, "I quit").get_by_role("button", name="Cancel").click()
-    page.evaluate("dispatchEvent(new Event('online'))")
+    page.context.set_offline(False)
     write(page, "After")
     assert talk.texts(1) == ["After"]
     page.evaluate("deliver()")
