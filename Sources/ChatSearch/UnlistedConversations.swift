@@ -80,7 +80,7 @@ package final class UnlistedConversations: Sendable {
             return (state.known, state.scanned == state.wanted)
         }
         if known.count > Self.quietMax {
-            let old = known.filter { $0.value &+ Self.graceNs < nowNs }.map(\.key)
+            let old = known.filter { $0.value &+ Self.graceNs < nowNs }.keys.sorted()
             let done = try old.filter { try !queries.hasFeedWork($0) }
             state.withLock { state in
                 for conversation in done where state.known[conversation] == known[conversation] {
@@ -89,7 +89,7 @@ package final class UnlistedConversations: Sendable {
             }
             for conversation in done { known[conversation] = nil }
         }
-        return (Array(known.keys), isComplete)
+        return (known.keys.sorted(), isComplete)
     }
 
     private func scanIfNeeded(

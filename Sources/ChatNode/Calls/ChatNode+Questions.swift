@@ -144,7 +144,7 @@ extension ChatNode {
     ) throws -> [VisiblePresence] {
         var peers: Set = [asker]
         var others: Set<UserID> = []
-        for user in Set(users) where try user != asker && queries.showsPresence(user) {
+        for user in Set(users).sorted() where try user != asker && queries.showsPresence(user) {
             let (isFriend, isBlocked) = try queries.standing(of: asker, with: user, names)
             if isBlocked { continue }
             if try isFriend || queries.isContact(user, in: queries.pair(asker, user, names)) {

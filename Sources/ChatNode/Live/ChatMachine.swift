@@ -202,7 +202,7 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
         }
         if appended.isEmpty { return }
         let (old, new) = (ChatQueries(before), ChatQueries(tree.snapshot()))
-        for (conversation, entries) in appended {
+        for (conversation, entries) in appended.sorted(by: { $0.key < $1.key }) {
             tails.advance(
                 conversation, from: try old.change(of: conversation) ?? 0,
                 to: try new.change(of: conversation) ?? 0, appending: entries)

@@ -93,8 +93,9 @@ package final class SimulationBatch: Sendable {
         var report = SimulationReport()
         report.add(outcome)
         if plan.replayEvery > 0, seed % plan.replayEvery == 0, outcome.violation == nil {
-            report.replays = 1
-            if run(seed).traceHash != outcome.traceHash {
+            if run(seed).traceHash == outcome.traceHash {
+                report.replays = 1
+            } else {
                 outcome.violation = Violation(
                     invariant: .replay, text: "the second run's trace has another hash")
             }
