@@ -29,6 +29,7 @@ from keeping import (
     s3_secrets,
 )
 from nodes import Node, Nodes
+from rooms import Member
 from s3_service import S3Service
 from servers import wait_until
 
@@ -157,6 +158,8 @@ def test_s3_holds_no_plaintext(running: Running, s3: S3Service, own_folder: Path
     assert "NoSuchBucket" in back_up(node, s3.address(bucket="other"), *secrets, status=1)
     assert not s3.objects
 
+    # Compression would cut a random name that begins or ends like another.
+    name = Member(node.site, node.site.register(username="zaunkoenig")).name
     s3.busy_for, s3.away_for = 1, 1
     assert "not encrypted" not in back_up(node, s3.address(), *secrets)
     chat.write(node.site)
@@ -164,7 +167,7 @@ def test_s3_holds_no_plaintext(running: Running, s3: S3Service, own_folder: Path
     assert s3.continuations > 0
     assert all(key.startswith("chat/") and "locks/" not in key for key in s3.objects)
     back_up(node, own_folder / "open")
-    for plain in ("One for sorrow", "plain words in a file", chat.ada.name):
+    for plain in ("One for sorrow", "plain words in a file", name):
         assert grep(plain, own_folder / "open"), "without encryption, it would show"
         assert not any(plain.encode() in key.encode() + body for key, body in s3.objects.items())
 

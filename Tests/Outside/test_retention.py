@@ -1,7 +1,6 @@
 """Messages and files that expire, and the proof that what is erased leaves every disk."""
 
 import json
-import secrets
 import time
 from pathlib import Path
 from typing import Any
@@ -177,9 +176,10 @@ def test_erased_canaries_leave_nodes_backups_and_restores(
     first, second, third = nodes.all
     ada, ben = Member(first.site), Member(second.site)
     room, brief = ada.group(ben), retained(ada, ben, text={"seconds": 10 * MINUTES})
-    # Random letters stand in compressed rows as they are. One search for the stem finds them all.
-    stem, control = secrets.token_hex(8), secrets.token_hex(8)
-    words = {fate: secrets.token_hex(8) for fate in ("expired", "erased", "deleted")}
+    # These stand in compressed rows as they are: no two begin or end alike, or share four letters.
+    # One search for the stem finds them all.
+    stem, control = "quibzorkalfwyx", "hemdryntopsuvj"
+    words = {"expired": "gruxtelmipoz", "erased": "kwolvanyxiq", "deleted": "jyphsnurdigw"}
 
     def canary(member: Member, room: str, fate: str) -> int:
         return post(member, room, f"{stem} {words[fate]}", f"{stem} in a file, {fate}".encode())
