@@ -107,9 +107,11 @@ export class Log {
   scrolled() {
     if (!this.isInSight) return;
     this.noteScroll();
-    const { box } = this, { nodes } = this, margin = AROUND >> 1;
-    const isNearTop = nodes[margin]?.offsetTop > box.scrollTop, isNearBottom = nodes.at(-margin)?.offsetTop < box.scrollTop + box.clientHeight;
-    if ((isNearTop && !this.reachesStart) || (isNearBottom && !this.reachesEnd)) this.paint();
+    const { box, nodes } = this;
+    const isNearEdge = (margin) => (!this.reachesStart && nodes[margin]?.offsetTop > box.scrollTop)
+      || (!this.reachesEnd && nodes.at(-1 - margin)?.offsetTop < box.scrollTop + box.clientHeight);
+    if (isNearEdge(0)) this.around = 0; // the reader has outrun the painting
+    if (isNearEdge(AROUND >> 1)) this.paint();
     else this.seen();
   }
 
