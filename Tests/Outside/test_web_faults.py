@@ -418,6 +418,22 @@ def test_a_conversation_opens_at_the_first_unread_message(talk: Talk) -> None:
     wait_until(lambda: talk.unread() == 0, "a mark for the rest")
 
 
+def test_skipped_messages_stay_unread(talk: Talk) -> None:
+    """D9: a leap into the middle reads nothing, and reading goes on where it had stopped."""
+    talk.fill(90, "New", is_read=False)
+    page = talk.open()
+    wait_until(lambda: talk.unread() < 90, "a mark for what is on the screen")
+    unread, count = talk.unread(), page.locator("#newest-count")
+    expect(count).to_have_text(str(unread))
+    page.hover("#entries")
+    page.mouse.wheel(0, 1500)
+    expect(message(page, "New 45")).to_be_in_viewport()
+    await_frame(page)
+    assert count.inner_text() == str(unread)
+    page.mouse.wheel(0, -1300)
+    wait_until(lambda: 45 < talk.unread() < unread, "a mark for the next ones")
+
+
 def test_a_button_leads_back_to_the_newest_message(talk: Talk) -> None:
     """D10: also when nothing is unread."""
     talk.fill(60, "Old", is_read=True)

@@ -172,7 +172,8 @@ export class Log {
     if (place && ("share" in place || this.toBottom < END_PIXELS)) this.measure();
   }
 
-  // Read is what was on the screen of a tab that is looked at.
+  // Read is what was on the screen of a tab that is looked at. The mark does not pass what the reader has skipped,
+  // until they reach the end.
   seen() {
     const { c, box } = this;
     if (!this.isInSight) return;
@@ -180,8 +181,10 @@ export class Log {
     say($("newest-count"), c.unread && String(c.unread));
     if (this.moving || !this.have || !isLookedAt() || !c.history.isLoaded) return;
     const { nodes } = this, last = nodes.findLast((node) => node.offsetTop + Math.min(node.offsetHeight, READ_PIXELS) <= box.scrollTop + box.clientHeight);
-    const seq = Math.min(this.have, this.reachesEnd && last === nodes.at(-1) ? Infinity : Number(last?.dataset.seq || 0));
-    this.store.marks.read(c, seq);
+    const above = nodes.findLast((node) => node.entry && node.offsetTop + node.offsetHeight <= box.scrollTop);
+    const hasSkipped = above ? above.entry.seq > c.read : !this.reachesStart && nodes[0]?.dataset.seq > c.read + 1;
+    if (this.reachesEnd && last === nodes.at(-1)) this.store.marks.read(c, this.have);
+    else if (last && !hasSkipped) this.store.marks.read(c, Math.min(this.have, Number(last.dataset.seq)));
   }
 
   // Arrows walk from message to message; Tab then reaches what can be done with one.
