@@ -211,6 +211,21 @@ def test_a_draft_of_a_closed_page_gives_way_to_a_later_one(talk: Talk) -> None:
     assert saved() == "On the phone"
 
 
+def test_a_draft_that_never_arrived_outlives_a_pin_elsewhere(talk: Talk) -> None:
+    """D2: the page closed while its request was on the way."""
+    page = talk.open()
+    address = page.url
+    page.evaluate("() => { fetch = (path) => new Promise(() => { window.lost = String(path); }); }")
+    page.fill("#text", "On the laptop")
+    wait_until(lambda: page.evaluate("window.lost?.endsWith('/mine')"), "the request")
+    page.goto("about:blank")
+    path = f"/v1/conversations/{talk.room}"
+    talk.ada.change("PATCH", f"{path}/mine", {"pinned": True})
+    page.goto(address)
+    wait_until(lambda: talk.ada.get(path)["mine"].get("draft") == "On the laptop", "the draft")
+    expect(page.locator("#text")).to_have_value("On the laptop")
+
+
 def test_messages_and_drafts_outlive_their_tab(talk: Talk) -> None:
     """D2: what was written offline is there in the next tab, and a draft in all tabs."""
     page = talk.open()

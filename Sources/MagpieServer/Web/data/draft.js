@@ -1,8 +1,6 @@
 // The unsent text of a conversation. Each key puts it on the shelf; after a pause it follows the user to other devices.
 //
-// On the shelf, `leftAt` is the revision of `mine` at which the text left for the server, as long as no answer has come.
-import { number } from "./entry.js";
-
+// On the shelf, `before` is `mine` as it was when the text left for the server, as long as no answer has come.
 const PAUSE_MS = 1500; // without a key, before it is saved
 const WRITING_MS = 15_000; // for this long after a key, no other device replaces the text
 
@@ -16,7 +14,7 @@ export class Draft {
   }
 
   type(text) {
-    Object.assign(this, { text, isUnsaved: true, leftAt: undefined, typedAt: text ? performance.now() : -Infinity });
+    Object.assign(this, { text, isUnsaved: true, before: undefined, typedAt: text ? performance.now() : -Infinity });
     this.shelve();
     clearTimeout(this.timer);
     this.timer = setTimeout(() => this.save(), PAUSE_MS);
@@ -29,13 +27,13 @@ export class Draft {
 
   // It was sent. It leaves the shelf only after the outbox is there.
   clear() {
-    Object.assign(this, { text: "", replyTo: 0, isUnsaved: true, leftAt: undefined, typedAt: -Infinity });
+    Object.assign(this, { text: "", replyTo: 0, isUnsaved: true, before: undefined, typedAt: -Infinity });
     this.store.outbox.queue(() => { this.shelve(); this.save(); });
   }
 
   get record() {
-    const { text, replyTo, isUnsaved, leftAt } = this;
-    return { id: this.conversation.id, text, replyTo, isUnsaved, leftAt };
+    const { text, replyTo, isUnsaved, before } = this;
+    return { id: this.conversation.id, text, replyTo, isUnsaved, before };
   }
 
   // A text that the server has comes from there.
@@ -45,8 +43,8 @@ export class Draft {
   }
 
   // From the shelf, or from another tab.
-  restore({ text, replyTo, isUnsaved, leftAt }) {
-    Object.assign(this, { text, replyTo, isUnsaved, leftAt, isInDoubt: isUnsaved });
+  restore({ text, replyTo, isUnsaved, before }) {
+    Object.assign(this, { text, replyTo, isUnsaved, before, isInDoubt: isUnsaved });
     if (!isUnsaved) this.stored = text;
   }
 
@@ -59,11 +57,15 @@ export class Draft {
     this.stored = stored;
   }
 
-  // The page closed before the answer came. Whatever the server has taken since is this text, or a later one.
+  // The page closed before the answer came. What the server has taken since is this text or a later one, unless
+  // only a setting has changed.
   async yieldToLater() {
-    const { mine } = await this.store.learn(this.conversation.id);
-    if (number(mine.revision) > this.leftAt) Object.assign(this, { text: mine.draft || "", isUnsaved: false });
-    this.leftAt = undefined;
+    const { mine } = await this.store.learn(this.conversation.id), { before } = this;
+    if (!before) return; // the user has typed meanwhile
+    const differs = (key) => (mine[key] || "") !== (before[key] || "");
+    const isLater = differs("draft") || (differs("revision") && !["mutedUntilMs", "pinned", "archived", "markedUnread"].some(differs));
+    if (isLater) Object.assign(this, { text: mine.draft || "", isUnsaved: false });
+    this.before = undefined;
     this.store.changed();
   }
 
@@ -73,9 +75,9 @@ export class Draft {
     if (this.isSaving || !this.isUnsaved || !store.link.isReady || conversation.left) return;
     this.isSaving = true;
     try {
-      if (this.leftAt !== undefined) await this.yieldToLater();
+      if (this.before) await this.yieldToLater();
       while (this.isUnsaved && bytesOf(this.text) <= store.link.limits.textBytes) {
-        store.shelf.put("drafts", { ...this.record, leftAt: number(conversation.mine.revision) });
+        store.shelf.put("drafts", { ...this.record, before: conversation.mine });
         this.isUnsaved = false;
         if (this.text !== this.stored || this.isInDoubt) await store.setMine(conversation, { draft: this.text });
         this.isInDoubt = false;
