@@ -627,6 +627,17 @@ def test_pictures_of_any_shape_are_shown_whole_and_sharp(talk: Talk, own_folder:
     assert download.value.path().stat().st_size == (own_folder / "a.heic").stat().st_size
 
 
+def test_an_album_keeps_the_shapes_of_its_photos(talk: Talk, own_folder: Path) -> None:
+    """D16: upright ones lose no heads."""
+    sizes = ("600x800", "800x600", "900x1200", "1200x800", "700x700")
+    page = talk.open()
+    page.set_input_files("#file", [picture(own_folder / f"{size}.jpg", size) for size in sizes])
+    expect(page.locator("#tray .thing img")).to_have_count(5)
+    page.click("#send")
+    for size in sizes:
+        assert drawn(page.locator(".msg[data-seq]").get_by_alt_text(size))["share"] > 0.98, size
+
+
 def test_ten_large_photos_are_loaded_as_thumbnails(talk: Talk, own_folder: Path) -> None:
     """D16: they cost the reader less than half of one of them."""
     photo = picture(own_folder / "photo.jpg", "2000x1500").read_bytes()

@@ -85,22 +85,26 @@ export function pictureNode(file, others, fail) {
   };
   if (preview) {
     link.style.background = `url(${previewUrl(preview)}) center / 100% 100%`;
-    img.addEventListener("load", () => link.removeAttribute("style"));
+    img.addEventListener("load", () => link.style.removeProperty("background"));
   }
   return link;
 }
 
 const shapeOf = ({ width, height }) => Math.min(2, Math.max(0.75, width / height || 1.5));
 
-// They have their size before they have loaded, so that nothing moves.
+// They have their size before they have loaded, so that nothing moves. In a row each keeps its shape, and all have one height.
 function picturesNode(files) {
   const [{ store, entry, media }] = files, rest = files.length - TILES;
   const others = () => store.at(entry.conversation).history.view.entries.flatMap((one) => Attachment.all(store, one)).filter(({ kind }) => kind === "picture");
-  const node = el("div", { class: classes("pics", files.length === 1 && "one"), data: { count: files.length } },
-    ...files.slice(0, TILES).map((file) => pictureNode(file, others, () => files.length === 1 && node.replaceChildren(fileNode(file)))));
-  node.style.setProperty("--shape", shapeOf(media));
+  const tiles = files.slice(0, TILES).map((file) => {
+    const tile = pictureNode(file, others, () => files.length === 1 && node.replaceChildren(fileNode(file)));
+    tile.style.setProperty("--shape", shapeOf(file.media));
+    return tile;
+  });
+  const above = files.length !== 3 ? 2 : shapeOf(media) > 1 ? 1 : 3, rows = [tiles.slice(0, above), tiles.slice(above)].filter((row) => row.length);
+  const node = el("div", { class: classes("pics", files.length === 1 && "one") }, ...rows.map((row) => el("div", {}, ...row)));
   if (files.length === 1 && media.height) node.style.setProperty("--tall", `${media.height}px`);
-  if (rest > 0) node.lastChild.append(el("span", { class: "rest", dir: "ltr" }, `+${rest}`));
+  if (rest > 0) tiles.at(-1).append(el("span", { class: "rest", dir: "ltr" }, `+${rest}`));
   return node;
 }
 
