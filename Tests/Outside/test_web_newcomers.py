@@ -63,6 +63,19 @@ def test_an_invitation_shows_the_group_and_whether_a_name_is_free(
     expect(page.locator("#open-title")).to_have_text("Hut")
 
 
+def test_a_user_name_is_suggested(site: Site, tabs: Tabs) -> None:
+    """Until the newcomer has typed their own."""
+    page = tabs.open(site.url)
+    page.click("#auth-switch")
+    page.fill("[name=displayName]", "Zoë O’Neill-Weiß")
+    expect(page.locator("[name=username]")).to_have_value("zoe.oneill.weiss")
+    expect(page.locator("#auth-name")).to_have_text("This name is free")
+    page.fill("[name=username]", "zo zo")
+    page.fill("[name=displayName]", "Zoë")
+    expect(page.locator("#auth-name")).to_contain_text("3 to 32 letters")
+    expect(page.locator("[name=username]")).to_have_value("zo zo")
+
+
 def test_who_invites_learns_that_somebody_came(server: Server, tabs: Tabs) -> None:
     """Before a word is written; a greeting then takes one click."""
     olga = new_operator(server)

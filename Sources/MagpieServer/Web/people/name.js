@@ -1,11 +1,27 @@
-// Says whether a user name is free while somebody types it.
-import { $, icon } from "../parts/dom.js";
+// Suggests a user name, and says whether it is free while somebody types it.
+import { $, icon, plain } from "../parts/dom.js";
 import { t } from "../parts/words.js";
 
 const PAUSE_MS = 400;
-let timer, asked;
+let timer, asked, suggested = "";
 
-export function checkName(api, input, invite) {
+// `typed` is the field that has changed.
+export function helpWithName(api, typed, invite) {
+  const { displayName, username } = typed.form;
+  if (typed === displayName && !username.readOnly && ["", suggested].includes(username.value)) {
+    username.value = suggested = (plain(typed.value).replace(/['’]/g, "").match(/[a-z\d]+/g) || []).join(".").slice(0, 32);
+  } else if (typed !== username) return;
+  // The browser would repeat the rule in a bubble.
+  username.oninvalid = (event) => {
+    if (!$("auth-name").firstChild) return;
+    event.preventDefault();
+    username.focus();
+  };
+  username.onfocus = () => username.value === suggested && username.select();
+  checkName(api, username, invite);
+}
+
+function checkName(api, input, invite) {
   const note = $("auth-name"), username = input.value.trim().replace("@", "");
   const tell = (isFree, text) => {
     if (asked !== username) return;

@@ -22,8 +22,8 @@ export class Welcome {
       .catch((problem) => complain(problem.message));
     this.form.stay.checked = !onDevice(); // that account is not pushed aside unasked
     this.form.username.title = t("userNameRule");
-    this.form.username.oninput = () => this.way === SIGN_UP
-      && import("./name.js").then(({ checkName }) => checkName(this.api, this.form.username, this.invitation?.code), () => {});
+    this.form.oninput = ({ target }) => this.way === SIGN_UP
+      && import("./name.js").then(({ helpWithName }) => helpWithName(this.api, target, this.invitation?.code), () => {});
     onSubmit(this.form, $("auth-submit"), $("auth-error"), () => this.submit());
     addEventListener("hashchange", () => !$("welcome").hidden && takeInvitation() && this.show());
   }
