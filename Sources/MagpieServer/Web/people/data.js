@@ -7,7 +7,7 @@ import { t } from "../parts/words.js";
 
 // For a call that the user's password must prove.
 export function blamePassword(problem) {
-  throw /password: does not match/i.test(problem.message) ? new Error(t("notYourPassword")) : problem;
+  throw problem.code === "permission_denied" ? new Error(t("notYourPassword")) : problem;
 }
 
 export const hasPassword = (store) => !store.me.guest && !store.account.provider;
