@@ -51,10 +51,12 @@ export function showMembers(store, c) {
 }
 
 export function showReaders(store, c, { seq, from }) {
-  // The marks of a new member begin behind all that was said before.
-  const skipped = new Set([from, store.me.id, ...c.members.filter(({ joinedSeq }) => joinedSeq > seq).map(({ user }) => user)]);
+  let members;
   const read = async (fields) => {
     const { items, cursor } = await partOf(store, c, "marks", fields);
+    members ??= items.length && c.memberCount > c.members.length ? await store.api.all(`v1/conversations/${c.id}/members`, "members") : c.members;
+    // The marks of a new member begin behind all that was said before.
+    const skipped = new Set([from, store.me.id, ...members.filter(({ joinedSeq }) => joinedSeq > seq).map(({ user }) => user)]);
     return { cursor, items: items.filter(({ user, delivered }) => !skipped.has(user) && delivered >= seq).sort((a, b) => b.read - a.read) };
   };
   const markRow = (mark) => row(personHead(store.user(mark.user)), tag(mark.read >= seq ? t("hasRead") : capital(t("delivered"))));
