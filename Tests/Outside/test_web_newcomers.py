@@ -136,6 +136,7 @@ def test_the_details_of_a_group(site: Site, tabs: Tabs) -> None:
         expect(page.locator("#details li", has_text="Eve")).to_contain_text("Here now")
     zoe.add(room, ben, "ADMIN")
     expect(page.locator(".does button").last).to_have_text("Add")
+    sees(page, "only operators make invitation links")
 
 
 # ---- messages ----

@@ -15,9 +15,11 @@ export function groupSections(store, c, made) {
       store.account.mayInvite && { icon: "link", label: t("inviteWithALink"), run: () => invite(store, { group: c, made }) },
       store.mayInviteNewcomers && { icon: "clock", label: t("inviteAGuest"), run: () => invite(store, { group: c, isForGuests: true }) },
     ], "group"),
+    c.isAdmin && isMember && !store.account.mayInvite && section(el("p", { class: "note" }, t("onlyOperatorsInvite"))),
     section(el("div", { class: "title" }, el("h3", {}, t("membersTitle")), String(c.memberCount)),
       el("ul", { class: "people" }, ...inOrder(store, c.members).map((member) => memberRow(store, c, member))),
-      actionList([c.memberCount > c.members.length && { icon: "people", label: t("allMembers"), run: () => showMembers(store, c) }])),
+      actionList([c.memberCount > c.members.length && { icon: "people", label: t("allMembers"), run: () => showMembers(store, c) }]),
+      el("p", { class: "note" }, t("whoIsSeenHere"))),
     section(c.role === "OWNER" && isMember ? switches(store, c) : el("p", { class: "note" }, whoReads(c))),
   ];
 }
