@@ -368,9 +368,9 @@ def test_on_thursday_the_family_shares_files_and_calls(
     expect(called.value.locator("body")).to_contain_text("Room /magpie-")
     room = called.value.url
     assert room.startswith(f"{jitsi}/magpie-")
-    week.record.note(week.family, week.nora, f"📞 Join the call: {room}")
+    week.record.note(week.family, week.nora, f"📞 I have started a call {room}")
     with wren.context.expect_page() as joined:
-        wren.message("Join the call").get_by_role("link").tap()
+        wren.message("started a call").get_by_role("link", name="Join the call").tap()
     expect(joined.value).to_have_url(room)
     for opened in (called, joined):
         opened.value.close()

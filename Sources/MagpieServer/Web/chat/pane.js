@@ -144,7 +144,7 @@ export class Pane {
     say($("open-title"), store.titleOf(c));
     say($("open-state"), isTyping ? typingText(store, c) : about.filter(Boolean).join(", "));
     $("open-state").classList.toggle("typing", isTyping);
-    $("call").hidden = !store.jitsiUrl || c.isNotes || Boolean(store.whyReadOnly(c));
+    $("call").hidden = !store.roomPrefix || c.isNotes || Boolean(store.whyReadOnly(c));
     $("pane").classList.toggle("two", !c.isGroup);
   }
 }

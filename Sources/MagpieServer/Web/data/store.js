@@ -214,7 +214,7 @@ export class Store extends EventTarget {
     this.keeper.takePushed();
     this.users.renewOld();
     this.loadAccount();
-    this.api.get("v1/me").then(({ jitsiUrl }) => { this.jitsiUrl = jitsiUrl; this.changed(); }, () => {});
+    this.api.get("v1/me").then(({ jitsiUrl }) => { this.roomPrefix = jitsiUrl?.replace(/\/*$/, "/magpie-"); this.changed(); }, () => {});
     if (!this.me.guest) {
       this.relations.load().catch(() => {});
       // One is enough to know whether the list should offer the groups that the user left.

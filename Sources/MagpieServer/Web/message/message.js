@@ -32,7 +32,7 @@ export function messagePart(store, entry, how = {}) {
   const { message } = entry, { author = store.user(entry.from), original, readers = [], ...rest } = how;
   const look = [
     entry.seq, entry.atMs, message.revision, message.media?.length, author.displayName, author.avatarUrl, rest, readers.map((id) => store.user(id)),
-    message.erased && erasedText(store, entry), message.mentions?.map((id) => store.name(id)), quoteLook(store, original),
+    message.erased && erasedText(store, entry), message.mentions?.map((id) => store.name(id)), quoteLook(store, original), store.roomPrefix,
   ];
   // The user's own message keeps its node when the server takes it.
   const key = entry.from === store.me.id && entry.cid ? entry.cid : entry.seq;
@@ -83,7 +83,7 @@ function fillBubble(bubble, store, entry, { author, isNamed, original, sign, isP
     media.length > 0 && { key: "files", make: () => group(filesNodes(store, entry)) },
     ...inside,
     (text || erased) && {
-      key: "text", look: [text, erased, message.mentions?.map((id) => store.name(id))],
+      key: "text", look: [text, erased, store.roomPrefix, message.mentions?.map((id) => store.name(id))],
       make: () => group(erased ? [el("p", { class: "text" }, erased)] : textNodes(store, message)),
     },
     { key: "foot", make: () => el("div", { class: "foot" }) },

@@ -1,5 +1,6 @@
 // The text of a message: as nodes, and in one line.
-import { el } from "../parts/dom.js";
+import { el, icon } from "../parts/dom.js";
+import { t } from "../parts/words.js";
 import { parse } from "./markup.js";
 import { mentioned } from "./mentions.js";
 
@@ -10,11 +11,18 @@ const LINE_CHARACTERS = 200;
 export const isEmojiOnly = (text) => text.length < 60
   && /^(?:\p{Extended_Pictographic}(?:\uFE0F|\p{Emoji_Modifier}|\u200D\p{Extended_Pictographic})*\s*){1,3}$/u.test(text);
 
+const isCall = ({ roomPrefix }, { href }) => roomPrefix && href?.startsWith(roomPrefix) && /^[\w-]+$/.test(href.slice(roomPrefix.length));
+
+function linkNode(store, part) {
+  const link = { href: part.href, target: "_blank", rel: "noopener noreferrer" };
+  return isCall(store, part) ? el("a", { ...link, class: "btn" }, icon("call"), t("joinTheCall")) : el("a", { ...link, dir: "ltr" }, part.text);
+}
+
 export function textNodes(store, message) {
   const nodesOf = (parts) => parts.flatMap((part) => {
     if (!part.kind) return part;
     if (part.kind === "code") return el("code", { dir: "ltr" }, part.text);
-    if (part.kind === "link") return el("a", { href: part.href, target: "_blank", rel: "noopener noreferrer", dir: "ltr" }, part.text);
+    if (part.kind === "link") return linkNode(store, part);
     if (part.kind !== "name") return el(TAGS[part.kind], {}, ...nodesOf(part.parts));
     const person = mentioned(store, message, part.text);
     return person ? [el("bdi", { class: "name-of" }, person.shown), person.rest] : part.text;
@@ -36,6 +44,7 @@ export function textNodes(store, message) {
 // The beginning, without signs.
 export function textLine(store, message, characters = LINE_CHARACTERS) {
   const wordsOf = (part) => {
+    if (isCall(store, part)) return "";
     const person = part.kind === "name" && mentioned(store, message, part.text);
     return person ? person.shown + person.rest : part.parts?.map(wordsOf).join("") ?? part.text ?? part;
   };
