@@ -167,6 +167,8 @@ def test_forwarded_words_name_their_author(site: Site, tabs: Tabs) -> None:
     row(page, "Team").click()
     message(page, "Friday").press("f")
     page.get_by_label("Find a conversation").press_sequentially("fam\n")
+    expect(page.locator("#dialog .token")).to_have_count(1)
+    page.keyboard.press("Enter")
     expect(page.locator("#toast")).to_have_text("Forwarded to Family")
     toast, composer = edges(page.locator("#toast")), edges(page.locator("#composer"))
     assert abs(toast[0] + toast[2] - composer[0] - composer[2]) < 4
@@ -176,6 +178,11 @@ def test_forwarded_words_name_their_author(site: Site, tabs: Tabs) -> None:
     page.keyboard.press("ArrowDown")
     expect(page.locator("#dialog .head")).to_be_focused()
     page.keyboard.press("Enter")
+    page.get_by_role("checkbox", name="Team").click()
+    expect(page.locator(".msg")).to_have_count(2)
+    page.click("#dialog-ok")
+    expect(page.locator("#toast")).to_have_text("Forwarded to Family and Team")
+    expect(message(page, "Fine")).to_have_count(2)
     row(page, "Family").click()
     said = ["Forwarded from Ben Okri:", "Friday", "or", "later", "Fine"]
     expect(page.locator(".msg .body")).to_have_text(said)

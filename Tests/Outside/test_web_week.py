@@ -281,7 +281,8 @@ def test_on_wednesday_the_team_works_with_messages_by_mouse_finger_and_keys(week
 
     week.wrens_phone.open_newest(week.family)
     phone.choose("Friday is fine with me", "Forward")
-    press(phone.page, "Family")
+    phone.page.get_by_role("checkbox", name="Family").tap()
+    confirm(phone.page)
     source = "Forwarded from Otto Brandlin:"
     week.record.note(week.family, week.nora, f"{source}\n> Friday is fine with me")
     week.wrens_phone.sees(source)

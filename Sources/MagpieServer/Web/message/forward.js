@@ -1,10 +1,10 @@
-// Passing messages on to another conversation.
+// Passing messages on to other conversations.
 import { bytesOf } from "../data/draft.js";
-import { avatar, head, row } from "../parts/controls.js";
 import { ask, toast } from "../parts/dialog.js";
-import { $, plain } from "../parts/dom.js";
-import { Listing } from "../parts/listing.js";
-import { t } from "../parts/words.js";
+import { plain } from "../parts/dom.js";
+import { Ticks } from "../parts/ticks.js";
+import { listed, t } from "../parts/words.js";
+import { quoted } from "./message.js";
 
 const OFFERED = 30;
 
@@ -21,25 +21,16 @@ function bodiesOf(store, { from, message: { text = "", media: files = [] } }) {
 }
 
 export function forward(store, entries, done) {
-  const sendTo = (c) => {
-    $("dialog").close();
-    for (const body of entries.flatMap((entry) => bodiesOf(store, entry))) store.outbox.add(c, body);
-    toast(t("forwardedTo", { name: store.titleOf(c) }));
+  const find = (query) => store.sorted().filter((c) => !store.whyReadOnly(c) && plain(store.titleOf(c)).includes(plain(query))).slice(0, OFFERED)
+    .map((c) => ({ face: store.faceOf(c), id: c.id, name: store.titleOf(c), note: c.isGroup && t("members", { count: c.memberCount }) }));
+  const ticks = new Ticks({ search: t("findAConversation"), find, meant: async (query) => find(query).length > 0 && find(query).slice(0, 1) });
+  const what = entries.length === 1 ? quoted(store, entries[0]) : t("selectedCount", { count: entries.length });
+  ask(t("forwardTo"), [what, ticks.node], async () => {
+    await ticks.ticking;
+    const targets = [...ticks.chosen.keys()].map((id) => store.at(id)), bodies = entries.flatMap((entry) => bodiesOf(store, entry));
+    if (!targets.length) throw new Error(t("chooseAConversation"));
+    for (const c of targets) for (const body of bodies) store.outbox.add(c, body);
     done?.();
-  };
-  const found = (query) => store.sorted().filter((c) => !store.whyReadOnly(c) && plain(store.titleOf(c)).includes(plain(query))).slice(0, OFFERED);
-  const listing = new Listing({
-    search: t("findAConversation"),
-    read: ({ query }) => ({ items: found(query) }),
-    row: (c) => row(head(avatar(store.faceOf(c)), store.titleOf(c), c.isGroup && t("members", { count: c.memberCount }), () => sendTo(c))),
-  });
-  listing.input.onkeydown = (event) => {
-    if (event.key !== "Enter") return;
-    const [first] = found(listing.query);
-    event.preventDefault();
-    if (first && listing.query) sendTo(first);
-    else listing.list.querySelector(".head")?.focus();
-  };
-  listing.node.classList.add("finder");
-  ask(t("forwardTo"), [listing.node]);
+    return () => toast(t("forwardedTo", { name: listed(targets.map((c) => store.titleOf(c))) }));
+  }, t("forward"));
 }
