@@ -29,7 +29,8 @@ async function emoji(typed) {
 export class Completion {
   // `insert(text, from)` replaces what was typed.
   constructor(store, insert) {
-    Object.assign(this, { store, insert, offers: [], at: 0 });
+    Object.assign(this, { store, insert, offers: [], at: 0, spell: (text) => text });
+    import("./emoji.js").then(({ speller }) => speller()).then((spell) => { this.spell = spell; }, () => {});
     $("completion").onpointerdown = (event) => event.preventDefault(); // the composer keeps the focus
   }
 

@@ -112,7 +112,7 @@ export class Composer {
     else c.draft.type(box.value);
     this.grow();
     this.paint();
-    if (this.completion || /[@:]/.test(box.value)) this.complete().catch(() => {});
+    this.complete().catch(() => {});
     if (this.editing || !box.value || now - this.typedAt < TYPING_MS) return;
     this.typedAt = now;
     this.store.link.tell({ typing: { conversation: c.id } });
@@ -161,7 +161,7 @@ export class Composer {
   // ---- sending ----
 
   submit() {
-    const { c, box } = this, text = tidied(box.value);
+    const { c, box } = this, text = tidied(this.completion?.spell(box.value) ?? box.value);
     if (this.isTooLong) return;
     if (this.editing) this.saveEdit(text);
     else if (text || c.tray.length) this.send(text, c.tray.splice(0));

@@ -24,6 +24,12 @@ export async function findEmoji(typed) {
   return [...found.values()];
 }
 
+// Answers a function that puts emoji in place of their :names:, except in code.
+export async function speller() {
+  const signs = new Map((await load()).flatMap(({ all }) => all.flatMap(({ sign, names }) => names.map((name) => [name, sign]))).reverse());
+  return (text) => text.replace(/```[\s\S]*?```|`[^`\n]+`|(?<![^\s(]):([\w+-]+):/g, (whole, name) => signs.get(name?.toLowerCase()) || whole);
+}
+
 export async function emojiPicker(choose) {
   const all = await load(), body = el("div", { class: "grids" });
   const input = el("input", { placeholder: t("searchEmoji"), ariaLabel: t("searchEmoji"), autofocus: hasKeyboard, autocomplete: "off" });
