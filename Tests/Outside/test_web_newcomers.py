@@ -8,7 +8,7 @@ from people import Site
 from playwright.sync_api import Locator, Page, expect
 from rooms import Member
 from servers import ROOT, Server
-from tabs import Tabs, enter, go_to, press, row, sees
+from tabs import Tabs, enter, go_to, press, row, sees, write
 from test_web_faults import message
 from test_web_people import new_operator
 
@@ -156,8 +156,39 @@ def test_a_newcomer_has_not_read_what_was_said_before(site: Site, tabs: Tabs) ->
     expect(page.locator("#entries .read")).to_have_count(0)
 
 
+def test_pasted_names_of_emoji_are_sent_as_emoji(site: Site, tabs: Tabs) -> None:
+    """Code, times and unknown names stay as they are."""
+    ada = Member(site)
+    ada.group(title="Team")
+    page = tabs.sign_in(ada)
+    row(page, "Team").click()
+    page.fill("#text", ":smi")
+    expect(page.locator("#offers")).to_contain_text(":smile:")
+    page.fill("#text", ":Smile: at 1:100:2, :nonesuch: `a :smile:` (:smile:) ok")
+    page.click("#send")
+    expect(page.locator(".msg .body")).to_have_text("😄 at 1:100:2, :nonesuch: a :smile: (😄) ok")
+
+
+def test_a_lone_reply_further_down_is_offered(site: Site, tabs: Tabs) -> None:
+    """One that stands just below its original needs no button."""
+    ada = Member(site)
+    room = ada.group(title="Team")
+    ada.say(room, "Soup?")
+    page = tabs.sign_in(ada)
+    row(page, "Team").click()
+    message(page, "Soup?").press("r")
+    write(page, "Bread?")
+    write(page, "Aside")
+    expect(page.locator(".msg[data-seq]")).to_have_count(3)
+    expect(page.locator(".after")).to_have_count(0)
+    message(page, "Bread?").press("r")
+    write(page, "Yes")
+    press(page, "1 reply")
+    expect(page.locator("#details .body")).to_have_text(["Bread?", "Yes"])
+
+
 def test_forwarded_words_name_their_author(site: Site, tabs: Tabs) -> None:
-    """The user's own go as they are. The dialog takes arrows and Enter."""
+    """The user's own go as they are. Conversations are ticked first, also by keys."""
     ada, ben = Member(site), named(site, "Ben Okri")
     ada.group(title="Family")
     room = ben.group(ada, title="Team")

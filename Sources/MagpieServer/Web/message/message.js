@@ -26,7 +26,7 @@ const quoteLook = (store, original) => (original ? [original.message?.revision, 
 
 // A part for `arrange`. All of `how` is optional:
 //   author, isNamed, isFirst (of a run), hidesTime, isPinned, isSelected
-//   sign: a key of SIGNS;  readers: ids of those who have read up to here;  replies: their number
+//   sign: a key of SIGNS;  readers: ids of those who have read up to here;  replies: the number to offer
 //   original: the entry that it answers, null if that can't be read;  inside, below: more parts, in and under the bubble
 export function messagePart(store, entry, how = {}) {
   const { message } = entry, { author = store.user(entry.from), original, readers = [], ...rest } = how;
@@ -61,7 +61,7 @@ function fill(node, store, entry, how) {
       fill: (row) => refill(row, reactions, () => reactions.map(({ emoji, count, mine }) => el("button",
         { type: "button", class: "react", ariaPressed: String(Boolean(mine)), data: { name: emoji } }, emoji, el("b", {}, String(count))))),
     },
-    how.replies > 1 && {
+    how.replies > 0 && {
       key: "replies", look: how.replies,
       make: () => el("div", { class: "after" }, button({}, () => store.emit("replies", seq), t("replyCount", { count: how.replies }))),
     },
