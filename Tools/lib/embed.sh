@@ -3,13 +3,13 @@ set -eu
 output=$1 folder=$2
 shift 2
 
-# Comments and indentation are a sixth of what a browser would load. Lines keep their numbers.
+# Comments and indentation are a sixth of what a browser would load. Scripts keep their lines' numbers.
 served() {
     case $1 in
     *.js) sed -E 's/^ +//; s#^//.*##; s#([;,{)]) // .*#\1#' "$1" ;;
-    *.css) sed -E 's/^ +//; s# */\*[^*]*\*/##g; s/([:;,{]) /\1/g; s/;\}/}/g; s/ \{/{/g' "$1" ;;
+    *.css) sed -E 's/^ +//; s# */\*[^*]*\*/##g; s/([:;,{]) /\1/g; s/;\}/}/g; s/ \{/{/g' "$1" | tr -d '\n' ;;
     *.html) sed -E 's/^ +//; /^<!--.*-->$/d' "$1" ;;
-    *.json) sed -E 's/^ +("[^"]*":) /\1/' "$1" ;;
+    *.json) sed -E 's/^ +("[^"]*":) /\1/' "$1" | tr -d '\n' ;;
     *) cat "$1" ;;
     esac
 }
