@@ -1,5 +1,6 @@
 // Passing messages on to other conversations.
 import { bytesOf } from "../data/draft.js";
+import { handleOf } from "../parts/controls.js";
 import { ask, toast } from "../parts/dialog.js";
 import { plain } from "../parts/dom.js";
 import { Ticks } from "../parts/ticks.js";
@@ -20,17 +21,37 @@ function bodiesOf(store, { from, message: { text = "", media: files = [] } }) {
   return bytesOf(whole) <= store.link.limits.textBytes ? [{ text: whole, media }] : [{ text: source }, { text, media }];
 }
 
+// Conversations, then people with whom there is none yet. The user stands for their own notes.
+async function targets(store, query) {
+  const all = store.sorted(), fits = (name) => plain(name).includes(plain(query));
+  const known = all.filter((c) => !store.whyReadOnly(c) && fits(store.titleOf(c))).slice(0, OFFERED)
+    .map((c) => ({ id: c.id, name: store.titleOf(c), face: store.faceOf(c), note: c.isGroup && t("members", { count: c.memberCount }) }));
+  if (store.me.guest || !store.link.isReady) return known;
+  const found = query ? await store.api.usersLike(query).catch(() => []) : [];
+  const people = found.filter(({ id, guest }) => id !== store.me.id && !guest && !all.some((c) => c.peer === id))
+    .map((user) => ({ id: user.id, name: user.displayName, face: user, note: handleOf(user) }));
+  const notes = !all.some((c) => c.isNotes) && fits(t("notesToYourself")) && { id: store.me.id, name: t("notesToYourself"), face: store.me };
+  return [...known, ...people, notes].filter(Boolean);
+}
+
+async function conversationOf(store, id) {
+  if (store.conversations.has(id)) return store.at(id);
+  const view = await store.api.direct(id);
+  await store.describe([view]);
+  return store.at(view.id);
+}
+
 export function forward(store, entries, done) {
-  const find = (query) => store.sorted().filter((c) => !store.whyReadOnly(c) && plain(store.titleOf(c)).includes(plain(query))).slice(0, OFFERED)
-    .map((c) => ({ face: store.faceOf(c), id: c.id, name: store.titleOf(c), note: c.isGroup && t("members", { count: c.memberCount }) }));
-  const ticks = new Ticks({ search: t("findAConversation"), find, meant: async (query) => find(query).length > 0 && find(query).slice(0, 1) });
+  const find = (query) => targets(store, query), meant = (query) => find(query).then(([first]) => first && [first]);
+  const ticks = new Ticks({ search: t("findAConversation"), find, meant });
   const what = entries.length === 1 ? quoted(store, entries[0]) : t("selectedCount", { count: entries.length });
   ask(t("forwardTo"), [what, ticks.node], async () => {
     await ticks.ticking;
-    const targets = [...ticks.chosen.keys()].map((id) => store.at(id)), bodies = entries.flatMap((entry) => bodiesOf(store, entry));
-    if (!targets.length) throw new Error(t("chooseAConversation"));
-    for (const c of targets) for (const body of bodies) store.outbox.add(c, body);
+    if (!ticks.chosen.size) throw new Error(t("chooseAConversation"));
+    const chosen = await Promise.all([...ticks.chosen.keys()].map((id) => conversationOf(store, id)));
+    if (!ticks.node.isConnected) return; // cancelled meanwhile
+    for (const c of chosen) for (const body of entries.flatMap((entry) => bodiesOf(store, entry))) store.outbox.add(c, body);
     done?.();
-    return () => toast(t("forwardedTo", { name: listed(targets.map((c) => store.titleOf(c))) }));
+    return () => toast(t("forwardedTo", { name: listed(chosen.map((c) => store.titleOf(c))) }));
   }, t("forward"));
 }
