@@ -161,7 +161,7 @@ export class Composer {
   // ---- sending ----
 
   submit() {
-    const { c, box } = this, text = tidied(this.completion?.spell(box.value) ?? box.value);
+    const { c, box } = this, text = tidied((!this.editing && this.completion?.spell(box.value)) || box.value);
     if (this.isTooLong) return;
     if (this.editing) this.saveEdit(text);
     else if (text || c.tray.length) this.send(text, c.tray.splice(0));
