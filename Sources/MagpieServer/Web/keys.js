@@ -26,6 +26,7 @@ export function listenToKeys({ pane, list, commands }) {
     if (step && !event.target.value) list.step(step); // in a text, a Mac moves the cursor with these
     else if ((isCommand && !altKey && !shiftKey && key.toLowerCase() === "k") || (isPlain && key === "/")) commands.find();
     else if (isPlain && key === "?") attempt(() => commands.keys());
+    else if (/^Page/.test(key) && event.target === $("text")) $("entries").scrollBy(0, (key === "PageUp" ? -0.8 : 0.8) * $("entries").clientHeight);
     else if (key === "Escape" && pane.current) stepBack();
     else return;
     event.preventDefault();

@@ -14,6 +14,7 @@ const READ_PIXELS = 60, END_PIXELS = 8, FOUND_MS = 1500;
 export class Log {
   constructor(store, selection) {
     Object.assign(this, { store, selection, box: $("entries"), c: null, around: 0 });
+    $("next-call").onclick = () => this.show(this.nextCall.seq).catch(() => {});
     this.box.onscroll = () => this.scrolled();
     this.box.addEventListener("keydown", (event) => this.walk(event));
     new ResizeObserver(() => this.paint()).observe(this.box);
@@ -179,8 +180,10 @@ export class Log {
     if (!this.isInSight) return;
     $("newest").hidden = !this.place || (this.reachesEnd && !c.unread && this.toBottom < box.clientHeight);
     say($("newest-count"), c.unread && String(c.unread));
-    if (this.moving || !this.have || !isLookedAt() || !c.history.isLoaded) return;
     const { nodes } = this, last = nodes.findLast((node) => node.offsetTop + Math.min(node.offsetHeight, READ_PIXELS) <= box.scrollTop + box.clientHeight);
+    this.nextCall = this.place && c.history.unread().find((entry) => entry.seq > last?.dataset.seq && this.store.callsMe(entry));
+    $("next-call").hidden = !this.nextCall;
+    if (this.moving || !this.have || !isLookedAt() || !c.history.isLoaded) return;
     const above = nodes.findLast((node) => node.entry && node.offsetTop + node.offsetHeight <= box.scrollTop);
     const hasSkipped = above ? above.entry.seq > c.read : !this.reachesStart && nodes[0]?.dataset.seq > c.read + 1;
     if (this.reachesEnd && last === nodes.at(-1)) this.store.marks.read(c, this.have);
