@@ -137,6 +137,8 @@ def test_the_details_of_a_group(site: Site, tabs: Tabs) -> None:
     zoe.add(room, ben, "ADMIN")
     expect(page.locator(".does button").last).to_have_text("Add")
     sees(page, "only operators make invitation links")
+    press(page, "Copy the address for signing up")
+    assert page.evaluate("navigator.clipboard.readText()") == f"{site.url}/"
 
 
 # ---- messages ----

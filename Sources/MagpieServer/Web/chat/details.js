@@ -64,7 +64,7 @@ function person(store, c) {
 
 function group(store, c, invited) {
   const look = [
-    c.role, c.open, c.openHistory, c.adminsOnly, c.memberCount, store.account.mayInvite, store.mayInviteNewcomers,
+    c.role, c.open, c.openHistory, c.adminsOnly, c.memberCount, store.account.mayInvite, store.mayInviteNewcomers, store.registration.open,
     c.members.map(({ user, role }) => [store.user(user), presenceText(store, user), role]),
   ];
   return section("group", look, () => groupSections(store, c, invited));

@@ -1,6 +1,6 @@
 // The details of a group: the ways in, the owners' switches, its name and picture.
 import { actionList, avatar, field, rows, switchRow } from "../parts/controls.js";
-import { ask, warn } from "../parts/dialog.js";
+import { ask, copy, warn } from "../parts/dialog.js";
 import { el, refill } from "../parts/dom.js";
 import { t } from "../parts/words.js";
 import { invite } from "../people/invitations.js";
@@ -15,7 +15,8 @@ export function groupSections(store, c, made) {
       store.account.mayInvite && { icon: "link", label: t("inviteWithALink"), run: () => invite(store, { group: c, made }) },
       store.mayInviteNewcomers && { icon: "clock", label: t("inviteAGuest"), run: () => invite(store, { group: c, isForGuests: true }) },
     ], "group"),
-    c.isAdmin && isMember && !store.account.mayInvite && section(el("p", { class: "note" }, t("onlyOperatorsInvite"))),
+    c.isAdmin && isMember && !store.account.mayInvite && section(el("p", { class: "note" }, t("onlyOperatorsInvite")),
+      actionList([store.registration.open && { icon: "copy", label: t("copySignUp"), run: () => copy(location.origin + location.pathname, t("linkCopied")) }])),
     section(el("div", { class: "title" }, el("h3", {}, t("membersTitle")), String(c.memberCount)),
       el("ul", { class: "people" }, ...inOrder(store, c.members).map((member) => memberRow(store, c, member))),
       actionList([c.memberCount > c.members.length && { icon: "people", label: t("allMembers"), run: () => showMembers(store, c) }]),
