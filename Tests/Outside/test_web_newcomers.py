@@ -1,6 +1,7 @@
 """What people meet first in the web client: invitations, the first page, and small habits."""
 
 import io
+import uuid
 import wave
 
 from conftest import Serve
@@ -171,8 +172,8 @@ def test_pasted_names_of_emoji_are_sent_as_emoji(site: Site, tabs: Tabs) -> None
     expect(page.locator(".msg .body")).to_have_text("😄 at 1:100:2, :nonesuch: a :smile: (😄) ok")
 
 
-def test_a_lone_reply_further_down_is_offered(site: Site, tabs: Tabs) -> None:
-    """One that stands just below its original needs no button."""
+def test_replies_are_gathered_with_their_own_replies(site: Site, tabs: Tabs) -> None:
+    """A lone one that stands just below its original needs no button."""
     ada = Member(site)
     room = ada.group(title="Team")
     ada.say(room, "Soup?")
@@ -185,8 +186,40 @@ def test_a_lone_reply_further_down_is_offered(site: Site, tabs: Tabs) -> None:
     expect(page.locator(".after")).to_have_count(0)
     message(page, "Bread?").press("r")
     write(page, "Yes")
-    press(page, "1 reply")
-    expect(page.locator("#details .body")).to_have_text(["Bread?", "Yes"])
+    press(page, "2 replies")
+    expect(page.locator("#details .body")).to_have_text(["Soup?", "Bread?", "Yes"])
+
+
+def test_keys_and_a_button_lead_through_unread_messages(site: Site, tabs: Tabs) -> None:
+    """PageDown works from the composer, and @ leads to a mention."""
+    ada, ben = Member(site), Member(site)
+    room = ben.group(ada, title="Team")
+    for number in range(90):
+        body = {"cid": str(uuid.uuid4()), "text": f"Line {number}."}
+        mentions = [ada.id] if number == 60 else []
+        ben.change("POST", f"/v1/conversations/{room}/entries", {**body, "mentions": mentions})
+    page = tabs.sign_in(ada)
+    row(page, "Team").click()
+    expect(message(page, "Line 0.")).to_be_in_viewport()
+    expect(message(page, "Line 18.")).not_to_be_in_viewport()
+    page.locator("#text").press("PageDown")
+    expect(message(page, "Line 18.")).to_be_in_viewport()
+    press(page, "Go to the next mention")
+    expect(message(page, "Line 60.")).to_be_in_viewport()
+    expect(page.locator("#next-call")).to_be_hidden()
+
+
+def test_a_message_is_forwarded_to_somebody_new_and_to_notes(site: Site, tabs: Tabs) -> None:
+    """Neither conversation exists yet."""
+    ada, ben = Member(site), named(site, "Ben Okri")
+    ada.say(ada.group(title="Team"), "Soup")
+    page = tabs.sign_in(ada)
+    row(page, "Team").click()
+    message(page, "Soup").press("f")
+    page.get_by_role("checkbox", name="Notes to yourself").click()
+    page.get_by_label("Find a conversation").press_sequentially(f"{ben.name}\n\n")
+    for title in ("Notes to yourself", "Ben Okri"):
+        expect(row(page, title)).to_contain_text("Soup")
 
 
 def test_forwarded_words_name_their_author(site: Site, tabs: Tabs) -> None:

@@ -29,7 +29,7 @@ function replies({ store, pane, c, seq }) {
   return {
     title: t("replies"),
     paint(node) {
-      const seqs = new Set([...found.entries.map((entry) => entry.seq), ...(history.replies.get(seq) || [])]), original = history.peek(seq);
+      const seqs = history.thread(seq, found.entries.map((entry) => entry.seq)), original = history.peek(seq);
       const entries = [...seqs].sort((a, b) => a - b).map((one) => history.find(one) || found.entries.find((entry) => entry.seq === one))
         .filter((entry) => entry?.message && !entry.message.erased);
       arrange(node, [

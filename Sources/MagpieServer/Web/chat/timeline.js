@@ -39,7 +39,7 @@ export function logParts(store, c, stretch, { previous, reachesStart, reachesEnd
     const { seq, message } = entry, last = entries[index - 1] || previous, next = entries[index + 1];
     const day = (!last || midnightOf(last.atMs) !== midnightOf(entry.atMs)) && textPart(`day ${seq}`, "h2", { class: "day" }, dayOf(entry.atMs));
     if (!message) return [day, textPart(seq, "div", { class: "event", data: { seq } }, eventText(store, entry, c))];
-    const isFirst = entry === firstNew || beginsRun(entry, last), replies = history.replies.get(seq);
+    const isFirst = entry === firstNew || beginsRun(entry, last), replies = !message.replyTo && history.thread(seq);
     return [day, entry === firstNew && textPart("fresh", "div", { class: "fresh", role: "separator", ariaLabel: t("newMessages") }, t("newMessages")),
       messagePart(store, entry, {
         isFirst, isNamed: isFirst && c.isGroup && entry.from !== store.me.id, isPinned: c.pins.includes(seq), isSelected: chosen.has(seq),

@@ -33,6 +33,13 @@ export class History {
   find(seq) { return this.copies(seq)[0]; }
   unread() { return this.entries.slice(indexOf(this.entries, this.conversation.read + 1)).filter((entry) => this.conversation.isUnread(entry)); }
 
+  // The seqs of the replies that are known, and of the replies to those.
+  thread(seq, direct = []) {
+    const seqs = new Set([...direct, ...(this.replies.get(seq) || [])]);
+    for (const one of seqs) for (const reply of this.replies.get(one) || []) seqs.add(reply);
+    return seqs;
+  }
+
   // Whether nothing is missing after `seq`.
   holdsAllAfter(seq) { return this.isLoaded && !this.isBehind && (!this.moreBefore || this.entries[0]?.seq <= seq + 1); }
 

@@ -12,6 +12,12 @@ import { messageNode, quoted } from "./message.js";
 const QUICK = ["❤️", "👍", "😂", "😮", "😢", "🙏"];
 const NAMES = 12;
 
+// Where a chain of replies begins, as far as it is loaded.
+function rootOf({ history }, { seq, message }) {
+  for (let original = message.replyTo; original; original = history.find(seq)?.message?.replyTo) seq = original;
+  return seq;
+}
+
 export class Actions {
   // `pane` has the composer, the panel and the selection of the open conversation.
   constructor(store, pane) {
@@ -84,12 +90,12 @@ export class Actions {
   }
 
   of(entry) {
-    const { store, pane } = this, { composer, current: c } = pane, { seq, message } = entry, { text, erased, replyTo } = message;
+    const { store, pane } = this, { composer, current: c } = pane, { seq, message } = entry, { text, erased } = message;
     const author = store.user(entry.from), isMine = entry.from === store.me.id, mayWrite = !store.whyReadOnly(c), isPinned = c.pins.includes(seq);
     const mayBar = c.open && c.isAdmin && !isMine && !author.deleted && !c.members.some(({ user }) => user === author.id);
     const barring = mayBar && { icon: "leave", label: t("barFromTheGroup"), isBad: true, run: async () => (await import("../chat/members.js")).bar(store, c, author) };
     if (erased) return [barring];
-    const root = c.history.replies.get(seq)?.size || !replyTo ? seq : replyTo, files = Attachment.all(store, entry);
+    const root = rootOf(c, entry), files = Attachment.all(store, entry);
     const hasReplies = root !== seq || c.history.replies.get(seq)?.size > 0 || !c.history.holdsAllAfter(seq);
     return [
       mayWrite && { icon: "reply", label: t("reply"), key: "R", run: () => composer.replyTo(entry) },
