@@ -49,6 +49,9 @@ package struct MagpieServer: Sendable {
         let opener = try NodeOpener(
             configuration, openFilesMax: ProcessLimits.raiseOpenFiles(), group: group,
             logger: logger, onFailure: onFailure)
+        for loop in group.makeIterator() {
+            loop.execute { opener.seams.scheduler.borrowEventLoop { loop.execute($0) } }
+        }
         let certificate = try TLSCertificates(configuration, opener.seams, logger)
         let provider = try ProviderService(configuration, opener.seams, group, logger)
         let push = try PushWiring(configuration)

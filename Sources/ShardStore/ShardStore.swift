@@ -316,8 +316,8 @@ private struct StoreLanes: Sendable {
     let rebuild: any Lane
 
     init(_ scheduler: any Scheduler) {
-        consensus = scheduler.hotLane("consensus")
-        apply = scheduler.hotLane("apply")
+        consensus = scheduler.hotLane("consensus", mayBlock: false)
+        apply = scheduler.hotLane("apply", mayBlock: true)
         exports = scheduler.lane("exports")
         rebuild = scheduler.lane("rebuild")
     }

@@ -1,3 +1,4 @@
+import Glibc
 import Platform
 import Simulation
 import Synchronization
@@ -140,6 +141,75 @@ import Testing
         done.wait()
         first.stop()
         #expect(seen.withLock { $0 } == 11)
+    }
+
+    @Test("An event loop runs the lane that never blocks, and leaves the others to their threads")
+    func eventLoop() {
+        let scheduler = ThreadScheduler()
+        let loop = scheduler.lane("loop")
+        let (quick, slow) = (scheduler.hotLane("quick", mayBlock: false), scheduler.hotLane("slow"))
+        let borrowed = Atomic(0)
+        let strayed = Atomic(0)
+        loop.submit { scheduler.borrowEventLoop { loop.submit($0) } }
+        // A thread that happens to be awake may take the lane first.
+        for _ in 0..<200 {
+            let (gate, passed) = (Latch(), Latch(2))
+            loop.submit {
+                let own = pthread_self()
+                quick.submit {
+                    if pthread_self() == own { borrowed.add(1, ordering: .relaxed) }
+                    slow.handOver {
+                        if pthread_self() == own { strayed.add(1, ordering: .relaxed) }
+                        passed.countDown()
+                        if pthread_self() != own { gate.wait() }
+                    }
+                    loop.submit { quick.submit { passed.countDown() } }
+                }
+            }
+            passed.wait()
+            gate.countDown()
+        }
+        let counts = (borrowed.load(ordering: .relaxed), strayed.load(ordering: .relaxed))
+        #expect(counts.0 > 0 && counts.1 == 0)
+        for lane in [quick, slow, loop] { lane.stop() }
+    }
+
+    @Test("Guests and threads lose no job, and run a lane one at a time")
+    func guests() {
+        let scheduler = ThreadScheduler()
+        let lanes = (0..<3).map { scheduler.hotLane("hot-\($0)", mayBlock: $0 > 0) }
+        let inside = Atomic(0)
+        let helped = Atomic(0)
+        @Sendable func commit(_ done: @escaping @Sendable () -> Void) {
+            lanes[0].submit {
+                let count = inside.add(1, ordering: .sequentiallyConsistent).newValue
+                precondition(count == 1, "a lane runs on one thread at a time")
+                lanes[1].handOver { lanes[0].handOver { lanes[2].handOver(done) } }
+                inside.subtract(1, ordering: .sequentiallyConsistent)
+            }
+        }
+        let (loop, looped) = (scheduler.lane("loop"), Latch(2_000))
+        loop.submit { scheduler.borrowEventLoop { loop.submit($0) } }
+        let own = pthread_self()
+        for round in 0..<4_000 {
+            if round < 2_000 { loop.submit { commit { looped.countDown() } } }
+            let done = Latch()
+            let isDone = Mutex(false)
+            scheduler.help {
+                commit {
+                    if pthread_self() == own { helped.add(1, ordering: .relaxed) }
+                    isDone.withLock { $0 = true }
+                    done.countDown()
+                }
+            } until: {
+                isDone.withLock { $0 }
+            }
+            done.wait()
+        }
+        looped.wait()
+        let count = helped.load(ordering: .relaxed)
+        #expect(count > 0, "a lone caller runs its own commit")
+        for lane in lanes + [loop] { lane.stop() }
     }
 
     @Test("A hot lane that blocks holds up no other")

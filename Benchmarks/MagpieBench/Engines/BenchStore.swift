@@ -27,6 +27,7 @@ final class BenchStore: Sendable {
     private static let shard: ShardID = 1
     private static let windowMax = 16_384
 
+    private let scheduler = ThreadScheduler()
     private let store: ShardStore
     private let window = WriteWindow(limit: windowMax)
     /// One answer for all that ``send(_:)`` hands over.
@@ -38,7 +39,7 @@ final class BenchStore: Sendable {
         leave = { [window] in window.leave($0) }
         store = try ShardStore(
             fileSystem: LinuxFileSystem(), directory: directory, clock: LinuxClock(),
-            scheduler: ThreadScheduler(), options: options,
+            scheduler: scheduler, options: options,
             shards: [
                 ShardPlacement(
                     shard: Self.shard, replica: 1, configuration: Configuration(voters: [1]))
@@ -49,9 +50,13 @@ final class BenchStore: Sendable {
 
     /// Commits a command and waits until it is durable and visible.
     func commit(_ command: [UInt8], _ ticket: CommitTicket) throws {
-        submit(command) {
-            ticket.note($0)
-            ticket.post()
+        scheduler.help {
+            submit(command) {
+                ticket.note($0)
+                ticket.post()
+            }
+        } until: {
+            ticket.isPosted
         }
         try ticket.wait()
     }

@@ -33,6 +33,12 @@ final class CommitTicket: @unchecked Sendable {
     /// Wakes the writer.
     func post() { sem_post(semaphore) }
 
+    /// True when ``wait()`` would return at once.
+    var isPosted: Bool {
+        var count: Int32 = 0
+        return sem_getvalue(semaphore, &count) == 0 && count > 0
+    }
+
     /// Waits for ``post()``.
     func wait() throws {
         while sem_wait(semaphore) != 0 {}

@@ -6,19 +6,34 @@ package protocol Scheduler: Sendable {
     func lane(_ name: String) -> any Lane
 
     /// The same for lanes that a commit passes one after the other: they may share threads, see
-    /// ``Lane/handOver(_:)``.
-    func hotLane(_ name: String) -> any Lane
+    /// ``Lane/handOver(_:)``. One that never blocks may also run on event loops.
+    func hotLane(_ name: String, mayBlock: Bool) -> any Lane
+
+    /// Tells hot lanes that the present thread is an event loop. One that never blocks, and that
+    /// the loop gives work, then runs in a task of the loop, which `later` queues.
+    func borrowEventLoop(later: @escaping (@escaping @Sendable () -> Void) -> Void)
+
+    /// For a thread that will wait for a commit, which `begin` starts: while hot lanes have no
+    /// other thread at work, this one runs them, until `isDone` or nothing is left to run.
+    func help(_ begin: () -> Void, until isDone: () -> Bool)
 }
 
 extension Scheduler {
     /// A lane as any other.
-    package func hotLane(_ name: String) -> any Lane { lane(name) }
+    package func hotLane(_ name: String, mayBlock: Bool) -> any Lane { lane(name) }
+
+    /// Lanes stay on their own threads.
+    package func borrowEventLoop(later: @escaping (@escaping @Sendable () -> Void) -> Void) {}
+
+    /// Lanes stay on their own threads.
+    package func help(_ begin: () -> Void, until isDone: () -> Bool) { begin() }
 }
 
 /// A serial executor that may block on the disk. Never Swift's cooperative pool.
 ///
 /// Lanes carry wake-ups, not items: a queue with a limit lies in front (see ``Mailbox``), and a job
 /// drains all of it, so a lane's own backlog stays as short as the number of its mailboxes.
+@usableFromInline
 package protocol Lane: Sendable {
     /// Runs `job` after the jobs submitted before it. Never runs it inline.
     func submit(_ job: @escaping @Sendable () -> Void)

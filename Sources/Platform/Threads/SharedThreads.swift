@@ -11,6 +11,10 @@ import Glibc
 /// it submits (``Lane/handOver(_:)``): its own thread looks soon, so nobody is woken for that one,
 /// and a lone commit stays on one thread from the first lane to the last.
 ///
+/// **Guests.** Other threads may promise to look, too. An event loop does so for a lane that never
+/// blocks, and looks once it has read its sockets. A thread that waits for its own commit does so
+/// for any lane.
+///
 /// **Invariants.** A lane is run by one thread at a time. There are as many threads as lanes, so a
 /// lane that blocks on the disk holds up no other. For each lane in `runnable` there is a thread
 /// that was woken, is looking, or has promised to look before it sleeps.
@@ -33,34 +37,47 @@ final class SharedThreads: @unchecked Sendable {
     /// What a thread is at.
     fileprivate final class Worker {
         let threads: SharedThreads
+        /// Of an event loop: queues a task there.
+        let later: ((@escaping Job) -> Void)?
         var lane: SharedLane?
         var hasPromised = false
 
-        init(_ threads: SharedThreads) { self.threads = threads }
+        init(_ threads: SharedThreads, later: ((@escaping Job) -> Void)? = nil) {
+            self.threads = threads
+            self.later = later
+        }
+
+        /// Whether it will soon be free for a lane that it gives a job.
+        func isSoonFree(for lane: SharedLane, isHandedOver: Bool) -> Bool {
+            later != nil ? !lane.mayBlock : isHandedOver || self.lane == nil
+        }
     }
 
     private let monitor = ThreadMonitor(State())
 
     /// A new lane, and a thread for it.
-    func lane(_ name: String) -> any Lane {
+    func lane(_ name: String, mayBlock: Bool) -> any Lane {
         monitor.change { $0.laneCount += 1 }
         pthread_detach(ThreadStart.launch(name) { [self] in work() })
-        return SharedLane(threads: self)
+        return SharedLane(threads: self, mayBlock: mayBlock)
     }
 
     // MARK: Jobs
 
     /// Queues a job; `isHandedOver` says that the job that calls ends soon.
     fileprivate func submit(_ job: @escaping Job, to lane: SharedLane, isHandedOver: Bool) {
-        let worker = isHandedOver ? WorkerSlot.current : nil
+        let worker = WorkerSlot.current
+        var isPromised = false
         let mustWake = monitor.change { state in
             if lane.isStopped { return false }
             lane.jobs.append(job)
             if lane.isQueued { return false }
             lane.isQueued = true
             state.runnable.append(lane)
-            if let worker, worker.threads === self, !worker.hasPromised {
-                worker.hasPromised = true
+            if let worker, worker.threads === self, !worker.hasPromised,
+                worker.isSoonFree(for: lane, isHandedOver: isHandedOver)
+            {
+                (worker.hasPromised, isPromised) = (true, true)
                 return false
             }
             if state.stopping == 0 { return state.sleeping > 0 }
@@ -69,6 +86,7 @@ final class SharedThreads: @unchecked Sendable {
         }
         // Outside the lock, or the thread would wake up only to wait for it.
         if mustWake { monitor.notifyOne() }
+        if isPromised { worker?.later? { [self] in lookFromEventLoop() } }
     }
 
     /// Wakes a thread for one more runnable lane, under the lock.
@@ -141,24 +159,9 @@ final class SharedThreads: @unchecked Sendable {
         return monitor.run { state in
             if isAsleep { state.sleeping -= 1 }
             isAsleep = false
-            let hasPromised = worker.hasPromised
-            worker.hasPromised = false
-            if let lane = worker.lane {
-                worker.lane = nil
-                lane.isQueued = !lane.jobs.isEmpty
-                if lane.isQueued {
-                    state.runnable.append(lane)
-                    // It looks for one lane, and may have promised to look for another.
-                    if hasPromised { wakeOne(state) }
-                }
-                if lane.isStopped { monitor.notifyAll() }
-            }
-            if !state.runnable.isEmpty {
-                let lane = state.runnable.removeFirst()
-                worker.lane = lane
-                defer { lane.jobs = [] }
-                return .leave(lane.jobs)
-            }
+            // It looks for one lane, and may have promised to look for another.
+            if giveBack(worker, &state) > 1 { wakeOne(state) }
+            if !state.runnable.isEmpty { return .leave(take(at: 0, for: worker, &state)) }
             if state.ending > 0 {
                 state.ending -= 1
                 return .leave(nil)
@@ -166,6 +169,74 @@ final class SharedThreads: @unchecked Sendable {
             state.sleeping += 1
             isAsleep = true
             return .wait(until: nil)
+        }
+    }
+
+    /// Ends a worker's run of a lane. Answers for how many lanes it now has to look.
+    private func giveBack(_ worker: Worker, _ state: inout State) -> Int {
+        let promised = worker.hasPromised ? 1 : 0
+        worker.hasPromised = false
+        guard let lane = worker.lane.take() else { return promised }
+        lane.isQueued = !lane.jobs.isEmpty
+        if lane.isQueued { state.runnable.append(lane) }
+        if lane.isStopped { monitor.notifyAll() }
+        return promised + (lane.isQueued ? 1 : 0)
+    }
+
+    private func take(at place: Int, for worker: Worker, _ state: inout State) -> [Job] {
+        let lane = state.runnable.remove(at: place)
+        worker.lane = lane
+        defer { lane.jobs = [] }
+        return lane.jobs
+    }
+
+    // MARK: Guests
+
+    /// See ``Scheduler/borrowEventLoop(later:)``.
+    func borrowEventLoop(later: @escaping (@escaping Job) -> Void) {
+        WorkerSlot.set(Worker(self, later: later))
+    }
+
+    /// Runs one lane once, so that sockets do not wait for long.
+    private func lookFromEventLoop() {
+        guard let worker = WorkerSlot.current, let jobs = guestJobs(worker, of: { !$0.mayBlock })
+        else { return }
+        for job in jobs { job() }
+        _ = guestJobs(worker) { _ in false }
+    }
+
+    /// See ``Scheduler/help(_:until:)``.
+    func help(_ begin: () -> Void, until isDone: () -> Bool) {
+        // Among many writers it is batches that save time, and a helper would cut them short.
+        guard WorkerSlot.current == nil, monitor.change({ $0.sleeping == $0.laneCount }) else {
+            return begin()
+        }
+        let worker = Worker(self)
+        WorkerSlot.set(worker)
+        defer { WorkerSlot.set(nil) }
+        begin()
+        // What its commit leaves behind is done sooner than a thread is woken for it.
+        var isTidy = false
+        while true {
+            let isOver = isDone()
+            let jobs = guestJobs(worker) { !isOver || (!isTidy && !$0.mayBlock) }
+            guard let jobs else { return }
+            isTidy = isOver
+            for job in jobs { job() }
+        }
+    }
+
+    /// As ``nextJobs(_:)``, but never waits. What the guest has to look for and does not take, it
+    /// leaves to threads that it wakes.
+    private func guestJobs(_ worker: Worker, of takes: (SharedLane) -> Bool) -> [Job]? {
+        monitor.change { state in
+            let owed = giveBack(worker, &state)
+            let jobs = state.runnable.firstIndex(where: takes).map {
+                take(at: $0, for: worker, &state)
+            }
+            let left = min(owed - (jobs == nil ? 0 : 1), state.runnable.count)
+            for _ in 0..<max(0, left) { wakeOne(state) }
+            return jobs
         }
     }
 
@@ -184,23 +255,28 @@ final class SharedThreads: @unchecked Sendable {
             pthread_getspecific(key).map { Unmanaged<Worker>.fromOpaque($0).takeUnretainedValue() }
         }
 
-        static func set(_ worker: Worker) {
-            pthread_setspecific(key, Unmanaged.passRetained(worker).toOpaque())
+        static func set(_ worker: Worker?) {
+            if let old = pthread_getspecific(key) { Unmanaged<Worker>.fromOpaque(old).release() }
+            pthread_setspecific(key, worker.map { Unmanaged.passRetained($0).toOpaque() })
         }
     }
 }
 
 /// A lane on ``SharedThreads``.
-// All fields but `threads` are behind the lock of `threads`.
+// Its variables are behind the lock of `threads`.
 private final class SharedLane: Lane, @unchecked Sendable {
     let threads: SharedThreads
+    let mayBlock: Bool
     var jobs: [SharedThreads.Job] = []
     /// It stands among the runnable lanes, or a thread runs it.
     var isQueued = false
     var isStopped = false
     var hasEnded = false
 
-    init(threads: SharedThreads) { self.threads = threads }
+    init(threads: SharedThreads, mayBlock: Bool) {
+        self.threads = threads
+        self.mayBlock = mayBlock
+    }
 
     func submit(_ job: @escaping @Sendable () -> Void) {
         threads.submit(job, to: self, isHandedOver: false)

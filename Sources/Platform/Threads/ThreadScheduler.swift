@@ -13,8 +13,18 @@ package struct ThreadScheduler: Scheduler {
     }
 
     /// As ``lane(_:)``; see ``SharedThreads``.
-    package func hotLane(_ name: String) -> any Lane {
-        shared.lane(name)
+    package func hotLane(_ name: String, mayBlock: Bool = true) -> any Lane {
+        shared.lane(name, mayBlock: mayBlock)
+    }
+
+    /// See ``SharedThreads``.
+    package func borrowEventLoop(later: @escaping (@escaping @Sendable () -> Void) -> Void) {
+        shared.borrowEventLoop(later: later)
+    }
+
+    /// See ``SharedThreads``.
+    package func help(_ begin: () -> Void, until isDone: () -> Bool) {
+        shared.help(begin, until: isDone)
     }
 }
 

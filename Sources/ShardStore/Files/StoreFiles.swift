@@ -94,7 +94,8 @@ final class StoreFiles: @unchecked Sendable {
             throw .tree(error)
         }
         let lanes =
-            [scheduler.hotLane("log")] + ["log-files", "log-read"].map { scheduler.lane($0) }
+            [scheduler.hotLane("log", mayBlock: true)]
+            + ["log-files", "log-read"].map { scheduler.lane($0) }
         do throws(ShardStoreError) {
             let (positions, hasBegun) = try recoveredPositions(
                 tree, shards, isOwn, directory: directory)
