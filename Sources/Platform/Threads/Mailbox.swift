@@ -3,8 +3,8 @@ public import Synchronization
 /// A bounded queue in front of a lane: many threads put items in, the lane's job takes all of them
 /// at once. One wake-up is under way at most, however many items arrive.
 ///
-/// Putting is inlinable, so that callers get it specialized: generic code would look up type
-/// metadata while it holds the lock that all threads want.
+/// Putting and taking are inlinable, so that callers get them specialized: generic code would look
+/// up type metadata while it holds the lock that all threads want.
 @usableFromInline
 package final class Mailbox<Item: Sendable>: Sendable {
     @usableFromInline struct State {
@@ -15,8 +15,8 @@ package final class Mailbox<Item: Sendable>: Sendable {
 
     @usableFromInline let state = Mutex(State())
     @usableFromInline let limit: Int
-    private let lane: any Lane
-    private let drain: @Sendable ([Item]) -> Void
+    @usableFromInline let lane: any Lane
+    @usableFromInline let drain: @Sendable ([Item]) -> Void
 
     /// A mailbox whose items `drain` gets on `lane`, in order, in batches.
     ///
@@ -62,7 +62,7 @@ package final class Mailbox<Item: Sendable>: Sendable {
         return accepted
     }
 
-    @usableFromInline func wake(isHandedOver: Bool) {
+    @inlinable func wake(isHandedOver: Bool) {
         if isHandedOver {
             lane.handOver { [self] in runDrain() }
         } else {
@@ -70,7 +70,7 @@ package final class Mailbox<Item: Sendable>: Sendable {
         }
     }
 
-    private func runDrain() {
+    @inlinable func runDrain() {
         let items = state.withLock { state -> [Item] in
             state.isWakeUpPending = false
             let items = state.items
