@@ -317,7 +317,10 @@ let package = Package(
         tests("ChatSearch", ["ChatModel", "Replication"]),
         tests(
             "ChatEngine",
-            ["Bytes", "Platform", "ChatModel", "LSMTree", "Simulation", "TestSupport"],
+            [
+                "Bytes", "Platform", "ChatModel", "LSMTree", "Simulation", "CAllocationCount",
+                "TestSupport",
+            ],
             copies: ["Golden"]),
         tests("Session", ["Bytes", "ChatModel", "FanOut"]),
         tests(

@@ -12,8 +12,10 @@ package struct WriteBatch: Sendable {
     /// Range deletes among them.
     package private(set) var rangeDeletes = 0
 
-    /// An empty batch.
-    package init() {}
+    /// An empty batch, with room for `capacity` bytes.
+    package init(capacity: Int = 0) {
+        if capacity > 0 { bytes.reserveCapacity(capacity) }
+    }
 
     /// Bytes of the flat form.
     package var byteCount: Int { bytes.count }

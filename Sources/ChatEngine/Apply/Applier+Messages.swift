@@ -10,7 +10,7 @@ extension Applier {
     mutating func change(
         _ conversation: ConversationID, peer: UserID?, by author: Author, _ change: MessageChange
     ) throws -> CommandResult {
-        let digest = SendDigest(conversation, author, change)
+        let digest = SendDigest(conversation, author, change, scratch: &scratch)
         let known = try rows.hot(conversation)?.head
         if let earlier = try rows.recall(digest, known, atMs: innerMs) { return .sent(earlier) }
         let entry: Entry? =
@@ -46,7 +46,10 @@ extension Applier {
         if let refusal = try rows.objection(toWriter: author.user, member, in: conversation, head) {
             throw refusal
         }
-        if !isNew { try check(content, answering: member.stretches(upTo: head.seq)) }
+        if !isNew {
+            try check(
+                content, answering: content.replyTo.map { _ in member.stretches(upTo: head.seq) })
+        }
         if !member.hasTakenPart { takePart(author.user, member, in: conversation, head) }
         let marks = try self.marks(conversation, author.user, member)
         let hadReadAll = marks.readM == head.m
@@ -267,7 +270,8 @@ extension Applier {
         let row = DedupRow(
             expiryMs: isBeyond ? .max : expiryMs, seq: entry.seq, m: entry.m, atMs: entry.atMs,
             contentHash: DedupRow.kept(digest.contentHash, isShort: isShort), isShort: isShort)
-        rows.put(.dedup, KeySchema.dedup(digest.conversation, digest.author, isShort: isShort), row)
+        let key = isShort ? digest.shortKey : KeySchema.dedup(digest.conversation, digest.author)
+        rows.put(.dedup, key, row)
         return Sent(
             conversation: entry.conversation, seq: entry.seq, m: entry.m, atMs: entry.atMs,
             cid: digest.author.cid, isDuplicate: false)

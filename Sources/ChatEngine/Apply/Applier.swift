@@ -23,6 +23,8 @@ struct Applier {
     private(set) var turn: Turn
     var audiences: ConversationCache<Audience>
     var events: [Event] = []
+    /// For bytes that are only hashed.
+    var scratch = ByteWriter(capacity: 512)
 
     init(
         rows: RowTransaction, shard: UInt16, limits: Limits, stamp: StampRow,
@@ -147,9 +149,9 @@ struct Applier {
             atMs: stampMs, body: body)
         var kept = entry
         if let stored { kept.body = stored }
-        rows.put(
-            .entries, KeySchema.entry(conversation, entry.seq),
-            EntryCodec.encode(kept, previous: previous))
+        rows.put(.entries, KeySchema.entry(conversation, entry.seq)) {
+            EntryCodec.write(kept, previous: previous, to: &$0)
+        }
         events.append(.entry(entry, audience: audience))
         return entry
     }

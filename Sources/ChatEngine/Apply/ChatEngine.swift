@@ -49,6 +49,7 @@ package struct ChatEngine {
         forgetCaches()
         var results: [CommandResult] = []
         results.reserveCapacity(batch.commands.count)
+        applier.events.reserveCapacity(batch.commands.count)
         try batch.commands.visit { bytes in
             results.append(try applier.apply(try Self.decode(bytes, at: results.count)))
         }

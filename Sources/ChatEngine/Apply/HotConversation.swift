@@ -9,15 +9,19 @@ final class HotConversation {
 
     private struct Seat {
         let user: UserID
+        let marksKey: [UInt8]
         var member: MemberRow?
         var marks: MarkRow?
     }
 
     private let id: ConversationID
+    fileprivate let headKey: [UInt8]
     fileprivate(set) var head: HeadRow
     private var seats: [Seat] = []
 
-    init(_ id: ConversationID, _ head: HeadRow) { (self.id, self.head) = (id, head) }
+    init(_ id: ConversationID, _ head: HeadRow) {
+        (self.id, self.head, headKey) = (id, head, KeySchema.head(id))
+    }
 
     /// The row of one who is or was a member.
     func member(_ user: UserID, _ rows: RowTransaction) throws -> MemberRow? {
@@ -33,9 +37,10 @@ final class HotConversation {
 
     private func seat(of user: UserID, _ rows: RowTransaction) throws -> Int {
         if let known = knownSeat(of: user) { return known }
+        let marksKey = KeySchema.marks(id, user)
         let seat = Seat(
-            user: user, member: try rows.anyMember(id, user),
-            marks: try rows.row(.conversations, KeySchema.marks(id, user)))
+            user: user, marksKey: marksKey, member: try rows.anyMember(id, user),
+            marks: try rows.row(.conversations, marksKey))
         if seats.count == Self.seatsMax { seats.removeAll(keepingCapacity: true) }
         seats.append(seat)
         return seats.count - 1
@@ -47,8 +52,11 @@ final class HotConversation {
         if let seat = knownSeat(of: user) { seats[seat].member = member }
     }
 
-    fileprivate func take(_ marks: MarkRow, of user: UserID) {
-        if let seat = knownSeat(of: user) { seats[seat].marks = marks }
+    /// Answers their key, if it is at hand.
+    fileprivate func take(_ marks: MarkRow, of user: UserID) -> [UInt8]? {
+        guard let seat = knownSeat(of: user) else { return nil }
+        seats[seat].marks = marks
+        return seats[seat].marksKey
     }
 }
 
@@ -64,8 +72,9 @@ extension RowTransaction {
     }
 
     func put(_ head: HeadRow, of conversation: ConversationID) {
-        put(.conversations, KeySchema.head(conversation), head)
-        conversations.peek(conversation)?.head = head
+        let hot = conversations.peek(conversation)
+        hot?.head = head
+        put(.conversations, hot?.headKey ?? KeySchema.head(conversation), head)
     }
 
     func put(_ member: MemberRow, of user: UserID, in conversation: ConversationID) {
@@ -74,7 +83,7 @@ extension RowTransaction {
     }
 
     func put(_ marks: MarkRow, of user: UserID, in conversation: ConversationID) {
-        put(.conversations, KeySchema.marks(conversation, user), marks)
-        conversations.peek(conversation)?.take(marks, of: user)
+        let key = conversations.peek(conversation)?.take(marks, of: user)
+        put(.conversations, key ?? KeySchema.marks(conversation, user), marks)
     }
 }

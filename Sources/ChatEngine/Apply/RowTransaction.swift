@@ -1,4 +1,4 @@
-private import Bytes
+import Bytes
 import LSMTree
 
 /// Rows written by the commands of one batch, over the rows that stood before it.
@@ -40,7 +40,10 @@ final class RowTransaction: RowView {
     }
 
     private let base: any RowView
-    private var writes: [(address: Address, value: [UInt8]?)] = []
+    /// Each with the place of its value in `values`; nil deletes.
+    private var writes: [(address: Address, value: Range<Int>?)] = []
+    /// One buffer saves an allocation for each row.
+    private var values: ByteWriter
     private var indexes: [Address: Int] = [:]
     /// Which writes lie in a partition: scans never leave one. Most batches have no scan, so it is
     /// brought up to date by the scans.
@@ -59,47 +62,61 @@ final class RowTransaction: RowView {
     ) {
         self.base = base
         self.conversations = conversations
+        values = ByteWriter(capacity: 128 * count)
         writes.reserveCapacity(count)
         indexes.reserveCapacity(count)
     }
 
     func get(_ keyspace: Keyspace, _ key: [UInt8]) throws -> [UInt8]? {
         if let index = indexes[Address(keyspace: keyspace, key: key)] {
-            return writes[index].value
+            return value(at: index)
         }
         return try base.get(keyspace, key)
     }
 
+    private func value(at index: Int) -> [UInt8]? {
+        writes[index].value.map { [UInt8](values.bytes[$0]) }
+    }
+
+    /// The value is what `write` appends.
+    func put(_ keyspace: Keyspace, _ key: [UInt8], write: (inout ByteWriter) -> Void) {
+        let start = values.count
+        write(&values)
+        set(Address(keyspace: keyspace, key: key), start..<values.count)
+    }
+
     func put(_ keyspace: Keyspace, _ key: [UInt8], _ value: [UInt8]) {
-        set(Address(keyspace: keyspace, key: key), value)
+        put(keyspace, key) { $0.write(raw: value) }
     }
 
     func put(_ keyspace: Keyspace, _ key: [UInt8], _ row: some StoredRow) {
-        set(Address(keyspace: keyspace, key: key), row.encoded())
+        put(keyspace, key) { row.encode(to: &$0) }
     }
 
     func delete(_ keyspace: Keyspace, _ key: [UInt8]) {
         set(Address(keyspace: keyspace, key: key), nil)
     }
 
-    private func set(_ address: Address, _ value: [UInt8]?) {
+    private func set(_ address: Address, _ value: Range<Int>?) {
         revision += 1
-        if let index = indexes[address] {
+        // A subscript that changes in place hashes the address once.
+        let index = { (index: inout Int) in index }(&indexes[address, default: writes.count])
+        if index == writes.count {
+            writes.append((address, value))
+        } else {
             writes[index].value = value
-            return
         }
-        indexes[address] = writes.count
-        writes.append((address, value))
     }
 
     /// Everything written, as one batch.
     func batch() -> WriteBatch {
-        var batch = WriteBatch()
-        for (address, value) in writes {
-            if let value {
-                batch.put(address.keyspace, key: address.key, value: value)
-            } else {
-                batch.delete(address.keyspace, key: address.key)
+        var batch = WriteBatch(capacity: values.count + 48 * writes.count)
+        values.bytes.withUnsafeBytes { values in
+            for (address, value) in writes {
+                address.key.withUnsafeBytes { key in
+                    guard let value else { return batch.delete(address.keyspace, key: key) }
+                    batch.put(address.keyspace, key: key, value: .init(rebasing: values[value]))
+                }
             }
         }
         return batch
@@ -119,10 +136,10 @@ final class RowTransaction: RowView {
         var next = 0
         var isStopped = false
         func visitOwn() throws {
-            let write = writes[own[next]]
+            let index = own[next]
             next += 1
-            guard let value = write.value else { return }
-            let goesOn = try write.address.key.withUnsafeBytes { key in
+            guard let value = value(at: index) else { return }
+            let goesOn = try writes[index].address.key.withUnsafeBytes { key in
                 try value.withUnsafeBytes { try body(key, $0) }
             }
             isStopped = !goesOn

@@ -8,11 +8,17 @@ struct SendDigest {
     /// XXH3 over what the sender chose, seeded by the row's key: equal content under two ids has
     /// two hashes.
     let contentHash: UInt64
+    /// Of its row in the short form.
+    let shortKey: [UInt8]
 
-    init(_ conversation: ConversationID, _ author: Author, _ change: MessageChange) {
+    init(
+        _ conversation: ConversationID, _ author: Author, _ change: MessageChange,
+        scratch writer: inout ByteWriter
+    ) {
         self.conversation = conversation
         self.author = author
-        var writer = ByteWriter(capacity: (change.content?.text.utf8.count ?? 0) + 64)
+        shortKey = KeySchema.dedup(conversation, author, isShort: true)
+        writer.removeAll()
         change.writeChoice(to: &writer)
         let seed = Checksum.xxh3(KeySchema.dedup(conversation, author))
         contentHash = Checksum.xxh3(writer.bytes, seed: seed)
@@ -24,7 +30,8 @@ extension RowView {
     /// Throws `conflict` when the id was used for other content, as far as that is still known.
     func recall(_ digest: SendDigest, _ head: HeadRow?, atMs nowMs: Milliseconds) throws -> Sent? {
         guard let head,
-            let row = try dedup(digest.conversation, head, digest.author, atMs: nowMs)
+            let row = try dedup(
+                digest.conversation, head, digest.author, atMs: nowMs, shortKey: digest.shortKey)
         else { return nil }
         let hash = DedupRow.kept(digest.contentHash, isShort: row.isShort)
         guard row.contentHash == hash || row.contentHash == DedupRow.forgotten else {
@@ -38,12 +45,13 @@ extension RowView {
     /// The row of a client message id, if it still counts: nodes drop the others at times of their
     /// own.
     func dedup(
-        _ conversation: ConversationID, _ head: HeadRow, _ author: Author, atMs nowMs: Milliseconds
+        _ conversation: ConversationID, _ head: HeadRow, _ author: Author, atMs nowMs: Milliseconds,
+        shortKey: [UInt8]? = nil
     ) throws -> DedupRow? {
-        func find(isShort: Bool) throws -> DedupRow? {
-            let key = KeySchema.dedup(conversation, author, isShort: isShort)
-            return try row(.dedup, key, DedupRow.self).flatMap { $0.expiryMs > nowMs ? $0 : nil }
+        func find(_ key: [UInt8]) throws -> DedupRow? {
+            try row(.dedup, key, DedupRow.self).flatMap { $0.expiryMs > nowMs ? $0 : nil }
         }
-        return try find(isShort: true) ?? (head.hasOnlyShortDedup ? nil : find(isShort: false))
+        return try find(shortKey ?? KeySchema.dedup(conversation, author, isShort: true))
+            ?? (head.hasOnlyShortDedup ? nil : find(KeySchema.dedup(conversation, author)))
     }
 }

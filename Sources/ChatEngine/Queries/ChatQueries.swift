@@ -93,7 +93,8 @@ package struct ChatQueries<View: RowView> {
     ) throws -> Sent? {
         let stamp: StampRow? = try view.row(
             .meta, KeySchema.stamp(shard: shard(conversation.slot)))
-        let digest = SendDigest(conversation, author, change)
+        var scratch = ByteWriter()
+        let digest = SendDigest(conversation, author, change, scratch: &scratch)
         return try view.recall(digest, view.head(conversation), atMs: stamp?.innerMs ?? 0)
     }
 }

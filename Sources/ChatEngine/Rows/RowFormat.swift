@@ -49,9 +49,13 @@ extension StoredRow {
 
     func encoded() -> [UInt8] {
         var writer = ByteWriter(capacity: 48)
+        encode(to: &writer)
+        return writer.bytes
+    }
+
+    func encode(to writer: inout ByteWriter) {
         if Self.startsWithVersion { writer.write(RowFormat.version) }
         write(to: &writer)
-        return writer.bytes
     }
 }
 

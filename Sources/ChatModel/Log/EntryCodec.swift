@@ -13,6 +13,14 @@ package enum EntryCodec {
         _ entry: Entry, previous: EntrySequence = 0, edits: UInt64 = 0
     ) -> [UInt8] {
         var writer = ByteWriter(capacity: 96)
+        write(entry, previous: previous, edits: edits, to: &writer)
+        return writer.bytes
+    }
+
+    /// Appends the same.
+    package static func write(
+        _ entry: Entry, previous: EntrySequence, edits: UInt64 = 0, to writer: inout ByteWriter
+    ) {
         writer.write(version)
         writer.write(kind(of: entry.body))
         writer.write(varint: entry.m)
@@ -50,7 +58,6 @@ package enum EntryCodec {
             writer.write(varint: target)
             annotation.write(to: &writer)
         }
-        return writer.bytes
     }
 
     /// The entry of a row's value; throws ``DecodeError`` when the bytes are not one.
