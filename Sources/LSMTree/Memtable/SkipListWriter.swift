@@ -2,11 +2,15 @@ import Bytes
 import Synchronization
 
 /// Adds rows to a ``SkipList``. One thread at a time.
-// Sendable: `splice` and `random` belong to the one writer; the rest is immutable or atomic.
+// Sendable: what the pointers lead to belongs to the one writer; the rest is immutable or atomic.
 final class SkipListWriter: @unchecked Sendable {
+    private static let recentCount = 2_048
+
     private let arena: Arena
     let list: SkipList
     private let splice: UnsafeMutablePointer<UInt32>
+    /// For keys written lately, by their hash: its upper half, and the key's newest node.
+    private let recent: UnsafeMutablePointer<(tag: UInt32, node: UInt32)>
     private let random: UnsafeMutablePointer<UInt64>
 
     init(arena: Arena, seed: UInt64) {
@@ -21,15 +25,18 @@ final class SkipListWriter: @unchecked Sendable {
             splice[level * 2] = head
             splice[level * 2 + 1] = 0
         }
+        recent = .allocate(capacity: Self.recentCount)
+        recent.initialize(repeating: (0, 0), count: Self.recentCount)
         random = .allocate(capacity: 1)
         random.initialize(to: SplitMix64.mix(seed &+ 1) | 1)
     }
 
-    /// The node of the last row.
+    /// The node of the last row, if its key was new.
     var newest: UInt32 { splice[0] }
 
     deinit {
         splice.deallocate()
+        recent.deallocate()
         random.deallocate()
     }
 
@@ -37,10 +44,39 @@ final class SkipListWriter: @unchecked Sendable {
     func insert(
         key: UnsafeRawBufferPointer, trailer: UInt64, value: UnsafeRawBufferPointer
     ) -> Int {
-        findSplice(key)
         let tower = randomHeight()
         let bytes = SkipList.linksOffset + tower * 4 + key.count + 8 + value.count
         let node = arena.allocate(bytes)
+        let older = noteNewest(node, of: key)
+        guard tower == 1, older != 0 else {
+            findSplice(key)
+            link(node, tower, key: key, trailer: trailer, value: value, between: splice)
+            return bytes
+        }
+        // Heads and marks are written again and again. They go right before their last version.
+        withUnsafeTemporaryAllocation(of: UInt32.self, capacity: 2) { pair in
+            (pair[0], pair[1]) = (list.previous(older), older)
+            guard let pair = splice[1] == older ? splice : pair.baseAddress else { return }
+            link(node, tower, key: key, trailer: trailer, value: value, between: pair)
+        }
+        return bytes
+    }
+
+    /// Answers the node that was the key's newest until now; 0 when that is not known.
+    private func noteNewest(_ node: UInt32, of key: UnsafeRawBufferPointer) -> UInt32 {
+        let hash = Checksum.xxh3(key)
+        let slot = recent + (Int(truncatingIfNeeded: hash) & (Self.recentCount - 1))
+        let last = slot.pointee
+        slot.pointee = (UInt32(truncatingIfNeeded: hash >> 32), node)
+        let isSame = last.tag == slot.pointee.tag && last.node != 0
+        return isSame && KeyOrder.compare(list.userKey(last.node), key) == 0 ? last.node : 0
+    }
+
+    /// Fills a node and links it into a pair of neighbours on each level, whose first it becomes.
+    private func link(
+        _ node: UInt32, _ tower: Int, key: UnsafeRawBufferPointer, trailer: UInt64,
+        value: UnsafeRawBufferPointer, between splice: UnsafeMutablePointer<UInt32>
+    ) {
         let base = arena.pointer(node)
         base.storeBytes(of: UInt32(key.count), as: UInt32.self)
         base.storeBytes(of: UInt32(value.count), toByteOffset: 4, as: UInt32.self)
@@ -69,7 +105,6 @@ final class SkipListWriter: @unchecked Sendable {
         if UInt32(tower) > list.height.pointee.load(ordering: .relaxed) {
             list.height.pointee.store(UInt32(tower), ordering: .releasing)
         }
-        return bytes
     }
 
     /// Makes every level's splice enclose `key`: previous < key ≤ next.
