@@ -12,6 +12,9 @@ package enum StoreLimits {
     package static let entryBytesMax = 512 << 10
     /// Bytes of a shard's commands that go at once, whatever is under way.
     static let gatheredBytesMax = 64 << 10
+    /// Small batches that go to a leader before it answers. It answers when it makes an entry, so
+    /// with only one, commands that come a moment later would miss that entry.
+    static let forwardedBatchesMax = 4
     /// Bytes of a shard's log entries that are proposed and not yet applied.
     package static let unappliedBytesMax = 8 << 20
     /// Inputs that wait for the apply lane, completions apart.

@@ -172,16 +172,16 @@ struct ForwardingTests {
         #expect(bench.sent().flatMap(\.texts) == ["n1", "n2", "n3"])
     }
 
-    @Test("What comes while a batch is on its way follows in one, when that is answered")
+    @Test("What comes while four batches are on their way follows in one, when one is answered")
     func gathers() throws {
         let bench = try Bench()
         bench.lead(2, term: 1)
-        for text in ["a", "b", "c"] { bench.propose(text) }
+        for text in ["a", "b", "c", "d", "e", "f"] { bench.propose(text) }
         let sent = bench.sent()
-        #expect(sent.map(\.texts) == [["a"]])
+        #expect(sent.map(\.texts) == [["a"], ["b"], ["c"], ["d"]])
         let request = try #require(sent.first).request
         bench.receive(.proposed(request: request, .accepted(index: 1, term: 1, offset: 0)), from: 2)
-        #expect(bench.sent().map(\.texts) == [["b", "c"]])
+        #expect(bench.sent().map(\.texts) == [["e", "f"]])
     }
 
     @Test("A window that was refused in part is refused whole; the next one is taken")

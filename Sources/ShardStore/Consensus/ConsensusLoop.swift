@@ -192,7 +192,8 @@ final class ConsensusLoop: @unchecked Sendable {
     /// True while other nodes have yet to answer for the shard's last commands, and few wait.
     private func keepsGathering(_ shard: GroupID) -> Bool {
         guard gathered[shard]?.bytes ?? 0 < StoreLimits.gatheredBytesMax else { return false }
-        return replicator.awaitsFollowers(shard) || forwarding.windows[shard] != nil
+        return replicator.awaitsFollowers(shard)
+            || forwarding.windows[shard]?.count ?? 0 >= StoreLimits.forwardedBatchesMax
     }
 
     /// Commands that came together wait together, as many as an entry takes: a group for each
