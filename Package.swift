@@ -11,7 +11,11 @@ let settings: [SwiftSetting] = [
     .enableUpcomingFeature("ExistentialAny"),
     .enableUpcomingFeature("MemberImportVisibility"),
     .enableUpcomingFeature("InternalImportsByDefault"),
-    .unsafeFlags(["-enable-testing", "-assert-config", "Debug"], .when(traits: ["Testable"])),
+    // Only builds for tests check at run time that accesses to a variable do not overlap.
+    .unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release)),
+    .unsafeFlags(
+        ["-enable-testing", "-assert-config", "Debug", "-enforce-exclusivity=checked"],
+        .when(traits: ["Testable"])),
 ]
 /// Optimizing tests takes longer than it saves.
 let testSettings = settings + [.unsafeFlags(["-Onone"])]
