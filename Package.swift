@@ -55,9 +55,12 @@ func library(
         swiftSettings: settings, plugins: plugins)
 }
 
-func tool(_ name: String, _ dependencies: [Target.Dependency], path: String) -> Target {
+func tool(
+    _ name: String, _ dependencies: [Target.Dependency], path: String, links: [String] = []
+) -> Target {
     .executableTarget(
-        name: name, dependencies: dependencies, path: path, swiftSettings: settings)
+        name: name, dependencies: dependencies, path: path, swiftSettings: settings,
+        linkerSettings: links.map { .linkedLibrary($0) })
 }
 
 func tests(
@@ -214,7 +217,7 @@ let package = Package(
                 "MagpieServer",
                 "Secrets", argumentParser, asyncHTTPClient, logging, nioHTTP1,
             ],
-            path: "Sources/magpie"),
+            path: "Sources/magpie", links: ["mimalloc"]),
         tool(
             "MagpieDump",
             [
