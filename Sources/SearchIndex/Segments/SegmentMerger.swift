@@ -176,37 +176,37 @@ package struct SegmentMerger {
                 input: list.input,
                 cursor: PostingsCursor(list.postings, in: inputs[list.input].reader))
         }
-        for index in cursors.indices { cursors[index].settle(numbers) }
+        // A cursor's document above its index: the least is found without a branch.
+        func head(_ index: Int) -> UInt64 {
+            UInt64(cursors[index].settle(numbers)) << 32 | UInt64(index)
+        }
+        var heads = cursors.indices.map(head)
         while true {
-            var best: Int?
-            for index in cursors.indices where cursors[index].number != Self.gone {
-                if let chosen = best, cursors[chosen].number < cursors[index].number { continue }
-                best = index
-            }
-            guard let index = best else { break }
-            writer.append(
-                document: cursors[index].number, positions: cursors[index].cursor.positions())
+            let least = heads.reduce(UInt64.max) { min($0, $1) }
+            let (document, index) = (UInt32(least >> 32), Int(least & 0xFFFF_FFFF))
+            if document == Self.gone { break }
+            writer.append(document: document, positions: cursors[index].cursor.positions())
             cursors[index].cursor.next()
-            cursors[index].settle(numbers)
+            heads[index] = head(index)
         }
         for cursor in cursors where cursor.cursor.isCorrupt {
             throw inputs[cursor.input].reader.corruptLists
         }
     }
 
-    /// A list of one input, at a document that lives on.
+    /// A list of one input.
     private struct MergeCursor {
         let input: Int
         var cursor: PostingsCursor
-        var number = SegmentMerger.gone
 
-        mutating func settle(_ numbers: [[UInt32]]) {
+        /// Moves to a document that lives on, and answers its new number.
+        mutating func settle(_ numbers: [[UInt32]]) -> UInt32 {
             while cursor.document != PostingsCursor.end {
-                number = numbers[input][Int(cursor.document)]
-                if number != SegmentMerger.gone { return }
+                let number = numbers[input][Int(cursor.document)]
+                if number != SegmentMerger.gone { return number }
                 cursor.next()
             }
-            number = SegmentMerger.gone
+            return SegmentMerger.gone
         }
     }
 }
