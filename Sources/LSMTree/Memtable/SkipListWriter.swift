@@ -5,12 +5,15 @@ import Synchronization
 // Sendable: what the pointers lead to belongs to the one writer; the rest is immutable or atomic.
 final class SkipListWriter: @unchecked Sendable {
     private static let recentCount = 2_048
+    private static let slabBytes = 16 << 10
 
     private let arena: Arena
     let list: SkipList
     private let splice: UnsafeMutablePointer<UInt32>
     /// For keys written lately, by their hash: its upper half, and the key's newest node.
     private let recent: UnsafeMutablePointer<(tag: UInt32, node: UInt32)>
+    /// What is left of the arena's pieces for nodes of height 1, 2, and more.
+    private let slabs: UnsafeMutablePointer<(next: UInt32, room: Int)>
     private let random: UnsafeMutablePointer<UInt64>
 
     init(arena: Arena, seed: UInt64) {
@@ -27,6 +30,8 @@ final class SkipListWriter: @unchecked Sendable {
         }
         recent = .allocate(capacity: Self.recentCount)
         recent.initialize(repeating: (0, 0), count: Self.recentCount)
+        slabs = .allocate(capacity: 3)
+        slabs.initialize(repeating: (0, 0), count: 3)
         random = .allocate(capacity: 1)
         random.initialize(to: SplitMix64.mix(seed &+ 1) | 1)
     }
@@ -37,6 +42,7 @@ final class SkipListWriter: @unchecked Sendable {
     deinit {
         splice.deallocate()
         recent.deallocate()
+        slabs.deallocate()
         random.deallocate()
     }
 
@@ -46,7 +52,7 @@ final class SkipListWriter: @unchecked Sendable {
     ) -> Int {
         let tower = randomHeight()
         let bytes = SkipList.linksOffset + tower * 4 + key.count + 8 + value.count
-        let node = arena.allocate(bytes)
+        let node = allocate(bytes, tower: tower)
         let older = noteNewest(node, of: key)
         guard tower == 1, older != 0 else {
             findSplice(key)
@@ -60,6 +66,20 @@ final class SkipListWriter: @unchecked Sendable {
             link(node, tower, key: key, trailer: trailer, value: value, between: pair)
         }
         return bytes
+    }
+
+    /// Small nodes lie beside their equals in height, not among the rows of other keyspaces: the
+    /// upper levels, which every search passes, then fill few pages.
+    private func allocate(_ bytes: Int, tower: Int) -> UInt32 {
+        let room = (bytes + 7) & ~7
+        if room > Self.slabBytes / 32 { return arena.allocate(bytes) }
+        let slab = slabs + min(tower - 1, 2)
+        if slab.pointee.room < room {
+            slab.pointee = (arena.allocate(Self.slabBytes), Self.slabBytes)
+        }
+        let node = slab.pointee.next
+        slab.pointee = (node &+ UInt32(room), slab.pointee.room - room)
+        return node
     }
 
     /// Answers the node that was the key's newest until now; 0 when that is not known.
