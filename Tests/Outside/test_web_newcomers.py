@@ -139,7 +139,10 @@ def test_the_details_of_a_group(site: Site, tabs: Tabs) -> None:
     expect(page.locator(".does button").last).to_have_text("Add")
     sees(page, "only operators make invitation links")
     press(page, "Copy the address for signing up")
-    assert page.evaluate("navigator.clipboard.readText()") == f"{site.url}/"
+    newcomer = tabs.open(page.evaluate("navigator.clipboard.readText()"))
+    newcomer.fill("[name=displayName]", "Dora")
+    enter(newcomer, f"{ben.name}.2")
+    sees(newcomer, "Your place is ready")
 
 
 # ---- messages ----

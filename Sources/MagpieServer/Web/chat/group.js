@@ -16,7 +16,7 @@ export function groupSections(store, c, made) {
       store.mayInviteNewcomers && { icon: "clock", label: t("inviteAGuest"), run: () => invite(store, { group: c, isForGuests: true }) },
     ], "group"),
     c.isAdmin && isMember && !store.account.mayInvite && section(el("p", { class: "note" }, t("onlyOperatorsInvite")),
-      actionList([store.registration.open && { icon: "copy", label: t("copySignUp"), run: () => copy(location.origin + location.pathname, t("linkCopied")) }])),
+      actionList([store.registration.open && { icon: "copy", label: t("copySignUp"), run: () => copy(`${location.origin}${location.pathname}#signup`, t("linkCopied")) }])),
     section(el("div", { class: "title" }, el("h3", {}, t("membersTitle")), String(c.memberCount)),
       el("ul", { class: "people" }, ...inOrder(store, c.members).map((member) => memberRow(store, c, member))),
       actionList([c.memberCount > c.members.length && { icon: "people", label: t("allMembers"), run: () => showMembers(store, c) }]),

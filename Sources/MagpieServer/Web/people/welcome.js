@@ -44,7 +44,7 @@ export class Welcome {
     $("auth-face").hidden = !faces.length;
     $("auth-face").replaceChildren(...faces);
     complain(objection || message);
-    this.choose(invitation ? this.newcomersWay : SIGN_IN);
+    this.choose(invitation || location.hash === "#signup" ? this.newcomersWay : SIGN_IN);
     this.registration = await registration;
     this.paint();
   }
