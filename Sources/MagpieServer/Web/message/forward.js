@@ -5,6 +5,7 @@ import { ask, toast } from "../parts/dialog.js";
 import { plain } from "../parts/dom.js";
 import { Ticks } from "../parts/ticks.js";
 import { listed, t } from "../parts/words.js";
+import { acquaintances } from "../people/picker.js";
 import { quoted } from "./message.js";
 
 const OFFERED = 30;
@@ -27,10 +28,10 @@ async function targets(store, query) {
   const known = all.filter((c) => !store.whyReadOnly(c) && fits(store.titleOf(c))).slice(0, OFFERED)
     .map((c) => ({ id: c.id, name: store.titleOf(c), face: store.faceOf(c), note: c.isGroup && t("members", { count: c.memberCount }) }));
   if (store.me.guest || !store.link.isReady) return known;
-  const found = query ? await store.api.usersLike(query).catch(() => []) : [];
+  const found = query ? await store.api.usersLike(query).catch(() => []) : acquaintances(store);
   const people = found.filter(({ id, guest }) => id !== store.me.id && !guest && !all.some((c) => c.peer === id))
     .map((user) => ({ id: user.id, name: user.displayName, face: user, note: handleOf(user) }));
-  const notes = !all.some((c) => c.isNotes) && fits(t("notesToYourself")) && { id: store.me.id, name: t("notesToYourself"), face: store.me };
+  const notes = !all.some((c) => c.isNotes) && fits(t("notesToYourself")) && { id: store.me.id, name: t("notesToYourself"), face: { id: store.me.id, symbol: "keep" } };
   return [...known, ...people, notes].filter(Boolean);
 }
 

@@ -4,7 +4,7 @@ import { Ticks } from "../parts/ticks.js";
 import { t } from "../parts/words.js";
 
 // Friends, and the people of the newest conversations.
-function acquaintances(store) {
+export function acquaintances(store) {
   const ids = new Set([...store.relations.inState("FRIENDS"), ...store.sorted().slice(0, 30).flatMap((c) => c.members.map((m) => m.user))]);
   return [...ids].map((id) => store.user(id)).filter((user) => user.username && !user.guest && !store.relations.blocked.has(user.id)).slice(0, 30);
 }
