@@ -1,5 +1,6 @@
 // Recording a voice message, in place of the composer's line.
-import { BARS, previewOf, wave } from "../message/sound.js";
+import { wave } from "../message/player.js";
+import { BARS, previewOf } from "../message/sound.js";
 import { iconButton } from "../parts/controls.js";
 import { $, el } from "../parts/dom.js";
 import { lengthOf } from "../parts/times.js";

@@ -4,11 +4,11 @@ import { tile } from "../parts/controls.js";
 import { attempt } from "../parts/dialog.js";
 import { classes, el } from "../parts/dom.js";
 import { sizeOf, t } from "../parts/words.js";
-import { soundNode } from "./sound.js";
 
 export const PIXELS_MAX = 64_000_000; // a browser takes 4 bytes for each
 const TILES = 5, PREVIEW_SIDE = 4;
 const SLACK_MS = 5 * 60_000;
+let player; // the module, once a message has needed it
 
 export function kindOf({ type = "", thumbnail, width, height }) {
   if (type.startsWith("audio/")) return "sound";
@@ -122,11 +122,20 @@ function videoNode(file) {
   return node;
 }
 
+function soundNode(file) {
+  const fail = () => node.replaceWith(fileNode(file));
+  const node = player ? player.playerNode(file.media, () => file.address(), fail) : el("div", { class: "voice" });
+  if (!player) {
+    import("./player.js").then((module) => {
+      player = module;
+      node.replaceWith(soundNode(file));
+    }, fail).then(() => file.store.changed());
+  }
+  return node;
+}
+
 export function filesNodes(store, entry) {
   const files = Attachment.all(store, entry), pictures = files.filter(({ kind }) => kind === "picture");
-  return [pictures.length > 0 && picturesNode(pictures), ...files.filter(({ kind }) => kind !== "picture").map((file) => {
-    if (file.kind !== "sound") return file.kind === "video" ? videoNode(file) : fileNode(file);
-    const node = soundNode(file.media, () => file.address(), () => node.replaceWith(fileNode(file)));
-    return node;
-  })];
+  const nodeOf = (file) => ({ sound: soundNode, video: videoNode, file: fileNode })[file.kind](file);
+  return [pictures.length > 0 && picturesNode(pictures), ...files.filter(({ kind }) => kind !== "picture").map(nodeOf)];
 }

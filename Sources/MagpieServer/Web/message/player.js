@@ -1,0 +1,71 @@
+// Sound in a message. There is one player for all, so a message plays on when it leaves the screen.
+import { button } from "../parts/controls.js";
+import { el, icon, refill, svg } from "../parts/dom.js";
+import { lengthOf } from "../parts/times.js";
+import { t } from "../parts/words.js";
+import { BARS, soundOf } from "./sound.js";
+
+const STEP_SECONDS = 5;
+const player = new Audio();
+let playing; // the blob that the player has
+const lengths = new Map(); // blob → seconds, for files without a preview
+
+// Bars, of which the first `played` are coloured.
+export function wave(levels, played) {
+  const bars = levels.map((level, i) => { const height = 2 + (level * 22) / 255; return `M${1.5 + i * 4.25} ${14 - height / 2}v${height}`; });
+  return svg("svg", { class: "wave", viewBox: "0 0 194 28", preserveAspectRatio: "none", "aria-hidden": true },
+    svg("path", { class: "on", d: bars.slice(0, played).join("") }), svg("path", { d: bars.slice(played).join("") }));
+}
+
+// Reads no more than the head of the file.
+async function measure(blob, address) {
+  lengths.set(blob, 0);
+  const audio = el("audio", { preload: "metadata", src: await address() });
+  audio.onloadedmetadata = () => {
+    if (Number.isFinite(audio.duration)) lengths.set(blob, audio.duration);
+    audio.removeAttribute("src");
+    audio.load();
+    paintAll();
+  };
+}
+
+// `address` answers where the file is now; `fail` is for a file that this browser can't play.
+export function playerNode(media, address, fail) {
+  const { seconds, levels } = soundOf(media), isMine = () => playing === media.blob;
+  const total = () => (isMine() && Number.isFinite(player.duration) ? player.duration : seconds || lengths.get(media.blob));
+  if (!seconds && !lengths.has(media.blob)) measure(media.blob, address);
+  const take = async () => {
+    if (isMine() && !player.error) return;
+    player.src = await address();
+    playing = media.blob;
+  };
+  const play = button({ class: "play", data: { name: "play" } }, async () => {
+    await take();
+    if (!player.paused) player.pause();
+    else await player.play().catch((error) => error.name === "NotSupportedError" && fail());
+  });
+  const seek = async (to) => { await take(); player.currentTime = Math.max(0, Math.min(total(), to)); paintAll(); };
+  const track = el("div", { role: "slider", tabIndex: 0, ariaLabel: seconds ? t("voiceMessage") : media.name }), length = el("span", { class: "cut" });
+  track.onclick = ({ clientX }) => {
+    const { left, width } = track.getBoundingClientRect(), share = (clientX - left) / width;
+    seek(total() * (document.dir === "rtl" ? 1 - share : share));
+  };
+  track.onkeydown = ({ key }) => {
+    const step = { ArrowLeft: -STEP_SECONDS, ArrowRight: STEP_SECONDS }[key];
+    if (step) seek(player.currentTime + step);
+  };
+  const node = el("div", { class: "voice" }, play, el("div", {}, !seconds && el("b", { class: "cut", dir: "auto" }, media.name), track, el("span", { class: "foot" }, length)));
+  node.paint = () => {
+    const isOn = isMine() && !player.paused, at = isMine() && !player.ended ? player.currentTime : 0, played = Math.ceil((BARS * at) / (total() || Infinity));
+    play.ariaLabel = isOn ? t("pause") : t("play");
+    refill(play, isOn, () => [icon(isOn ? "pause" : "play")]);
+    refill(track, played, () => [wave(levels, played)]);
+    Object.assign(track, { ariaValueNow: Math.round(at), ariaValueMax: Math.round(total()), ariaValueText: lengthOf(at) });
+    length.textContent = at || total() ? lengthOf(at || total()) : "";
+  };
+  node.paint();
+  return node;
+}
+
+function paintAll() { for (const node of document.querySelectorAll(".voice")) node.paint?.(); }
+for (const type of ["play", "pause", "timeupdate", "ended", "emptied"]) player.addEventListener(type, paintAll);
