@@ -226,6 +226,31 @@ def test_a_draft_that_never_arrived_outlives_a_pin_elsewhere(talk: Talk) -> None
     expect(page.locator("#text")).to_have_value("On the laptop")
 
 
+def test_late_news_of_another_tab_brings_no_sent_draft_back(talk: Talk) -> None:
+    """D2: one tab says that it has saved the text while the other sends it."""
+    slow = talk.open()
+    other = slow.context.new_page()
+    other.goto(slow.url)
+    slow.fill("#text", "Half")
+    expect(other.locator("#text")).to_have_value("Half")
+    slow.evaluate("""() => {
+        const post = BroadcastChannel.prototype.postMessage;
+        BroadcastChannel.prototype.postMessage = function (news) {
+            if (news.type !== "draft") post.call(this, news);
+            else if (!news.detail.isUnsaved) window.tell ??= () => post.call(this, news);
+        };
+    }""")
+    slow.fill("#text", "Half a")
+    wait_until(lambda: slow.evaluate("Boolean(window.tell)"), "a saved draft")
+    write(other, "Half a thought")
+    assert talk.texts(1) == ["Half a thought"]
+    other.fill("#text", "The next")
+    slow.evaluate("tell()")
+    write(slow, "Last")  # its news arrives behind the late one
+    expect(other.locator(".msg").last).to_contain_text("Last")
+    expect(other.locator("#text")).to_have_value("The next")
+
+
 def test_messages_and_drafts_outlive_their_tab(talk: Talk) -> None:
     """D2: what was written offline is there in the next tab, and a draft in all tabs."""
     page = talk.open()

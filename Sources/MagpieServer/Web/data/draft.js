@@ -9,12 +9,17 @@ export const bytesOf = (text) => new TextEncoder().encode(text).length;
 export class Draft {
   constructor(store, conversation) {
     Object.assign(this, {
-      store, conversation, text: "", replyTo: 0, stored: "", isUnsaved: false, isSaving: false, isInDoubt: false, typedAt: -Infinity,
+      store, conversation, text: "", replyTo: 0, stored: "", isUnsaved: false, isSaving: false, isInDoubt: false, typedAt: -Infinity, editedAt: 0,
     });
   }
 
+  edit(text) {
+    const editedAt = Math.max(Date.now(), this.editedAt + 1);
+    Object.assign(this, { text, editedAt, isUnsaved: true, before: undefined, typedAt: text ? performance.now() : -Infinity });
+  }
+
   type(text) {
-    Object.assign(this, { text, isUnsaved: true, before: undefined, typedAt: text ? performance.now() : -Infinity });
+    this.edit(text);
     this.shelve();
     clearTimeout(this.timer);
     this.timer = setTimeout(() => this.save(), PAUSE_MS);
@@ -27,13 +32,14 @@ export class Draft {
 
   // It was sent. It leaves the shelf only after the outbox is there.
   clear() {
-    Object.assign(this, { text: "", replyTo: 0, isUnsaved: true, before: undefined, typedAt: -Infinity });
+    this.edit("");
+    this.replyTo = 0;
     this.store.outbox.queue(() => { this.shelve(); this.save(); });
   }
 
   get record() {
-    const { text, replyTo, isUnsaved, before } = this;
-    return { id: this.conversation.id, text, replyTo, isUnsaved, before };
+    const { text, replyTo, isUnsaved, before, editedAt } = this;
+    return { id: this.conversation.id, text, replyTo, isUnsaved, before, editedAt };
   }
 
   // A text that the server has comes from there.
@@ -42,9 +48,10 @@ export class Draft {
     this.store.shelf.tellTabs("draft", this.record);
   }
 
-  // From the shelf, or from another tab.
-  restore({ text, replyTo, isUnsaved, before }) {
-    Object.assign(this, { text, replyTo, isUnsaved, before, isInDoubt: isUnsaved });
+  // From the shelf, or from another tab, which may not have heard of the last key yet.
+  restore({ text, replyTo, isUnsaved, before, editedAt = 0 }) {
+    if (editedAt < this.editedAt) return;
+    Object.assign(this, { text, replyTo, isUnsaved, before, editedAt, isInDoubt: isUnsaved });
     if (!isUnsaved) this.stored = text;
   }
 
@@ -78,9 +85,11 @@ export class Draft {
       if (this.before) await this.yieldToLater();
       while (this.isUnsaved && bytesOf(this.text) <= store.link.limits.textBytes) {
         store.shelf.put("drafts", { ...this.record, before: conversation.mine });
+        const { text } = this;
         this.isUnsaved = false;
-        if (this.text !== this.stored || this.isInDoubt) await store.setMine(conversation, { draft: this.text });
-        this.isInDoubt = false;
+        if (text !== this.stored || this.isInDoubt) await store.setMine(conversation, { draft: text });
+        this.isInDoubt = this.text !== text; // another tab's request may have come first
+        this.isUnsaved ||= this.isInDoubt;
       }
       this.shelve();
     } catch {
