@@ -8,6 +8,7 @@ import { $, arrange, isLookedAt, say } from "../parts/dom.js";
 import { logParts } from "./timeline.js";
 
 const AROUND = 12, STEP = 4; // entries beyond each edge of the screen, and how many of them one task adds
+const AT_ONCE = 10; // new messages that one task lays out
 const LINE_PIXELS = 38; // of a message of one line
 const READ_PIXELS = 60, END_PIXELS = 8, FOUND_MS = 1500;
 
@@ -131,9 +132,20 @@ export class Log {
     const painted = new Set(this.nodes.map((node) => Number(node.dataset.seq)));
     const isKnown = near.filter(({ seq }) => painted.has(seq)).length > Math.min(near.length, screen) / 2;
     if (!isKnown) this.around = 0;
-    clearTimeout(this.widening);
-    if (near.length && this.around < AROUND) this.widening = setTimeout(() => { this.around += STEP; this.paint(); });
+    clearTimeout(this.timer);
+    if (near.length && this.around < AROUND) this.timer = setTimeout(() => { this.around += STEP; this.paint(); });
     return this.around;
+  }
+
+  // Further new messages are blank lines until a later task. They appear in an order that keeps the place still.
+  veil(shown) {
+    const added = this.nodes.filter((node) => node.entry && !shown.has(node.key));
+    if (!this.place) added.reverse();
+    for (const [index, node] of added.entries()) node.classList.toggle("veiled", index >= AT_ONCE);
+    this.isVeiled = added.length > AT_ONCE;
+    if (!this.isVeiled) return;
+    clearTimeout(this.timer);
+    this.timer = setTimeout(() => this.paint());
   }
 
   paint() {
@@ -155,13 +167,14 @@ export class Log {
     history.isBeingRead = Boolean(place || this.moving);
     box.style.setProperty("--above", `${needsOlder ? 0 : (indexOf(entries, previous.seq) + 1) * LINE_PIXELS}px`);
     box.style.setProperty("--below", `${needsNewer ? 0 : (entries.length - 1 - indexOf(entries, after.at(-1).seq)) * LINE_PIXELS}px`);
-    const hadFocus = box.contains(document.activeElement);
+    const hadFocus = box.contains(document.activeElement), shown = new Set([...box.querySelectorAll(":scope > :not(.veiled)")].map(({ key }) => key));
     arrange(box, logParts(store, c, [...before, ...after], { previous, reachesStart: this.reachesStart, reachesEnd: this.reachesEnd, fresh: this.fresh, chosen: this.selection.chosen }));
     if (hadFocus && !box.contains(document.activeElement)) box.focus({ preventScroll: true });
+    this.veil(shown);
     this.restorePlace();
     if (store.link.isReady && needsOlder && view.moreBefore) history.loadOlder().catch(() => {});
     if (store.link.isReady && needsNewer && history.context && history.isLoaded) history.loadNewer().catch(() => {});
-    if (!this.moving && !this.catchUnread()) this.seen();
+    if (!this.moving && !this.isVeiled && !this.catchUnread()) this.seen();
   }
 
   restorePlace() {
@@ -170,7 +183,7 @@ export class Log {
     if (node) top = node.offsetTop + ("share" in place ? -place.share * box.clientHeight : node.offsetHeight - place.bottom);
     if (Math.abs(box.scrollTop - top) >= 1) box.scrollTop = top;
     this.top = box.scrollTop;
-    if (place && ("share" in place || this.toBottom < END_PIXELS)) this.measure();
+    if (place && !this.isVeiled && ("share" in place || this.toBottom < END_PIXELS)) this.measure();
   }
 
   // Read is what was on the screen of a tab that is looked at. The mark does not pass what the reader has skipped,
@@ -183,7 +196,7 @@ export class Log {
     const { nodes } = this, last = nodes.findLast((node) => node.offsetTop + Math.min(node.offsetHeight, READ_PIXELS) <= box.scrollTop + box.clientHeight);
     this.nextCall = this.place && c.history.unread().find((entry) => entry.seq > last?.dataset.seq && this.store.callsMe(entry));
     $("next-call").hidden = !this.nextCall;
-    if (this.moving || !this.have || !isLookedAt() || !c.history.isLoaded) return;
+    if (this.moving || this.isVeiled || !this.have || !isLookedAt() || !c.history.isLoaded) return;
     const above = nodes.findLast((node) => node.entry && node.offsetTop + node.offsetHeight <= box.scrollTop);
     const hasSkipped = above ? above.entry.seq > c.read : !this.reachesStart && nodes[0]?.dataset.seq > c.read + 1;
     if (this.reachesEnd && last === nodes.at(-1)) this.store.marks.read(c, this.have);
