@@ -123,14 +123,23 @@ function videoNode(file) {
 }
 
 function soundNode(file) {
-  const fail = () => node.replaceWith(fileNode(file));
-  const node = player ? player.playerNode(file.media, () => file.address(), fail) : el("div", { class: "voice" });
-  if (!player) {
-    import("./player.js").then((module) => {
-      player = module;
-      node.replaceWith(soundNode(file));
-    }, fail).then(() => file.store.changed());
-  }
+  if (!player) return awaitPlayer(file);
+  const node = player.playerNode(file.media, () => file.address(), () => node.replaceWith(fileNode(file)));
+  return node;
+}
+
+// Keeps the player's room. Browsers remember an import that has failed, so none is tried in vain.
+function awaitPlayer(file) {
+  const { store } = file, node = el("div", { class: "voice" }, el("span", { class: "play" }), el("div", {}, el("span", { class: "foot" })));
+  const load = async () => {
+    player = await import("./player.js").catch(() => null);
+    const loaded = player ? soundNode(file) : fileNode(file);
+    loaded.querySelector(".foot").append(...node.querySelectorAll("time"));
+    node.replaceWith(loaded);
+    store.changed();
+  };
+  if (store.link.isReady || navigator.serviceWorker?.controller) load();
+  else store.link.addEventListener("ready", load, { once: true });
   return node;
 }
 
