@@ -245,10 +245,17 @@ def test_late_news_of_another_tab_brings_no_sent_draft_back(talk: Talk) -> None:
     write(other, "Half a thought")
     assert talk.texts(1) == ["Half a thought"]
     other.fill("#text", "The next")
+    other.evaluate(
+        """(user) => {
+            window.line = new BroadcastChannel(`magpie-${user}`);
+            line.onmessage = ({ data }) => { window.hasHeard ||= data.detail?.text === "Half a"; };
+        }""",
+        talk.ada.id,
+    )
     slow.evaluate("tell()")
-    write(slow, "Last")  # its news arrives behind the late one
-    expect(other.locator(".msg").last).to_contain_text("Last")
-    expect(other.locator("#text")).to_have_value("The next")
+    wait_until(lambda: other.evaluate("window.hasHeard"), "the late news")
+    other.evaluate("new Promise(requestAnimationFrame)")
+    assert other.input_value("#text") == "The next"
 
 
 def test_messages_and_drafts_outlive_their_tab(talk: Talk) -> None:

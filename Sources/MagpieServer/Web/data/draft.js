@@ -50,7 +50,10 @@ export class Draft {
 
   // From the shelf, or from another tab, which may not have heard of the last key yet.
   restore({ text, replyTo, isUnsaved, before, editedAt = 0 }) {
-    if (editedAt < this.editedAt) return;
+    if (editedAt < this.editedAt) {
+      if (this.isUnsaved) this.store.shelf.put("drafts", this.record); // over what that tab has put there
+      return;
+    }
     Object.assign(this, { text, replyTo, isUnsaved, before, editedAt, isInDoubt: isUnsaved });
     if (!isUnsaved) this.stored = text;
   }
