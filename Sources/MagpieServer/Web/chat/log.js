@@ -91,7 +91,8 @@ export class Log {
   noteScroll() {
     const { box } = this;
     if (this.top === null || Math.abs(box.scrollTop - this.top) < 1) return;
-    this.measure();
+    const isJumping = this.isVeiled && this.place?.share > 0; // blank lines may make the end seem near
+    if (!isJumping || this.toBottom >= END_PIXELS) this.measure();
   }
 
   measure() {
