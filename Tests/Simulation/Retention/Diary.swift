@@ -175,6 +175,8 @@ final class Diary: @unchecked Sendable {
         world.call(member) {
             $0.submit(request, by: person, answer: $1)
         } done: {
+            // A node may know a new level before its shard does.
+            if case .refused(.olderNodes) = $0.value { return done(false) }
             done($0.value != nil)
         }
     }
