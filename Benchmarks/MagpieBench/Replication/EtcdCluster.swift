@@ -28,7 +28,7 @@ final class EtcdCluster: ReplicaCluster, @unchecked Sendable {
             let client = "http://127.0.0.1:\(setting.port(of: number))"
             let peer = "http://127.0.0.1:\(setting.peerPort(of: number))"
             processes.append(
-                try ChildProcess(
+                try ChildProcess.server(
                     setting.program,
                     [
                         "--name", "n\(number)", "--data-dir", "\(root)/n\(number)",

@@ -47,7 +47,8 @@ final class NatsCluster: ReplicaCluster, @unchecked Sendable {
             let file = "\(root)/n\(number).conf"
             try text.write(toFile: file, atomically: true, encoding: .utf8)
             processes.append(
-                try ChildProcess(setting.program, ["-c", file], log: "\(root)/n\(number).log"))
+                try ChildProcess.server(
+                    setting.program, ["-c", file], log: "\(root)/n\(number).log"))
         }
         for stream in streams {
             let isMade = Pause.until(40) { (try? make(stream)) == true }
