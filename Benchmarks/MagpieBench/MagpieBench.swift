@@ -78,6 +78,13 @@ extension CaseIterable where Self: RawRepresentable<String> {
     }
 }
 
+extension ParsableCommand {
+    /// For `validate`, where only a `ValidationError` counts as wrong usage.
+    func validating(_ check: () throws -> Void) throws {
+        do { try check() } catch let error as UsageError { throw ValidationError("\(error)") }
+    }
+}
+
 /// A wish that cannot be fulfilled as it was put.
 struct UsageError: Error, CustomStringConvertible {
     let description: String

@@ -57,12 +57,7 @@ struct StorageCommand: ParsableCommand {
     var seed: UInt64 = 1
 
     func validate() throws {
-        do {
-            _ = try Workload.parse(workloads)
-            _ = try EngineKind.parse(engines)
-        } catch {
-            throw ValidationError("\(error)")
-        }
+        try validating { _ = try (Workload.parse(workloads), EngineKind.parse(engines)) }
     }
 
     func run() throws {

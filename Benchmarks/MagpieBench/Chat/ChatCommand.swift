@@ -52,7 +52,7 @@ struct ChatCommand: ParsableCommand {
     @OptionGroup var servers: ServerOptions
 
     func validate() throws {
-        _ = try engineList()
+        try validating { _ = try (engineList(), rateList()) }
         try ServerOptions.check(people, in: 2...200, "--people")
         if group != 0 { try ServerOptions.check(group, in: 2...20_000, "--group") }
         try ServerOptions.check(groupRate, in: 1...1_000, "--group-rate")

@@ -79,15 +79,13 @@ struct ReplicationCommand: ParsableCommand {
     var json = false
 
     func validate() throws {
-        do {
-            _ = try ReplicationEngine.parse(engines)
-            _ = try levels()
-        } catch {
-            throw ValidationError("\(error)")
-        }
+        try validating { _ = try (ReplicationEngine.parse(engines), levels()) }
         let isPositive = seconds > 0 && warmUp >= 0 && (connections ?? 1) > 0 && conversations > 0
         guard isPositive, natsStreams > 0, repetitions >= 0, kills >= 0 else {
             throw ValidationError("numbers must not be negative, and most of them not zero")
+        }
+        if repetitions == 0, kills == 0 {
+            throw ValidationError("--repetitions and --kills are both 0")
         }
         guard (1...1_000).contains(members) else { throw ValidationError("--members: 1 to 1000") }
         guard (1_024...60_000).contains(port) else {

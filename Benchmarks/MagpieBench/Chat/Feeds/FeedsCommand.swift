@@ -17,7 +17,7 @@ struct FeedsCommand: ParsableCommand {
               magpie-bench feeds --conversations 10,1000,10000 --repetitions 51 --json
             """)
 
-    @Option(help: "Conversations of the user, numbers after commas.")
+    @Option(help: "Conversations of the user, numbers from 5 on after commas.")
     var conversations = "10,5000"
 
     @Option(help: "How often each request is measured.")
@@ -26,7 +26,7 @@ struct FeedsCommand: ParsableCommand {
     @OptionGroup var servers: ServerOptions
 
     func validate() throws {
-        _ = try sizes()
+        try validating { _ = try sizes() }
         try ServerOptions.check(repetitions, in: 1...1_000, "--repetitions")
     }
 
