@@ -4,6 +4,7 @@
 // is the first entry in sight and how far down it ends; or the end, which then holds whatever grows or shrinks.
 import { indexOf } from "../data/entry.js";
 import { isShown } from "../message/summary.js";
+import { leaveMessage } from "../parts/address.js";
 import { $, arrange, isLookedAt, say } from "../parts/dom.js";
 import { logParts } from "./timeline.js";
 
@@ -44,6 +45,7 @@ export class Log {
   toEnd() {
     const { c } = this;
     Object.assign(this, { place: null, top: null, moving: null });
+    leaveMessage();
     c.history.context = null;
     if (!c.history.isBehind) this.store.marks.read(c, c.history.have);
     this.caught = c.head;

@@ -44,6 +44,13 @@ export function go(conversation, seq) {
   page.show(place());
 }
 
+// The reader has left the message that the address names.
+export function leaveMessage() {
+  if (!place().seq || way) return;
+  shown = addressOf(place().conversation);
+  history.replaceState(history.state, "", location.pathname + shown);
+}
+
 export function goToList() {
   shown = "";
   if (way) way.next = null;
