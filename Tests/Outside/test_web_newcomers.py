@@ -281,15 +281,51 @@ def test_reactions_name_their_senders_and_menus_leave_the_message_free(
         page.keyboard.press("Escape")
 
 
-def test_a_sound_file_shows_its_name_and_length(site: Site, tabs: Tabs) -> None:
-    """Before it is played. The viewer of pictures fills the window."""
+def test_a_reload_does_not_return_to_a_message_that_was_left(site: Site, tabs: Tabs) -> None:
+    """The address names a message only until the reader goes to the newest."""
+    ada = Member(site)
+    room = ada.group(title="Diary")
+    ada.say(room, "First")
+    page = tabs.sign_in(ada)
+    page.goto(f"{site.url}/#{room}/2")
+    sees(page, "First")
+    write(page, "Last")
+    expect(page).to_have_url(f"{site.url}/#{room}")
+
+
+def send_tune(member: Member, room: str) -> None:
     sound = io.BytesIO()
     with wave.open(sound, "wb") as file:
         file.setparams((1, 1, 8000, 0, "NONE", ""))
         file.writeframes(b"\x80" * 8000 * 65)
+    member.say(room, "", (member.upload(sound.getvalue(), "audio/wav")["blob"], "Tune.wav"))
+
+
+def test_a_player_stays_when_it_is_tried_offline(site: Site, tabs: Tabs) -> None:
+    """Only a file that the browser cannot play becomes a link."""
+    ada = Member(site)
+    send_tune(ada, ada.group(title="Band"))
+    page = tabs.sign_in(ada)
+    page.route("**/v1/blobs/**", lambda route: route.abort())
+    row(page, "Band").click()
+    play = page.locator(".voice").get_by_label("Play")
+    expect(play).to_be_visible()
+    page.context.set_offline(True)
+    expect(page.locator("#banner")).to_be_visible()
+    play.click()
+    expect(page.locator("#toast")).to_contain_text("connection")
+    page.unroute("**/v1/blobs/**")
+    page.context.set_offline(False)
+    expect(page.locator("#banner")).to_be_hidden()
+    play.press("Enter")
+    expect(page.locator(".voice").get_by_label("Pause")).to_be_visible()
+
+
+def test_a_sound_file_shows_its_name_and_length(site: Site, tabs: Tabs) -> None:
+    """Before it is played. The viewer of pictures fills the window."""
     ada = Member(site)
     room = ada.group(title="Band")
-    ada.say(room, "", (ada.upload(sound.getvalue(), "audio/wav")["blob"], "Tune.wav"))
+    send_tune(ada, room)
     ada.say(room, "", (ada.upload(PICTURE.read_bytes())["blob"], "cover.png"))
     page = tabs.sign_in(ada)
     row(page, "Band").click()

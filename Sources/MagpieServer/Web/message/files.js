@@ -1,7 +1,7 @@
 // The files of a message: pictures, videos, sound, and links to all others.
 import { here } from "../data/api.js";
 import { tile } from "../parts/controls.js";
-import { attempt } from "../parts/dialog.js";
+import { attempt, toast } from "../parts/dialog.js";
 import { classes, el } from "../parts/dom.js";
 import { sizeOf, t } from "../parts/words.js";
 
@@ -124,7 +124,8 @@ function videoNode(file) {
 
 function soundNode(file) {
   if (!player) return awaitPlayer(file);
-  const node = player.playerNode(file.media, () => file.address(), () => node.replaceWith(fileNode(file)));
+  const fail = () => (file.store.link.isReady && navigator.onLine ? node.replaceWith(fileNode(file)) : toast(t("noConnectionNow")));
+  const node = player.playerNode(file.media, () => file.address(), fail);
   return node;
 }
 

@@ -56,16 +56,16 @@ export function playerNode(media, address, fail) {
   };
   const node = el("div", { class: "voice" }, play, el("div", {}, !seconds && el("b", { class: "cut", dir: "auto" }, media.name), track, el("span", { class: "foot" }, length)));
   node.paint = () => {
-    const isOn = isMine() && !player.paused, at = isMine() && !player.ended ? player.currentTime : 0, played = Math.ceil((BARS * at) / (total() || Infinity));
+    const isOn = isMine() && !player.paused && !player.error, at = isMine() && !player.ended ? player.currentTime : 0, played = Math.ceil((BARS * at) / (total() || Infinity));
     play.ariaLabel = isOn ? t("pause") : t("play");
     refill(play, isOn, () => [icon(isOn ? "pause" : "play")]);
     refill(track, played, () => [wave(levels, played)]);
     Object.assign(track, { ariaValueNow: Math.round(at), ariaValueMax: Math.round(total()), ariaValueText: lengthOf(at) });
-    length.textContent = at || total() ? lengthOf(at || total()) : "";
+    length.textContent = at || total() ? lengthOf(at || seconds || total()) : "";
   };
   node.paint();
   return node;
 }
 
 function paintAll() { for (const node of document.querySelectorAll(".voice")) node.paint?.(); }
-for (const type of ["play", "pause", "timeupdate", "ended", "emptied"]) player.addEventListener(type, paintAll);
+for (const type of ["play", "pause", "timeupdate", "ended", "emptied", "error"]) player.addEventListener(type, paintAll);
