@@ -393,6 +393,9 @@ final class ConsensusLoop: @unchecked Sendable {
 
     /// An entry of a new term is decided: what an older term had behind it never will be.
     private func refuseOvertaken(_ shard: GroupID, by entry: RaftCore.Entry) {
+        #if PlantedBugs
+            if PlantedBug.answerByIndex.isOn { return }
+        #endif
         for index in (pending[shard] ?? [:]).keys.sorted() where index > entry.index {
             failPending(shard, index, .leaderless) { $0.term < entry.term }
         }

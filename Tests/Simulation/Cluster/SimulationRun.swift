@@ -191,6 +191,7 @@ package final class SimulationRun {
         checkBackups()
         checkFiles(beside: shown)
         if world.verdict.violation == nil { world.history.finish() }
+        if world.verdict.violation == nil { deposeLeader() }
     }
 
     private func finishEpisodes() {

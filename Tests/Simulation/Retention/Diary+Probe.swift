@@ -52,7 +52,7 @@ extension Diary {
             leaps: jumps == 0 ? 0 : jumps + 1 + term)
     }
 
-    private func shard(of room: ConversationID) -> GroupID {
+    func shard(of room: ConversationID) -> GroupID {
         ShardMap(dataShards: world.options.dataShards).shard(of: room.slot)
     }
 

@@ -38,6 +38,11 @@ final class Diary: @unchecked Sendable {
     /// Nil when all that was begun has ended.
     var currentStep: String? { (scripts + [choices]).lazy.compactMap(\.currentStep).first }
 
+    /// One in which nothing expires during a run.
+    var lastingRoom: ConversationID? {
+        rooms.first { checker.rules[$0]?.text?.ms ?? 0 > Self.shortMsMax }
+    }
+
     func start() {
         let script = Script(world: world)
         scripts.append(script)
