@@ -379,6 +379,7 @@ def test_a_crash_in_mid_sentence_loses_and_doubles_nothing(
     expect(ada.locator(".msg.wait").last).to_contain_text("into the dark")
     node.restart()
     expect(ada.locator(".msg.wait")).to_have_count(0)
+    scroll_until(ben, "into the dark", up=False)  # what he has missed begins above the screen
     ben.type("#text", "tence")
     ben.press("#text", "Enter")
     for page in (ada, ben):
