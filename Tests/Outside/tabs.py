@@ -1,6 +1,7 @@
 """The web client in browser tabs, and what people do there."""
 
 from collections.abc import Callable
+from contextlib import suppress
 
 from people import PASSWORD, Person
 from playwright.sync_api import Browser, Error, Locator, Page, Request, expect
@@ -45,9 +46,12 @@ class Tabs:
         return page
 
     def close(self) -> None:
-        """Closes them all, and fails if one has complained."""
+        """Closes them all, and fails if one has complained. A failed test shows what they said."""
         for page in self._pages:
+            with suppress(Error):  # a test may have closed it
+                print(page.url, repr(page.inner_text("body", timeout=1000)[:600]))
             page.context.close()
+        print(*self._complaints, sep="\n")
         others = [text for text in self._complaints if not any(e in text for e in self.expected)]
         assert not others, others
 

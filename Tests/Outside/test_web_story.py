@@ -12,7 +12,7 @@ from people import PASSWORD
 from playwright.sync_api import Page, expect
 from rooms import Caller
 from servers import Cluster, Service, wait_until
-from tabs import Tabs, confirm, enter, go_to, handed_out, press, row, sees, write
+from tabs import Tabs, confirm, enter, go_to, handed_out, is_listed, press, row, sees, write
 
 
 @pytest.fixture(params=["one node", "three nodes"])
@@ -121,6 +121,7 @@ def a_password_is_forgotten(olga: Page, ben: Page) -> None:
     enter(ben, "ben")
     sees(ben, "do not match")
     enter(ben, "ben", password)
+    is_listed(ben)
     go_to(ben, "Settings", "Password")
     ben.get_by_label("Current password").fill(password)
     ben.get_by_label("New password").fill(PASSWORD)
