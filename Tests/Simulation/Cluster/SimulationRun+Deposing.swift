@@ -7,7 +7,7 @@ extension SimulationRun {
     /// A leader that is cut off takes messages, and its successor gives their places in the log to
     /// others while the senders still wait. Random faults seldom bring that about.
     func deposeLeader() {
-        guard world.members.count > 1, let room = world.diary.lastingRoom else { return }
+        guard world.members.count > 2, let room = world.diary.lastingRoom else { return }
         let shard = world.diary.shard(of: room)
         func leader(among members: [SimulatedMember]) -> SimulatedMember? {
             func find() -> SimulatedMember? {
