@@ -27,7 +27,11 @@ extension SimulationRun {
         }
         sendThree(sends, to: room, on: old)
         guard let new = leader(among: others) else { return }
+        let before = (open: sends.open, acknowledged: sends.acknowledged.count)
         sendThree(sends, to: room, on: new)
+        if before.open > 0, sends.acknowledged.count > before.acknowledged {
+            world.marks.reach(.leaderOvertaken)
+        }
         world.network.healAll()
         pass(ms: 60_000) { sends.open == 0 }
         func lost() -> ClientMessageID? {
