@@ -354,7 +354,9 @@ def test_on_thursday_the_family_shares_files_and_calls(
 
     wren.page.tap("#record")
     expect(wren.page.get_by_role("timer")).to_have_text(re.compile("0:(0[2-9]|[1-5])"))
-    wren.page.tap("#recording .send")
+    with wren.offline():
+        wren.page.tap("#recording .send")
+        expect(wren.page.locator(".msg .thing")).to_have_text(re.compile(r"^Voice message0:\d\d$"))
     voice = nora.page.locator("#entries .voice")
     voice.get_by_label("Play").click()
     expect(voice.get_by_role("slider")).to_have_attribute("aria-valuenow", re.compile("[1-9]"))
@@ -362,6 +364,7 @@ def test_on_thursday_the_family_shares_files_and_calls(
     recorded = messages(week.wren, week.family)[-1]["message"]["media"][0]["name"]
     assert re.fullmatch(r"Voice message\.(m4a|webm|ogg)", recorded)
     week.record.note(week.family, week.wren, "", recorded)
+    wren.excuse(NO_NETWORK)
 
     nora.page.click("#call")
     with nora.context.expect_page() as called:

@@ -1,18 +1,21 @@
 // The files that wait in the composer. They are chosen, pasted or dropped, and begin to upload at once.
 import { isPassing } from "../data/api.js";
+import { soundOf } from "../message/sound.js";
 import { button, tile } from "../parts/controls.js";
 import { attempt, openDialogs, tell } from "../parts/dialog.js";
 import { $, arrange, classes, el, hasKeyboard, icon, refill, say, svg } from "../parts/dom.js";
+import { lengthOf } from "../parts/times.js";
 import { sizeOf, t } from "../parts/words.js";
 
 // A file with a ring while it uploads. A tap on the ring, or on the cross after it, cancels.
 export function thingPart(upload, cancel) {
-  const { id, name, size = 0, smallUrl, percent } = upload, isDone = Boolean(upload.media);
+  const { id, name, size = 0, smallUrl, percent } = upload, isDone = Boolean(upload.media), { seconds } = soundOf(upload);
+  const [symbol, title, note] = seconds ? ["mic", t("voiceMessage"), lengthOf(seconds)] : ["file", name, sizeOf(size)];
   const fill = (node) => {
     node.className = classes("thing", !smallUrl && "doc");
     refill(node, [smallUrl, isDone], () => [
       ...(smallUrl ? [el("img", { src: smallUrl, alt: name })]
-        : [tile("file"), el("span", {}, el("b", { class: "cut", dir: "auto" }, name), el("small", {}, el("bdi", {}, sizeOf(size))))]),
+        : [tile(symbol), el("span", {}, el("b", { class: "cut", dir: "auto" }, title), el("small", {}, el("bdi", {}, note)))]),
       isDone ? button({ class: "x", ariaLabel: t("removeName", { name }) }, cancel, icon("x"))
         : button({ class: "ring" }, cancel, svg("svg", { viewBox: "0 0 36 36" }, ...[0, 1].map(() => svg("circle", { cx: 18, cy: 18, r: 15, pathLength: 100 }))), icon("x")),
     ]);
