@@ -3,9 +3,9 @@ import { bytesOf } from "../data/draft.js";
 import { mentionsIn } from "../message/mentions.js";
 import { who } from "../message/message.js";
 import { messageLine } from "../message/summary.js";
-import { button, iconButton } from "../parts/controls.js";
+import { button, iconButton, textButton } from "../parts/controls.js";
 import { attempt, tell } from "../parts/dialog.js";
-import { $, el, hasKeyboard, icon, refill, say } from "../parts/dom.js";
+import { $, el, hasKeyboard, icon, refill } from "../parts/dom.js";
 import { sizeOf, t } from "../parts/words.js";
 import { Tray } from "./tray.js";
 
@@ -51,7 +51,9 @@ export class Composer {
     const { store, c, box } = this, reason = store.whyReadOnly(c);
     this.isCovered = isCovered;
     $("composer").hidden = Boolean(reason) || isCovered;
-    say($("read-only"), reason);
+    $("read-only").hidden = !reason;
+    const unblock = () => textButton(t("unblock"), () => store.relations.set("blocks", c.peer, false));
+    refill($("read-only"), [c.id, reason], () => [reason, store.relations.blocked.has(c.peer) && unblock()]);
     if (box.value !== this.text) this.show(this.text);
     const hasContent = Boolean(this.editing || box.value.trim() || c.tray.length);
     $("record").hidden = hasContent || !navigator.mediaDevices || !globalThis.MediaRecorder;
