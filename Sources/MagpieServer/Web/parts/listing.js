@@ -7,9 +7,10 @@ import { t } from "./words.js";
 const PAUSE_MS = 150;
 
 export class Listing {
-  // `read({query, cursor})` answers {items, cursor}; `row` makes the node of an item; `search` names the box.
-  constructor({ read, row, empty, search }) {
-    Object.assign(this, { read, row, empty, version: 0, list: rows() });
+  // `read({query, cursor})` answers {items, cursor}; `row` makes the node of an item; `search` names the box;
+  // `hint` follows a search in vain.
+  constructor({ read, row, empty, search, hint = "" }) {
+    Object.assign(this, { read, row, empty, hint, version: 0, list: rows() });
     this.input = el("input", { placeholder: search, ariaLabel: search, maxLength: 200, autocomplete: "off", autocapitalize: "none", spellcheck: false });
     this.input.oninput = () => {
       this.version += 1;
@@ -47,7 +48,7 @@ export class Listing {
       this.list.append(...part.items.map((item) => this.row(item)));
       this.cursor = part.cursor;
       this.more.hidden = !part.cursor;
-      this.note.textContent = this.list.firstChild || part.cursor ? "" : query ? t("nothingFoundFor", { query }) : this.empty;
+      this.note.textContent = this.list.firstChild || part.cursor ? "" : query ? `${t("nothingFoundFor", { query })}\n${this.hint}`.trim() : this.empty;
     } catch (problem) {
       if (version === this.version) this.note.textContent = problem.message;
     }

@@ -6,9 +6,9 @@ import { t } from "./words.js";
 
 export class Ticks {
   // `find(query)` answers choices: {id, name, face, note?, state?}. Enter ticks those of `meant(query)`.
-  constructor({ search, empty, find, meant, changed = () => {} }) {
+  constructor({ search, empty, hint, find, meant, changed = () => {} }) {
     Object.assign(this, { meant, changed, chosen: new Map() }); // id → its token
-    this.listing = new Listing({ search, empty, read: async ({ query }) => ({ items: await find(query) }), row: (choice) => this.row(choice) });
+    this.listing = new Listing({ search, empty, hint, read: async ({ query }) => ({ items: await find(query) }), row: (choice) => this.row(choice) });
     this.node = this.listing.node;
     this.node.classList.add("finder");
     this.listing.input.parentNode.classList.add("tokens");

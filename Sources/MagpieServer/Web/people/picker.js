@@ -38,7 +38,7 @@ export class Picker extends Ticks {
       const [first] = await find(query);
       return first ? [first] : offered(await listed(store, query));
     }
-    super({ search: t("nameOrUserName"), empty: t("typeAName"), find, meant, changed });
+    super({ search: t("nameOrUserName"), empty: t("typeAName"), hint: t("needAnAccount"), find, meant, changed });
     Object.assign(this, { store, offered });
   }
 
