@@ -9,7 +9,7 @@ from people import Site
 from playwright.sync_api import Locator, Page, expect
 from rooms import Member
 from servers import ROOT, Server
-from tabs import Tabs, enter, go_to, press, row, sees, write
+from tabs import Tabs, confirm, enter, go_to, press, row, sees, write
 from test_web_faults import message
 from test_web_people import new_operator
 
@@ -257,6 +257,41 @@ def test_forwarded_words_name_their_author(site: Site, tabs: Tabs) -> None:
     expect(page.locator(".msg .body")).to_have_text(said)
     expect(page.locator(".quote-of-text .body")).to_have_text(["Friday", "or"])
     expect(page.locator(".msg pre")).to_have_text("x\ny")
+
+
+def test_a_typed_name_counts_in_forwarding(site: Site, tabs: Tabs) -> None:
+    """One that fits several is asked about; it is never passed over."""
+    ada = Member(site)
+    for title in ("Quince jam", "Quince pie"):
+        ada.group(title=title)
+    ada.say(ada.group(title="Team"), "Fine")
+    page = tabs.sign_in(ada)
+    row(page, "Team").click()
+    message(page, "Fine").press("f")
+    page.get_by_role("checkbox", name="Team").click()
+    page.get_by_label("Find a conversation").fill("quince")
+    page.click("#dialog-ok")
+    expect(page.locator("#dialog-error")).to_have_text("Choose a conversation.")
+    page.get_by_label("Find a conversation").fill("quince p")
+    page.click("#dialog-ok")
+    expect(page.locator("#toast")).to_have_text("Forwarded to Team and Quince pie")
+
+
+def test_dead_ends_say_how_to_go_on(site: Site, tabs: Tabs) -> None:
+    """A blocked person's conversation, and a search for somebody without an account."""
+    ada, ben = Member(site), named(site, "Ben Okri")
+    ben.say(ben.direct(ada), "Hello")
+    page = tabs.sign_in(ada)
+    row(page, "Ben Okri").click()
+    page.click("#open-title")
+    press(page, "Block")
+    confirm(page)
+    page.locator("#read-only").get_by_role("button", name="Unblock").click()
+    expect(page.locator("#composer")).to_be_visible()
+    expect(page.locator("#read-only")).to_be_hidden()
+    press(page, "New conversation", "New group")
+    page.get_by_label("Name or user name").fill("nobody at all")
+    sees(page, "Newcomers need an account here first")
 
 
 def test_reactions_name_their_senders_and_menus_leave_the_message_free(

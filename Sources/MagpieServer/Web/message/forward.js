@@ -48,7 +48,9 @@ export function forward(store, entries, done) {
   const what = entries.length === 1 ? quoted(store, entries[0]) : t("selectedCount", { count: entries.length });
   ask(t("forwardTo"), [what, ticks.node], async () => {
     await ticks.ticking;
-    if (!ticks.chosen.size) throw new Error(t("chooseAConversation"));
+    const { query } = ticks.listing, typed = query ? await find(query) : []; // a name that still stands in the box
+    if (typed.length === 1) ticks.tick(typed);
+    else if (query || !ticks.chosen.size) throw new Error(t("chooseAConversation"));
     const chosen = await Promise.all([...ticks.chosen.keys()].map((id) => conversationOf(store, id)));
     if (!ticks.node.isConnected) return; // cancelled meanwhile
     for (const c of chosen) for (const body of entries.flatMap((entry) => bodiesOf(store, entry))) store.outbox.add(c, body);
