@@ -9,7 +9,8 @@ import Testing
 struct ScenarioTests {
     static let names = [
         "alone", "async-append-aba", "check-quorum", "commit-of-old-term", "duelling-candidates",
-        "election", "five-nodes", "joint-change", "lagging-follower", "learner-promotion",
+        "election", "five-nodes", "joint-change", "lagging-follower", "leader-unreachable",
+        "learner-promotion",
         "lost-appends", "partition-rejoin", "pre-vote", "read-alone", "read-before-commit",
         "read-index", "read-paused-leader", "rejection", "removed-leader", "removed-stands",
         "replication", "restart-keeps-vote", "slow-disk", "snapshot-install", "snapshot-repeated",

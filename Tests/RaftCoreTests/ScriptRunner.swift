@@ -56,6 +56,7 @@ struct ScriptRunner {
                 cluster.settle()
             }
         case "campaign": cluster.with(id) { $0.campaign() }
+        case "unreachable": cluster.with(id) { $0.noteLeaderUnreachable() }
         case "propose": propose(id, words.dropFirst(2).joined(separator: " "))
         case "settle": cluster.settle()
         case "deliver": deliver(words.dropFirst().first)
