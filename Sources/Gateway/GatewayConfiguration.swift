@@ -61,7 +61,12 @@ package struct GatewayConfiguration: Sendable {
 
     /// Bytes that the system takes of a connection before they can go out.
     package let kernelUnsentBytes = 256 << 10
-    /// Bytes read from a WebSocket at a time: small, since most sockets are idle.
+    /// Bytes of a connection's first buffer to read into: small, since NIO keeps its buffers while
+    /// the connection is idle. A browser's upgrade without cookies fits.
+    package let firstReceiveBytes = 1_024
+    /// An HTTP connection that fills its buffers gets larger ones, up to this size.
+    package let httpReceiveBytes = 64 << 10
+    /// The same for a WebSocket.
     package let socketReceiveBytes = 2_048
     /// Bytes of frames that may wait for their turn before no more are read.
     package let socketBacklogBytes = 16 << 10

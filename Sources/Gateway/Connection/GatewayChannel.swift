@@ -38,6 +38,8 @@ struct GatewayChannel: ServerChildChannel, HTTPChannelHandler {
                 // Whoever decided has done so by now; otherwise nobody will.
                 http.succeed(nil)
             }
+            let receive = configuration.receiveBuffers(upTo: configuration.httpReceiveBytes)
+            try channel.syncOptions?.setOption(.recvAllocator, value: receive)
             try channel.syncOptions?.setOption(.tcpOption(.tcp_nodelay), value: 1)
             try channel.syncOptions?.setOption(
                 .tcpOption(Self.unsentMark), value: configuration.kernelUnsentBytes)
@@ -107,6 +109,12 @@ struct GatewayChannel: ServerChildChannel, HTTPChannelHandler {
 }
 
 extension GatewayConfiguration {
+    /// Buffers to read into, which begin small.
+    func receiveBuffers(upTo bytes: Int) -> AdaptiveRecvByteBufferAllocator {
+        AdaptiveRecvByteBufferAllocator(
+            minimum: firstReceiveBytes, initial: firstReceiveBytes, maximum: bytes)
+    }
+
     /// A decoder of requests within the limits.
     func makeDecoder() -> ByteToMessageHandler<HTTPRequestDecoder> {
         var limits = NIOHTTPDecoderLimitConfiguration()

@@ -75,9 +75,8 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
         if let options = context.channel.syncOptions {
-            // Small fixed buffers: most sockets are idle, and NIO keeps what it read into.
-            let receive = FixedSizeRecvByteBufferAllocator(
-                capacity: loop.configuration.socketReceiveBytes)
+            let receive = loop.configuration.receiveBuffers(
+                upTo: loop.configuration.socketReceiveBytes)
             try? options.setOption(.recvAllocator, value: receive)
             try? options.setOption(.maxMessagesPerRead, value: 2)
             try? options.setOption(.allowRemoteHalfClosure, value: false)
