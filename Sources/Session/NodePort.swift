@@ -152,16 +152,16 @@ package protocol ExportPort: Sendable {
     func next(answer: @escaping Answer<[UInt8]?>)
 }
 
-/// What a node says about itself.
-package struct NodeFacts: Sendable {
+/// What a node says about itself. A class, so that all sessions share one copy.
+package final class NodeFacts: Sendable {
     /// Its id.
-    package var id: String
+    package let id: String
     /// Changes only after a restore from backup.
-    package var epoch: UInt64
+    package let epoch: UInt64
     /// What it takes from clients.
-    package var limits: Limits
+    package let limits: Limits
     /// Configured public URL, or nil: follow the request's Host.
-    package var publicURL: String?
+    package let publicURL: String?
 
     package init(id: String, epoch: UInt64, limits: Limits, publicURL: String?) {
         self.id = id

@@ -178,6 +178,8 @@ package struct SessionMachine {
         guard begin(moment), let purpose = asked.removeValue(forKey: token) else {
             return finish()
         }
+        // An emptied dictionary keeps its storage, and most sessions are idle.
+        if asked.isEmpty { asked = [:] }
         switch purpose {
         case .proof(let id): handleIdentity(answer, id: id)
         case .resumeChanges: handleResumeChanges(answer)
