@@ -53,7 +53,8 @@ export class Composer {
     $("composer").hidden = Boolean(reason) || isCovered;
     $("read-only").hidden = !reason;
     const unblock = () => textButton(t("unblock"), () => store.relations.set("blocks", c.peer, false));
-    refill($("read-only"), [c.id, reason], () => [reason, store.relations.blocked.has(c.peer) && unblock()]);
+    const isBlocked = store.relations.blocked.has(c.peer);
+    refill($("read-only"), [c.id, reason, isBlocked], () => [reason, isBlocked && unblock()]);
     if (box.value !== this.text) this.show(this.text);
     const hasContent = Boolean(this.editing || box.value.trim() || c.tray.length);
     $("record").hidden = hasContent || !navigator.mediaDevices || !globalThis.MediaRecorder;
