@@ -5,7 +5,7 @@ import uuid
 import wave
 
 from conftest import Serve
-from people import Site
+from people import PASSWORD, Site
 from playwright.sync_api import Locator, Page, expect
 from rooms import Member
 from servers import ROOT, Server
@@ -292,6 +292,20 @@ def test_dead_ends_say_how_to_go_on(site: Site, tabs: Tabs) -> None:
     press(page, "New conversation", "New group")
     page.get_by_label("Name or user name").fill("nobody at all")
     sees(page, "Newcomers need an account here first")
+
+
+def test_unblocking_a_deleted_account(site: Site, tabs: Tabs) -> None:
+    """The conversation stays closed, and the button goes."""
+    ada, ben = Member(site), Member(site)
+    ben.say(ben.direct(ada), "Hello")
+    assert ada.status("PUT", f"/v1/blocks/{ben.id}") == 204
+    assert ben.status("DELETE", "/v1/me", {"password": PASSWORD}) < 300
+    page = tabs.sign_in(ada)
+    row(page, "Deleted account").click()
+    unblock = page.locator("#read-only").get_by_role("button", name="Unblock")
+    unblock.click()
+    expect(unblock).to_be_hidden()
+    expect(page.locator("#read-only")).to_be_visible()
 
 
 def test_reactions_name_their_senders_and_menus_leave_the_message_free(
