@@ -72,8 +72,10 @@ export function uuid() {
   return `${h.slice(0, 8)}-${h.slice(8, 12)}-${h.slice(12, 16)}-${h.slice(16, 20)}-${h.slice(20)}`;
 }
 
-// An address of the server's, as /media/…, at the node that the page talks to.
-export const here = (path, node = nodes.current) => node + path.replace(/^\/+/, "");
+// An address of the server's, as /media/…, at the node that the page talks to. A file that only the
+// browser has is at no node.
+export const here = (path, node = nodes.current) =>
+  path.startsWith("blob:") ? path : node + path.replace(/^\/+/, "");
 
 // For the error of a picture or a video: whether a move to another node may have mended it.
 export async function hasMoved({ target, isTrusted }, path) {
