@@ -12,7 +12,7 @@ from marionette_driver.marionette import Marionette
 from people import Site
 from servers import Program, free_port, listens, wait_until
 
-ENTER = "\ue007"
+ENTER, ARROW_UP, ARROW_DOWN = "\ue007", "\ue013", "\ue015"
 
 
 class Engine(ABC):

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 from conftest import StartNodes
-from engines import ENTER, Engine, Firefox, WebKit
+from engines import ARROW_DOWN, ARROW_UP, ENTER, Engine, Firefox, WebKit
 from people import PASSWORD, Person
 
 pytestmark = pytest.mark.slow
@@ -52,7 +52,8 @@ def test_a_day_of_chat_with_a_crash(
     engine.press(".msg:last-child [aria-label=React]")
     engine.press(".quick button")
     engine.shows(".react[aria-pressed=true]", "1")
-    engine.keys(".msg:last-child", "r")
+    # Letters are commands only on a message that was reached by keyboard.
+    engine.keys(".msg:last-child", ARROW_UP + ARROW_DOWN + "r")
     picture = own_folder / "card.png"
     source = ["-f", "lavfi", "-i", "testsrc=size=1600x1200", "-frames:v", "1"]
     subprocess.run(["ffmpeg", "-loglevel", "error", *source, picture], check=True)
