@@ -28,7 +28,8 @@ extension ChatQueries {
 
 extension RowView {
     /// The other members in the order in which they inherit: guests last, the higher role first if
-    /// `isByRole`, and then whoever joined first.
+    /// `isByRole`, then whoever joined first. The id breaks ties, because all replicas must agree
+    /// and a sort need not be stable.
     func succession(
         in group: ConversationID, after user: UserID, isByRole: Bool
     ) throws -> [(user: UserID, row: MemberRow)] {
@@ -40,6 +41,8 @@ extension RowView {
             if other != user, row.left == nil { others.append((other, row)) }
             return true
         }
-        return others.sorted { rank($0.row) < rank($1.row) }
+        return others.sorted {
+            rank($0.row) == rank($1.row) ? $0.user < $1.user : rank($0.row) < rank($1.row)
+        }
     }
 }
