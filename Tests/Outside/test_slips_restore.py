@@ -124,6 +124,15 @@ def test_rollback_with_a_wrong_argument_changes_nothing(single: Upgraded, three:
     assert [digest(each.data) for each in (node, first, second)] == before and not typo.exists()
 
 
+def test_rollback_with_erased_brings_erased_messages_back(single: Upgraded) -> None:
+    """Without the option, it announces that it erases the checkpoint's copy too."""
+    [node] = single.reset()
+    assert "1 message erased since" in magpie("rollback", *data(node), "--dry-run")
+    magpie("rollback", *data(node), "--with-erased", "--yes")
+    single.nodes.start()
+    single.check(node, single.before)
+
+
 @pytest.mark.parametrize("harm", ["tree/CURRENT", "table", "SUPERBLOCK", "log"])
 def test_rollback_goes_back_from_damaged_data(single: Upgraded, harm: str) -> None:
     """It warns that it cannot know what was erased since."""
