@@ -72,11 +72,6 @@ extension Repository {
         }
     }
 
-    /// Deletes the backups that are not to be kept.
-    package func prune(keeping count: Int) throws {
-        try delete(Keeping.newest(count).surplus(of: entries()))
-    }
-
     /// Deletes backups, and every object that none of the others needs. It writes nothing, so it
     /// works on a full disk. Manifests go first, so that a crash leaves no backup that lacks
     /// objects; the next call removes what the crash has left.

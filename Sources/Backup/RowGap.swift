@@ -32,11 +32,6 @@ package struct RowGap: Equatable, Sendable, CustomStringConvertible {
         writer.write(prefixed: upper)
     }
 
-    /// Whether a key of the gap's keyspace lies in the gap.
-    package func contains(_ key: UnsafeRawBufferPointer) -> Bool {
-        !key.lexicographicallyPrecedes(lower) && key.lexicographicallyPrecedes(upper)
-    }
-
     /// What may be missing, for people.
     package var description: String {
         guard keyspace == .entries else {

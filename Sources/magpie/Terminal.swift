@@ -1,4 +1,3 @@
-import ArgumentParser
 import Foundation
 import MagpieServer
 import Platform
@@ -6,15 +5,6 @@ import Platform
 /// Progress and questions go to standard error: standard output has the result.
 func say(_ message: String) {
     FileHandle.standardError.write(Data("\(message)\n".utf8))
-}
-
-/// Returns when the operator has said yes, here or with `--yes`.
-func confirm(_ question: String, isConfirmed: Bool) throws {
-    if isConfirmed { return }
-    FileHandle.standardError.write(Data("\(question) Type yes: ".utf8))
-    guard readLine()?.trimmingCharacters(in: .whitespacesAndNewlines).lowercased() == "yes" else {
-        throw CommandFailure("nothing was changed; scripts can confirm with --yes")
-    }
 }
 
 /// `1 file`, `2 files`.

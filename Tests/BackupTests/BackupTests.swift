@@ -55,7 +55,8 @@ import Testing
             disk.plan(CrashPlan(index: disk.operationCount + point, moment: .before, seed: 1))
             let isThrough =
                 (try? source.backUp(to: repository)) != nil
-                && (try? repository.prune(keeping: 1)) != nil
+                && (try? repository.delete(Keeping.newest(1).surplus(of: repository.entries())))
+                    != nil
             disk.crash(seed: UInt64(point))
             disk.restart()
             let again = try Repository.on(disk)

@@ -27,7 +27,7 @@ package final class ProviderAccounts: Sendable {
     }
 
     /// Whether all nodes can use a grant whose token carries the notes of its checks.
-    package var keepsNotes: Bool { shards.level >= .careful }
+    package var keepsNotes: Bool { shards.level.keepsGrantNotes }
 
     /// Signs a device in. The first time it makes the account, whatever the mode of registration.
     ///

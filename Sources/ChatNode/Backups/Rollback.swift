@@ -1,4 +1,4 @@
-import ChatEngine
+package import ChatEngine
 package import ChatModel
 import Platform
 import Replication
@@ -69,7 +69,7 @@ package final class Rollback: @unchecked Sendable {
     }
 
     /// Goes back. What was erased or closed since stays so, as far as a directory can tell.
-    package func run(isErasing: Bool = true) throws -> ClosureReport {
+    package func run(isErasing: Bool = true) throws -> Closures.Report {
         var report = Closures.Report()
         if let giver {
             let image = try giver.earlier.get()

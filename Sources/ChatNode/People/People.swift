@@ -81,7 +81,7 @@ final class People: PeoplePort {
             return try invitations.join(user, Admission(group, .openGroup), queries)
         case .setOwn(let conversation, var change):
             // Older nodes could not read the command.
-            if shards.level < .careful { change.draftAtMs = nil }
+            if !shards.level.datesDrafts { change.draftAtMs = nil }
             return .change([.setOwn(conversation, user, change)]) {
                 .own(conversation, try $0.ownSettings(of: user, in: conversation) ?? OwnSettings())
             }

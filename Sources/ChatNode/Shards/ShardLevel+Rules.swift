@@ -12,6 +12,10 @@ extension ShardLevel {
     var takesGuestsBack: Bool { self >= .careful }
     /// Operators can name a group's owner and erase a reported message.
     var hasModeration: Bool { self >= .careful }
+    /// A draft has the time of its last edit.
+    var datesDrafts: Bool { self >= .careful }
+    /// A grant's token carries the notes of its checks.
+    var keepsGrantNotes: Bool { self >= .careful }
     /// The push cursor and subscriptions are rows.
     var hasPush: Bool { self >= .discreet }
     /// A command can carry a deadline, after which apply refuses it.

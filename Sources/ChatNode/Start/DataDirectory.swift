@@ -1,3 +1,4 @@
+import Backup
 import Platform
 import Replication
 import Synchronization
@@ -89,7 +90,7 @@ final class DataDirectory: Sendable {
         let names = [
             "LOCK", "SUPERBLOCK", "log", "tree", "blobs", "search", NodeOpening.rebuildMark,
             "certificates", "operator-token", "backups", UpgradeCheckpoint.releaseFile,
-            UpgradeCheckpoint.folder, Rollback.keptFolder, SoleVoter.file, "backup-places",
+            UpgradeCheckpoint.folder, Rollback.keptFolder, SoleVoter.file, PlaceLedger.file,
         ]
         return names.contains(name) || name.hasPrefix("damaged-") || name.hasPrefix("ballast")
     }

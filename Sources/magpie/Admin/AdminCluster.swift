@@ -1,6 +1,5 @@
 import ArgumentParser
 import ChatModel
-import Foundation
 import Gateway
 import MagpieServer
 
@@ -25,8 +24,13 @@ extension Admin {
 
         func survey() async throws -> Destruction {
             let server = try await target.access.find()
-            let accounts = try await count(OperatorRequest.accounts, "accounts", at: server)
-            let invitations = try await count(OperatorRequest.invitations, "invites", at: server)
+            var (accounts, invitations) = (0, 0)
+            try await server.forEach("accounts", of: { .people(.accounts($0)) }) { _ in
+                accounts += 1
+            }
+            try await server.forEach("invites", of: { .people(.invitations($0)) }) { _ in
+                invitations += 1
+            }
             let lines = [
                 "All devices of \(counted(accounts, "account")) are signed out.",
                 "\(counted(invitations, "invitation")), all links to files and all copies of the "
@@ -39,21 +43,6 @@ extension Admin {
                     try await target.change(
                         .newKey, saying: "there is a new key: everybody signs in again")
                 })
-        }
-
-        private func count(
-            _ request: (Listing) -> OperatorRequest, _ key: String, at server: OperatorAccess
-        ) async throws -> Int {
-            var (cursor, count) = ("", 0)
-            repeat {
-                let listing = Listing(query: "", cursor: cursor, limit: Target.pageMax)
-                let body = try await server.ask(.people(request(listing)))
-                guard let page = try? JSONSerialization.jsonObject(with: body) as? [String: Any]
-                else { throw CommandFailure.foreignAnswer }
-                count += (page[key] as? [Any])?.count ?? 0
-                cursor = page["cursor"] as? String ?? ""
-            } while !cursor.isEmpty
-            return count
         }
     }
 

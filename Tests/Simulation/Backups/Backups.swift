@@ -104,7 +104,7 @@ final class Backups: @unchecked Sendable {
 
     private func check(_ job: Job) throws {
         guard let name = job.run.name else { preconditionFailure("a complete backup has a name") }
-        try job.repository.prune(keeping: 2)
+        try job.repository.delete(Keeping.newest(2).surplus(of: job.repository.entries()))
         let manifest = try job.repository.manifest(name)
         // A single node's rot costs rows, and the backup says so.
         guard manifest.skipped.isEmpty else { return world.trace.note("backup \(name) skips rows") }

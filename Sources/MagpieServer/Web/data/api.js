@@ -149,8 +149,8 @@ export class Api {
   }
 
   // Who may make an account. Servers that do not know the question let everybody.
-  registration(known = { open: true }) {
-    return this.get("v1/registration").catch((error) => ignoreExpected(error) ?? known);
+  registration() {
+    return this.get("v1/registration").catch((error) => ignoreExpected(error) ?? { open: true });
   }
 
   signOut() {

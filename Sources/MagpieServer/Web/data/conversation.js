@@ -253,10 +253,9 @@ export class Conversation {
     });
   }
 
-  // The server's clock can be set back. What it had dated later than the last entry was said before
-  // that.
-  // An entry is older than those before it if a clock was put right, or if it was imported. Imported
-  // entries never arrive live, and no import leaves a time in the future.
+  // An entry is older than those before it if it was imported, or if the server's clock was set
+  // back. Only then do the earlier entries get its time. Imported entries never arrive live, and no
+  // import leaves a time in the future.
   setLast(entry, isLive = false) {
     if (this.last && this.last.seq > entry.seq) return;
     this.activeAtMs = this.lastAtMs;

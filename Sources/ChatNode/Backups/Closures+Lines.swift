@@ -1,9 +1,6 @@
 package import ChatEngine
 
-/// What stays closed after going back to older rows, and what is open again.
-package typealias ClosureReport = Closures.Report
-
-extension ClosureReport {
+extension Closures.Report {
     /// For the operator. The lines hold users' text.
     package var lines: [String] {
         let lists = [
