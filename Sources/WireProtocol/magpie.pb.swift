@@ -3943,7 +3943,54 @@ nonisolated struct WireServerSettings: Sendable {
   fileprivate var _membersMayInvite: Bool? = nil
 }
 
-nonisolated struct WireRetentionPolicy: Sendable {
+nonisolated struct WireRetentionPolicy: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var standard: WireRetention {
+    get {_storage._standard ?? WireRetention()}
+    set {_uniqueStorage()._standard = newValue}
+  }
+  /// Returns true if `standard` has been explicitly set.
+  var hasStandard: Bool {_storage._standard != nil}
+  /// Clears the value of `standard`. Subsequent reads from it will return its default value.
+  mutating func clearStandard() {_uniqueStorage()._standard = nil}
+
+  var maximum: WireRetention {
+    get {_storage._maximum ?? WireRetention()}
+    set {_uniqueStorage()._maximum = newValue}
+  }
+  /// Returns true if `maximum` has been explicitly set.
+  var hasMaximum: Bool {_storage._maximum != nil}
+  /// Clears the value of `maximum`. Subsequent reads from it will return its default value.
+  mutating func clearMaximum() {_uniqueStorage()._maximum = nil}
+
+  /// Only in answers: the first 1,000 conversations that are exempt.
+  var exempt: [String] {
+    get {_storage._exempt}
+    set {_uniqueStorage()._exempt = newValue}
+  }
+
+  /// Only in answers, while a shorter limit waits.
+  var delay: WireRetentionDelay {
+    get {_storage._delay ?? WireRetentionDelay()}
+    set {_uniqueStorage()._delay = newValue}
+  }
+  /// Returns true if `delay` has been explicitly set.
+  var hasDelay: Bool {_storage._delay != nil}
+  /// Clears the value of `delay`. Subsequent reads from it will return its default value.
+  mutating func clearDelay() {_uniqueStorage()._delay = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// The limits that hold until a change takes effect.
+nonisolated struct WireRetentionDelay: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
@@ -3966,8 +4013,7 @@ nonisolated struct WireRetentionPolicy: Sendable {
   /// Clears the value of `maximum`. Subsequent reads from it will return its default value.
   mutating func clearMaximum() {self._maximum = nil}
 
-  /// Only in answers: the first 1,000 conversations that are exempt.
-  var exempt: [String] = []
+  var remainingMs: UInt64 = 0
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -9711,7 +9757,98 @@ nonisolated extension WireServerSettings: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension WireRetentionPolicy: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".RetentionPolicy"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}standard\0\u{1}maximum\0\u{1}exempt\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}standard\0\u{1}maximum\0\u{1}exempt\0\u{1}delay\0")
+
+  fileprivate class _StorageClass {
+    var _standard: WireRetention? = nil
+    var _maximum: WireRetention? = nil
+    var _exempt: [String] = []
+    var _delay: WireRetentionDelay? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _standard = source._standard
+      _maximum = source._maximum
+      _exempt = source._exempt
+      _delay = source._delay
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._standard) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._maximum) }()
+        case 3: try { try decoder.decodeRepeatedStringField(value: &_storage._exempt) }()
+        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._delay) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._standard {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      try { if let v = _storage._maximum {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      if !_storage._exempt.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._exempt, fieldNumber: 3)
+      }
+      try { if let v = _storage._delay {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      } }()
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireRetentionPolicy, rhs: WireRetentionPolicy) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._standard != rhs_storage._standard {return false}
+        if _storage._maximum != rhs_storage._maximum {return false}
+        if _storage._exempt != rhs_storage._exempt {return false}
+        if _storage._delay != rhs_storage._delay {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireRetentionDelay: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".RetentionDelay"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}standard\0\u{1}maximum\0\u{3}remaining_ms\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -9721,7 +9858,7 @@ nonisolated extension WireRetentionPolicy: SwiftProtobuf.Message, SwiftProtobuf.
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._standard) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._maximum) }()
-      case 3: try { try decoder.decodeRepeatedStringField(value: &self.exempt) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.remainingMs) }()
       default: break
       }
     }
@@ -9738,16 +9875,16 @@ nonisolated extension WireRetentionPolicy: SwiftProtobuf.Message, SwiftProtobuf.
     try { if let v = self._maximum {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
     } }()
-    if !self.exempt.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.exempt, fieldNumber: 3)
+    if self.remainingMs != 0 {
+      try visitor.visitSingularUInt64Field(value: self.remainingMs, fieldNumber: 3)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  static func ==(lhs: WireRetentionPolicy, rhs: WireRetentionPolicy) -> Bool {
+  static func ==(lhs: WireRetentionDelay, rhs: WireRetentionDelay) -> Bool {
     if lhs._standard != rhs._standard {return false}
     if lhs._maximum != rhs._maximum {return false}
-    if lhs.exempt != rhs.exempt {return false}
+    if lhs.remainingMs != rhs.remainingMs {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -193,8 +193,12 @@ def test_keep_undoes_a_wrong_limit_also_after_a_kill(start_nodes: StartNodes) ->
     assert texts(ada, room) == ["One", "Two"]
     assert "2 messages and 1 file in 1 conversation" in said
     assert "magpie admin retention set --max-text keep" in said
+    shown = admin(node, "retention")
+    assert "The shorter limits wait 30 minutes" in shown
+    assert "magpie admin retention set --text keep --max-text keep" in shown
     admin(node, "retention", "set", "--text", "keep", "--max-text", "keep")
-    assert "erased" not in admin(node, "retention")
+    shown = admin(node, "retention")
+    assert "erased" not in shown and "wait" not in shown
 
 
 def test_wrong_arguments_change_no_retention(start_nodes: StartNodes) -> None:

@@ -33,14 +33,29 @@ extension ChatQueries {
     /// The operator's choices.
     package func retentionPolicy() throws -> RetentionPolicy { try view.retentionPolicy() }
 
+    /// The operator's choices, with the exemptions and a change that still waits.
+    package func serverRetention(wallMs: Milliseconds) throws -> ServerRetention {
+        let nowMs = try ShardTime(of: 0, view, wallMs: wallMs)?.innerMs ?? 0
+        let delay = try runningDelay().map {
+            ServerRetention.Delay(
+                meanwhile: $0.meanwhile, remainingMs: $0.untilMs - min(nowMs, $0.untilMs))
+        }
+        return ServerRetention(
+            policy: try retentionPolicy(), exempt: try exemptConversations(), delay: delay)
+    }
+
     /// The policy by which messages expire now: during the delay of a change, a more lenient one.
-    /// Apply cannot check that delay in another shard, so this node's clock has no say in it.
     private func enforcedPolicy() throws -> RetentionPolicy {
+        try runningDelay()?.meanwhile ?? retentionPolicy()
+    }
+
+    /// Apply cannot check a delay in another shard, so this node's clock has no say in its end.
+    private func runningDelay() throws -> RetentionDelay? {
         guard let delay = try view.retentionDelay(),
             let stamp: StampRow = try view.row(.meta, KeySchema.stamp(shard: 0)),
             stamp.innerMs < delay.untilMs
-        else { return try retentionPolicy() }
-        return delay.meanwhile
+        else { return nil }
+        return delay
     }
 
     /// The command for a member's choice. Apply cannot read the policy, which lies in another

@@ -15,7 +15,7 @@ package enum PeopleAnswer: Equatable, Sendable {
     case report(ReportView)
     case reports(ListView<ReportView>)
     case settings(membersMayInvite: Bool, defaultGroups: [GroupView])
-    case retention(RetentionPolicy, exempt: [ConversationID])
+    case retention(ServerRetention)
 }
 
 /// An account, as its owner and operators see it.

@@ -7,6 +7,32 @@ package enum RetentionRequest: Equatable, Sendable {
     case set(RetentionPolicy, delayMs: Milliseconds)
 }
 
+/// The operator's retention, as it is shown.
+package struct ServerRetention: Equatable, Sendable {
+    /// The limits that hold until a change takes effect, and how long that is at least.
+    package struct Delay: Equatable, Sendable {
+        /// It keeps whatever the old or the new policy keeps.
+        package let meanwhile: RetentionPolicy
+        /// It is 0 in the minutes between the delay's end and the next command.
+        package let remainingMs: Milliseconds
+
+        package init(meanwhile: RetentionPolicy, remainingMs: Milliseconds) {
+            (self.meanwhile, self.remainingMs) = (meanwhile, remainingMs)
+        }
+    }
+
+    /// The default and the maximum for all conversations.
+    package var policy: RetentionPolicy
+    /// The first conversations in which nothing expires.
+    package var exempt: [ConversationID]
+    /// Nil unless a shorter limit waits.
+    package var delay: Delay?
+
+    package init(policy: RetentionPolicy, exempt: [ConversationID], delay: Delay?) {
+        (self.policy, self.exempt, self.delay) = (policy, exempt, delay)
+    }
+}
+
 /// What a policy would erase in a part of the conversations. The parts add up to the whole.
 package struct RetentionForecast: Codable, Equatable, Sendable {
     /// Messages that would be erased whole.

@@ -61,8 +61,8 @@ final class OperatorCalls: OperatorPort {
         case .handOver(let name):
             return try invitations.handOver(queries.user(named: name, names).id, by: asker, queries)
         case .retention(let policy):
-            return .change(policy.map { [.server(.setRetention($0))] } ?? []) {
-                .retention(try $0.retentionPolicy(), exempt: try $0.exemptConversations())
+            return .change(policy.map { [.server(.setRetention($0))] } ?? []) { [shards] in
+                .retention(try $0.serverRetention(wallMs: shards.wallMs))
             }
         case .exempt(let conversation, let isExempt):
             return .run { [self] answer in

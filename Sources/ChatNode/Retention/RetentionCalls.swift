@@ -35,7 +35,7 @@ package struct RetentionCalls: Sendable {
         } then: { [shards] change in
             shards.propose(.people(.server(change)), orRefuse: answer) { _ in
                 shards.read(.any, for: .node, answer) {
-                    .retention(try $0.retentionPolicy(), exempt: try $0.exemptConversations())
+                    .retention(try $0.serverRetention(wallMs: shards.wallMs))
                 }
             }
         }

@@ -61,7 +61,7 @@ extension HTTPAnswerEncoder {
             wire.reports = list.items.map(report)
             if let cursor = list.cursor { wire.cursor = cursor }
             return wire
-        case .retention(let policy, let exempt): return retention(policy, exempt)
+        case .retention(let view): return retention(view)
         case .settings(let membersMayInvite, let groups):
             var wire = WireServerSettings()
             wire.membersMayInvite = membersMayInvite
@@ -70,13 +70,16 @@ extension HTTPAnswerEncoder {
         }
     }
 
-    private func retention(
-        _ policy: RetentionPolicy, _ exempt: [ConversationID]
-    ) -> WireRetentionPolicy {
+    private func retention(_ view: ServerRetention) -> WireRetentionPolicy {
         var wire = WireRetentionPolicy()
-        wire.standard = WireRetention(policy.standard)
-        wire.maximum = WireRetention(policy.maximum)
-        wire.exempt = exempt.map(\.description)
+        wire.standard = WireRetention(view.policy.standard)
+        wire.maximum = WireRetention(view.policy.maximum)
+        wire.exempt = view.exempt.map(\.description)
+        if let delay = view.delay {
+            wire.delay.standard = WireRetention(delay.meanwhile.standard)
+            wire.delay.maximum = WireRetention(delay.meanwhile.maximum)
+            wire.delay.remainingMs = delay.remainingMs
+        }
         return wire
     }
 

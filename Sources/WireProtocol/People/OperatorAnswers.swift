@@ -85,17 +85,17 @@ package struct SettingsAnswer: Sendable {
     }
 }
 
-/// The server's retention.
-package struct RetentionAnswer: Sendable {
-    /// The default and the maximum for all conversations.
-    package var policy: RetentionPolicy
-    /// The first conversations in which nothing expires.
-    package let exempt: [ConversationID]
-
+extension ServerRetention {
     package init(json: [UInt8]) throws(ServiceError) {
         let wire = try parse(WireRetentionPolicy.self, json) { $0.hasStandard && $0.hasMaximum }
-        policy = RetentionPolicy(standard: wire.standard.retention, maximum: wire.maximum.retention)
-        exempt = try FieldReader.identifiers(wire.exempt, "exempt", max: .max)
+        let meanwhile = RetentionPolicy(
+            standard: wire.delay.standard.retention, maximum: wire.delay.maximum.retention)
+        self.init(
+            policy: RetentionPolicy(
+                standard: wire.standard.retention, maximum: wire.maximum.retention),
+            exempt: try FieldReader.identifiers(wire.exempt, "exempt", max: .max),
+            delay: wire.hasDelay
+                ? Delay(meanwhile: meanwhile, remainingMs: wire.delay.remainingMs) : nil)
     }
 }
 

@@ -22,7 +22,7 @@ extension Admin {
 extension Admin.Retention {
     /// The server's retention in words; none if it keeps everything.
     static func limits(of server: OperatorAccess) async throws -> [String] {
-        let answer = try RetentionAnswer(body: await server.ask(.people(.retention(nil))))
+        let answer = try ServerRetention(body: await server.ask(.people(.retention(nil))))
         let all = [answer.policy.standard, answer.policy.maximum].flatMap { [$0.text, $0.files] }
         return all.contains { $0?.limit != nil } ? answer.lines : []
     }
@@ -37,7 +37,7 @@ extension Admin.Retention {
         @OptionGroup var target: Admin.Target
 
         func run() async throws {
-            try await target.show(RetentionAnswer.self, .people(.retention(nil)))
+            try await target.show(ServerRetention.self, .people(.retention(nil)))
         }
     }
 
@@ -75,12 +75,10 @@ extension Admin.Retention {
         /// Longer than what a leap of the clock adds to inner time.
         private static let usualDelayMs: Milliseconds = 30 * 60_000
 
-        private var given: [(option: String, part: Part, lifetime: Lifetime)] {
-            let all: [(String, Part, Lifetime?)] = [
-                ("--text", \.standard.text, text), ("--files", \.standard.files, files),
-                ("--max-text", \.maximum.text, maxText), ("--max-files", \.maximum.files, maxFiles),
-            ]
-            return all.compactMap { option, part, lifetime in lifetime.map { (option, part, $0) } }
+        private var given: [(part: Part, lifetime: Lifetime)] {
+            zip(Admin.Retention.options, [text, files, maxText, maxFiles]).compactMap {
+                option, lifetime in lifetime.map { (option.part, $0) }
+            }
         }
 
         func validate() throws {
@@ -91,9 +89,9 @@ extension Admin.Retention {
 
         func survey() async throws -> Destruction {
             let server = try await target.access.find()
-            var shown = try RetentionAnswer(body: await server.ask(.people(.retention(nil))))
-            let before = shown.policy
-            for (_, part, lifetime) in given { shown.policy[keyPath: part] = lifetime.limit }
+            var shown = try ServerRetention(body: await server.ask(.people(.retention(nil))))
+            shown.delay = nil
+            for (part, lifetime) in given { shown.policy[keyPath: part] = lifetime.limit }
             let policy = shown.policy
             var (losses, delayMs) = ([String](), givenDelayMs ?? Self.usualDelayMs)
             if given.contains(where: { $0.lifetime.limit != nil }) {
@@ -108,17 +106,12 @@ extension Admin.Retention {
                     losses.append("Nodes of an earlier release run, so they apply without delay.")
                 }
             }
-            let undo = given.map { "\($0.option) \(before[keyPath: $0.part]?.asTyped ?? "keep")" }
             return Destruction(
                 losses: losses, question: "Erase everything that is older, now and from now on?",
                 unattended: .readsAnswer, keepsOutputClean: true
             ) { [delayMs] in
                 let answer = try await server.ask(.retention(.set(policy, delayMs: delayMs)))
-                try target.print(RetentionAnswer.self, answer)
-                guard delayMs > 0, policy.keeping(whatIsKeptBy: before) != policy else { return }
-                say("The shorter limits wait \(length(ms: delayMs)). Until then, undo them with:")
-                say("  magpie admin retention set \(undo.joined(separator: " "))")
-                say("If an earlier change is still waiting, name the limits from before that one.")
+                try target.print(ServerRetention.self, answer)
             }
         }
     }
@@ -148,7 +141,7 @@ extension Admin.Retention {
             var losses: [String] = []
             if end {
                 let server = try await target.access.find()
-                let present = try RetentionAnswer(body: await server.ask(.people(.retention(nil))))
+                let present = try ServerRetention(body: await server.ask(.people(.retention(nil))))
                 let forecast = try await Admin.Retention.forecast(
                     of: present.policy, unexempting: conversation, at: server)
                 if forecast?.conversations != 0 {
@@ -168,6 +161,13 @@ extension Admin.Retention {
     }
 
     fileprivate typealias Part = WritableKeyPath<RetentionPolicy, Lifetime?>
+
+    fileprivate static var options: [(name: String, part: Part)] {
+        [
+            ("--text", \.standard.text), ("--files", \.standard.files),
+            ("--max-text", \.maximum.text), ("--max-files", \.maximum.files),
+        ]
+    }
 
     private static let uncounted = "all that is older, which this node's release cannot count"
 
@@ -230,14 +230,29 @@ extension Lifetime {
     }
 }
 
-extension RetentionAnswer: ShownAnswer {
+extension ServerRetention: ShownAnswer {
     var lines: [String] {
         labelled([
             "text by default": words(for: policy.standard.text),
             "files by default": words(for: policy.standard.files),
             "text at most": words(for: policy.maximum.text),
             "files at most": words(for: policy.maximum.files),
-        ]) + exempt.flatMap { labelled(["exempt": $0]) }
+        ]) + exempt.flatMap { labelled(["exempt": $0]) } + undoing
+    }
+
+    /// The way back from all changes that still wait.
+    private var undoing: [String] {
+        guard let delay else { return [] }
+        let options = Admin.Retention.options.compactMap { name, part in
+            let earlier = delay.meanwhile[keyPath: part]
+            return earlier == policy[keyPath: part] ? nil : "\(name) \(earlier?.asTyped ?? "keep")"
+        }
+        let minutes = (delay.remainingMs + 59_999) / 60_000
+        let time = minutes == 0 ? "a few more minutes" : length(ms: minutes * 60_000)
+        return [
+            "The shorter limits wait \(time). Until then, undo them with:",
+            "  magpie admin retention set \(options.joined(separator: " "))",
+        ]
     }
 
     private func words(for lifetime: Lifetime?) -> String {
