@@ -193,8 +193,9 @@ def test_an_account_is_taken_over_once(node: Node, own_folder: Path) -> None:
 def test_an_author_is_somebody_who_has_an_account(node: Node, own_folder: Path) -> None:
     """A dry run and wrong names change nothing."""
     vera, export = Member(node.site), chat_of_two(own_folder, "Vera Lind", "Veit Moor")
-    said = bring(node, export, "--dry-run")
+    said = bring(node, export, "--dry-run", "--as", f"Vera Lind={vera.name}")
     assert "2 messages" in said and "Vera Lind" in said and "#invite" not in said
+    assert said.count(f", as {vera.name}\n") == 1
     assert "no author is called" in bring(node, export, "--as", f"Vero={vera.name}", status=1)
     assert "no account" in bring(node, export, "--as", "Vera Lind=nobody", status=1)
     assert admin(node, "user", "list", "veit") == "no accounts\n"

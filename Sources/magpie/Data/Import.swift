@@ -70,7 +70,7 @@ struct Import: DestroyingCommand {
         guard let server, let base else {
             if export.isDateOrderGuessed { print("The import itself will need --date-order.") }
             for line in survey.departures { print(line) }
-            survey.show()
+            survey.show(owners: named)
             // Only a server could tell what else would be lost.
             throw ExitCode.success
         }

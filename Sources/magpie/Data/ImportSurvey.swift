@@ -77,13 +77,16 @@ struct ImportSurvey {
         return owners
     }
 
-    func show() {
+    func show(owners: [String: String]) {
         print("\nConversations:")
         for (title, count) in conversations {
             print("  \(title): \(counted(count, "message"))".escaped)
         }
         print("\nAuthors:")
-        for person in people { print("  \(column(person.name, 30))\(person.key)".escaped) }
+        for person in people {
+            let owner = owners[person.key].map { ", as \($0)" } ?? ""
+            print("  \(column(person.name, 30))\(person.key)\(owner)".escaped)
+        }
         omissions.show()
     }
 }
