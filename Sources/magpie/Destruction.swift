@@ -60,7 +60,8 @@ extension DestroyingCommand {
         func tell(_ line: String) { destruction.keepsOutputClean ? say(line) : print(line) }
         for loss in destruction.losses { tell(loss.escaped) }
         if consent.dryRun {
-            return tell(destruction.losses.isEmpty ? "Nothing would be lost." : "Nothing changed.")
+            let isHarmless = destruction.losses.isEmpty
+            return tell(isHarmless ? "Nothing would be deleted or replaced." : "Nothing changed.")
         }
         // Standard output may be a pipe, and the losses must be out before the question.
         fflush(nil)

@@ -52,7 +52,8 @@ struct Restore: DestroyingCommand {
             let (name, manifest, passedOver) = try choose(in: open())
             let isReplacing = try Restoration.check(data, seams: .linux)
             if consent.dryRun {
-                print("Backup \(name) has \(sized(manifest.bytes)), not checked here.")
+                print("Backup \(name) has \(sized(manifest.bytes)).")
+                print("Only 'magpie backup verify' or the restore itself shows if it is whole.")
             }
             return (name, passedOver, isReplacing)
         }
