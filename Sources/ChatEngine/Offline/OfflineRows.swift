@@ -138,6 +138,14 @@ package struct OfflineRows {
         return count
     }
 
+    /// How many accounts ``enforce(_:)`` would delete.
+    package func countAccounts(deletedBy erasures: Erasures) throws -> Int {
+        let view = queries.view
+        return try erasures.accounts.keys.count {
+            try view.get(.accounts, KeySchema.profile($0)) != nil && !view.account($0).isDeleted
+        }
+    }
+
     /// Visits the head of each conversation.
     func scanHeads(_ body: (ConversationID, HeadRow) throws -> Void) throws {
         let view = tree.snapshot()

@@ -21,6 +21,8 @@ package final class Rollback: @unchecked Sendable {
         package var messageCount: UInt64?
         /// Messages of the checkpoint that were erased since, or whose files were.
         package var erasedCount = 0
+        /// Accounts of the checkpoint that were deleted since.
+        package var deletedCount = 0
         /// Why directories cannot tell what was erased or closed since.
         package var unreadable: [String] = []
     }
@@ -171,6 +173,7 @@ package final class Rollback: @unchecked Sendable {
             $0.messageCount - min($0.messageCount, earlier.messageCount)
         }
         loss.erasedCount = try earlier.seed.rows.count(changedBy: erasures)
+        loss.deletedCount = try earlier.seed.rows.countAccounts(deletedBy: erasures)
         self.loss = loss
     }
 

@@ -72,7 +72,7 @@ extension Admin.User {
         func survey() async throws -> Destruction {
             let held = try await Holdings(of: account)
             return Destruction(
-                losses: try await held.devices + held.stay + held.invitations(),
+                losses: try await held.devices + held.stay + held.invitations() + held.role(),
                 question: "Disable \(held.name)?", unattended: .proceeds, keepsOutputClean: true,
                 perform: {
                     try await account.change(
@@ -104,7 +104,7 @@ extension Admin.User {
             let what = account.name + (eraseMessages ? " and all their messages" : "")
             return Destruction(
                 losses: try await held.identity + held.devices + held.invitations()
-                    + held.conversations(erasingMessages: eraseMessages),
+                    + held.conversations(erasingMessages: eraseMessages) + held.role(),
                 question: "Delete \(what)? This cannot be undone.", unattended: .proceeds,
                 keepsOutputClean: true,
                 perform: {

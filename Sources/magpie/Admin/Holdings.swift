@@ -38,6 +38,19 @@ struct Holdings {
         return ["\(name) is a guest without a password, and cannot sign in again."]
     }
 
+    /// Without an operator's account, only the token on the server's machine can name one.
+    func role() async throws -> [String] {
+        guard account.isOperator, !account.isDisabled else { return [] }
+        var others = 0
+        try await server.forEach("accounts", of: { .people(.accounts($0)) }) { item in
+            let other = try AccountAnswer(body: item)
+            let isActive = !other.isDisabled && !other.user.isDeleted
+            if other.isOperator, isActive, other.user.id != account.user.id { others += 1 }
+        }
+        if others > 0 { return [] }
+        return ["\(name) is the only operator. 'magpie admin user make-admin' names another."]
+    }
+
     func invitations() async throws -> [String] {
         var count = 0
         try await server.forEach("invites", of: { .people(.invitations($0)) }) { item in

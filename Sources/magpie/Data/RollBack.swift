@@ -59,6 +59,11 @@ struct RollBack: DestroyingCommand {
                     "It has the text or files of \(counted(loss.erasedCount, "message")) erased "
                         + "since. They are erased there too, unless you give --with-erased.")
             }
+            if loss.deletedCount > 0, !withErased {
+                lines.append(
+                    "It has \(counted(loss.deletedCount, "account")) deleted since. They are "
+                        + "deleted there too, unless you give --with-erased.")
+            }
             if let count = loss.messageCount {
                 lines.append(
                     "\(counted(count, "message")) would be lost, with all other changes since then."
