@@ -7,6 +7,8 @@ struct InstalledService {
     static let settings = "/etc/magpie/magpie.yaml"
     private static let script = "/etc/init.d/magpie"
     private static let log = "/var/log/magpie.log"
+    // A new start of the machine empties /run, and also gives the server its settings.
+    private static let restartMark = "/run/magpie-restart-due"
 
     /// The data directory that the settings name.
     let data: String
@@ -33,6 +35,12 @@ struct InstalledService {
         }
     }
 
+    /// The settings were changed, and the server has not been started since.
+    var isRestartDue: Bool { FileManager.default.fileExists(atPath: Self.restartMark) }
+
+    /// Notes that the settings are about to change, so that a later run knows after a kill.
+    func markRestartDue() throws { try Data().write(to: URL(fileURLWithPath: Self.restartMark)) }
+
     /// Starts the server, now and with the machine; one that runs begins anew with its settings.
     func start() throws {
         if isSystemd {
@@ -46,6 +54,7 @@ struct InstalledService {
             try require("update-rc.d", "magpie", "enable")
             try require(Self.script, "restart")
         }
+        if isRestartDue { try FileManager.default.removeItem(atPath: Self.restartMark) }
     }
 
     private func require(_ program: String, _ arguments: String...) throws {

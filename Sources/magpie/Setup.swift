@@ -90,8 +90,7 @@ struct Setup: DestroyingCommand {
         if settings.mode != .behindProxy { try checkName(name) }
         let isRunning = try await runningServer(service, settings) != nil
         let staying = Set(settings.text.split(whereSeparator: \.isNewline))
-        let lines = (old ?? "").split(whereSeparator: \.isNewline)
-            .filter { !staying.contains($0) && $0.first { !$0.isWhitespace } != "#" }
+        let lines = settingLines(old ?? "").filter { !staying.contains($0) }
             .map { "\(path) loses the line \($0)" }
         return Destruction(
             losses: lines, question: "Change the settings?", unattended: .proceeds,
@@ -105,11 +104,12 @@ struct Setup: DestroyingCommand {
         _ service: InstalledService, _ settings: SetupSettings, over old: String?, isRunning: Bool
     ) async throws {
         if settings.text != old {
+            try service.markRestartDue()
             try write(settings.text, over: old)
             say("wrote \(InstalledService.settings)")
         }
         let isAskedAnew = await settings.asksAuthorityAnew()
-        if !isRunning || settings.text != old || isAskedAnew {
+        if !isRunning || service.isRestartDue || isAskedAnew {
             try service.start()
             say("started the service" + (service.isSystemd ? "" : " without systemd"))
         }
@@ -243,12 +243,21 @@ struct Setup: DestroyingCommand {
         var status = stat()
         guard stat(file.path, &status) == 0 else { throw CommandFailure("\(file.path) is gone") }
         let (files, new) = (LinuxFileSystem(), file.path + ".next")
-        for (content, path) in [(old, file.path + ".bak"), (text, file.path)] {
+        // A file that has been emptied must not take the place of the copy with its settings.
+        let copy = settingLines(old).isEmpty ? [] : [(old, file.path + ".bak")]
+        for (content, path) in copy + [(text, file.path)] {
             try files.replace(new, with: Array(content.utf8))
             guard chown(new, status.st_uid, status.st_gid) == 0,
                 chmod(new, status.st_mode & 0o7777) == 0
             else { throw CommandFailure("\(new) cannot get the owner and mode of \(file.path)") }
             try files.renameDurably(new, to: path)
+        }
+    }
+
+    /// The lines that are neither blank nor comments.
+    private func settingLines(_ text: String) -> [Substring] {
+        text.split(whereSeparator: \.isNewline).filter { line in
+            (line.first { !$0.isWhitespace } ?? "#") != "#"
         }
     }
 
