@@ -9,11 +9,11 @@ import subprocess
 import uuid
 import zipfile
 from collections.abc import Iterator
-from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
 from conftest import StartNodes
+from halfway import Kill, damaged, interrupt
 from keeping import ENVIRONMENT, MB, Word, access, admin, begin, finish, magpie, post, texts
 from nodes import Node, Nodes
 from people import PASSWORD
@@ -32,7 +32,10 @@ COMMANDS = [
 
 
 class Scene:
-    """Ben has written to Ada, who has reported it, and he has made an invitation."""
+    """Ben has written to Ada, who has reported it, and he has made an invitation.
+
+    Another message, report and invitation stand by, which no command may touch.
+    """
 
     def __init__(self, node: Node) -> None:
         self.node, self.ada, self.ben = node, Member(node.site), Member(node.site)
@@ -45,7 +48,10 @@ class Scene:
         self.ada.say(self.room, "kind words")
         about = {"user": self.ben.id, "reason": "rude", "conversation": self.room, "seq": self.seq}
         self.ada.change("POST", "/v1/reports", about)
-        self.report = self.reports()[0]
+        [self.report] = self.reports()
+        self.ada.change("POST", "/v1/reports", {"user": Member(node.site).id, "reason": "spam"})
+        [self.other_report] = set(self.reports()) - {self.report}
+        self.other_invite = self.operator.invite()
 
     def reports(self) -> list[str]:
         """The open ones by Ada."""
@@ -70,7 +76,9 @@ class Scene:
             "membership": self.ben.id in self.ada.roles(self.room),
             "message": "rude words" in written,
             "other message": "kind words" in written,
-            "report": bool(self.reports()),
+            "report": self.report in self.reports(),
+            "other report": self.other_report in self.reports(),
+            "other invitation": site.call("GET", f"/v1/invites/{self.other_invite}").status == 200,
         }
         return {name for name, is_there in there.items() if not is_there}
 
@@ -99,6 +107,8 @@ LOSSES = {
     "report close": (["rude"], {"report"}),
     "report erase": (["rude words"], {"message"}),
 }
+# What a second run says if the first has removed what it names.
+GONE_ALREADY = {"invite revoke": "no such invitation", "report close": "no open report"}
 
 
 @pytest.fixture(scope="module")
@@ -111,28 +121,6 @@ def node(folder: Path) -> Iterator[Node]:
         yield nodes.all[0]
     finally:
         nodes.stop()
-
-
-def stop(node: Node) -> None:
-    """Ends a node so that all its rows are in tables."""
-    assert node.process
-    node.process.terminate()
-    node.process.wait(60)
-    node.kill()
-
-
-@contextmanager
-def damaged(node: Node) -> Iterator[Path]:
-    """Meanwhile, the first messages in the node's largest table cannot be read."""
-    stop(node)
-    table = max((node.data / "tree").glob("*.sst"), key=lambda file: file.stat().st_size)
-    sound = table.read_bytes()
-    table.write_bytes(sound[:20] + bytes([sound[20] ^ 1]) + sound[21:])
-    node.restart()
-    yield table
-    stop(node)
-    table.write_bytes(sound)
-    node.restart()
 
 
 def test_a_wrong_argument_changes_nothing(node: Node) -> None:
@@ -165,6 +153,26 @@ def test_after_a_kill_at_the_question_only_what_is_announced_goes(node: Node, co
     assert scene.lost() == set()
     admin(node, *scene.words(command), "--yes")
     assert scene.lost() == gone
+
+
+@pytest.mark.parametrize("kill", Kill, ids=lambda kill: kill.name.lower())
+@pytest.mark.parametrize("command", COMMANDS)
+def test_a_second_run_finishes_after_a_kill_halfway(node: Node, command: str, kill: Kill) -> None:
+    """The change is made whole or not at all, and the second run takes nothing more."""
+    scene = Scene(node)
+    announced, gone = LOSSES[command]
+    said = interrupt(node, kill, *scene.words(command))
+    assert [part for part in announced if part not in said] == [], said
+    is_done = kill is not Kill.COMMAND_BEFORE_REQUEST
+    assert scene.lost() == (gone if is_done else set())
+    if is_done and command in GONE_ALREADY:
+        assert GONE_ALREADY[command] in admin(node, *scene.words(command), "--yes", status=1)
+    else:
+        said = admin(node, *scene.words(command), "--yes")
+    assert scene.lost() == gone
+    if command == "user reset-password":
+        # Nobody saw the password of the first run.
+        assert node.site.sign_in(scene.ben.name, said.split()[-1]).status == 201
 
 
 def test_a_script_hears_of_exempt_conversations(node: Node) -> None:

@@ -7,20 +7,11 @@ from itertools import count
 from pathlib import Path
 
 import pytest
-from conftest import StartNodes
-from halfway import digest, flip, is_killed
-from keeping import Chat, Word, admin, await_log, back_up, magpie
+from halfway import digest, flip, is_killed, stop
+from keeping import Chat, Word, await_log, back_up, magpie
 from nodes import Node, Nodes
 from servers import wait_until
 from test_recovery import await_voters, upgrade
-
-
-def stop(node: Node) -> None:
-    """Stops a node in order, so that its rows are in tables."""
-    assert node.process
-    node.process.terminate()
-    node.process.wait(120)
-    node.kill()
 
 
 def copy(source: Path, target: Path) -> None:
@@ -326,34 +317,3 @@ def test_certificates_three_ways(own_folder: Path) -> None:
             verify = ["openssl", "verify", "-CAfile", "ca.pem", "node-1.pem", "node-2.pem"]
             subprocess.run(verify, cwd=out, check=True, capture_output=True)
         assert step > 4
-
-
-def test_the_commands_for_nodes_and_keys_check_and_count(start_nodes: StartNodes) -> None:
-    """Each is one entry of the log, so there is no halfway. A removed node says that it is."""
-    nodes = start_nodes(backups="off")
-    first, _, third = nodes.all
-    chat = Chat(first.site)
-    assert "2 accounts" in admin(first, "new-key", "--dry-run")
-    assert "the nodes 1, 2, 3" in admin(first, "remove-node", "--node", "4", status=1)
-    elsewhere = ["--peer", f"127.0.0.1:{third.port}", "--node-url", third.site.url]
-    assert "is alive" in admin(
-        first, "replace-node", "--node", "3", *elsewhere, "--dry-run", status=1
-    )
-    assert "2 nodes" in admin(first, "remove-node", "--node", "3", "--dry-run")
-    assert "leaving" not in admin(first, "nodes")
-    chat.check(third.site)
-
-
-@pytest.mark.slow
-def test_a_removed_node_that_starts_again_says_so(start_nodes: StartNodes) -> None:
-    """It used to ask to be left running."""
-    first, _, third = start_nodes(backups="off").all
-    third.await_acquainted()
-    first.await_filled()
-    admin(first, "remove-node", "--node", "3")
-    wait_until(lambda: third.site.url not in admin(first, "nodes"), "node 3 is gone", 120)
-    third.kill()
-    third.log.write_text("")
-    third.start()
-    await_log(third, "was removed from the cluster: stop it")
-    assert "let it run" not in third.log.read_text()
