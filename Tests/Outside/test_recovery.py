@@ -29,7 +29,10 @@ def await_voters(node: Node) -> None:
     operator = Caller(node.site, (node.data / "operator-token").read_text().strip())
 
     def all_vote() -> bool:
-        return all(len(shard["voters"]) == 3 for shard in operator.get("/status")["shards"])
+        # A new voter is listed as soon as it is proposed, but until that is decided the shard
+        # still needs a majority of the former voters.
+        shards = operator.get("/status")["shards"]
+        return all(len(s["voters"]) == 3 and s["commit"] == s["last"] for s in shards)
 
     wait_until(all_vote, "three nodes vote", 120)
 
