@@ -30,18 +30,21 @@ class Node:
         }
         self.process: subprocess.Popen[bytes] | None = None
 
-    def start(self) -> None:
-        """Starts it, without waiting."""
-        file = self.data.with_suffix(".json")
-        file.write_text(json.dumps(self.settings))
+    def clock_variables(self) -> dict[str, str]:
+        """The environment that gives a process this node's clock."""
         assert FAKETIME, "install Debian's faketime"
-        clock = {
+        return {
             "LD_PRELOAD": str(FAKETIME),
             "FAKETIME_TIMESTAMP_FILE": str(self.clock),
             "FAKETIME_CACHE_DURATION": "1",
             "FAKETIME_DONT_FAKE_MONOTONIC": "1",
             "FAKETIME_FORCE_MONOTONIC_FIX": "0",
         }
+
+    def start(self) -> None:
+        """Starts it, without waiting."""
+        file = self.data.with_suffix(".json")
+        file.write_text(json.dumps(self.settings))
         with self.log.open("ab") as log:
             self.process = subprocess.Popen(
                 # faketime's first process changes its environment, which hides a Swift
@@ -49,7 +52,7 @@ class Node:
                 ["env", str(BINARIES / "magpie"), "serve", "--config", str(file)],
                 stdout=log,
                 stderr=log,
-                env=os.environ | clock,
+                env=os.environ | self.clock_variables(),
             )
 
     def await_ready(self) -> None:

@@ -4,6 +4,7 @@ import json
 import os
 import re
 import signal
+import subprocess
 import time
 from collections.abc import Iterator
 from pathlib import Path
@@ -11,13 +12,25 @@ from typing import Any
 
 import pytest
 from conftest import StartNodes
-from keeping import MB, Chat, access, admin, back_up, begin, magpie, restored, s3_secrets, texts
+from keeping import (
+    ENVIRONMENT,
+    MB,
+    Chat,
+    access,
+    admin,
+    back_up,
+    begin,
+    magpie,
+    restored,
+    s3_secrets,
+    texts,
+)
 from nodes import Node, Nodes
 from people import PASSWORD
 from places import chatting, far_hour, flip, numbers, pass_night, small_disk, warnings
 from rooms import Caller
 from s3_service import S3Service
-from servers import Server, wait_until
+from servers import BINARIES, Server, wait_until
 
 Running = tuple[Node, Chat]
 
@@ -266,6 +279,48 @@ def test_an_interrupted_backup_to_s3_can_be_run_again(
         process.kill()
     assert process.returncode != 0 and is_locked() == (number == signal.SIGKILL)
     back_up(node, s3.address(), *secrets)
+
+
+class SlowS3(S3Service):
+    """A bucket in which it takes six minutes to list or read rows and files."""
+
+    def __init__(self, nodes: Nodes) -> None:
+        super().__init__()
+        self.nodes = nodes
+        # For each lock that was written, the minutes until the next one.
+        self.lock_minutes: list[int] = []
+
+    def answer(
+        self, method: str, path: str, query: dict[str, str], body: bytes
+    ) -> tuple[int, bytes]:
+        """Sets the nodes' clock ahead, once for all pages of a list."""
+        is_read = method == "GET" and "continuation-token" not in query
+        if method == "PUT" and "/locks/" in path:
+            self.lock_minutes.append(0)
+        elif is_read and re.search("/(rows|files)/", query.get("prefix", path)):
+            self.nodes.leap(6)
+            self.lock_minutes[-1] += 6
+        return super().answer(method, path, query, body)
+
+
+def test_a_backup_renews_its_lock_while_it_only_reads(
+    start_nodes: StartNodes, own_folder: Path
+) -> None:
+    """Another writer would take a lock that is ten minutes old."""
+    nodes, secrets = start_nodes(1, backups="off"), s3_secrets(own_folder)
+    [node], s3 = nodes.all, SlowS3(nodes)
+    Chat(node.site).write(node.site, b"A file")
+    # `env` is there for the same reason as in `Node.start`.
+    command = ["env", BINARIES / "magpie", "backup", "--out", s3.address(), *secrets, *access(node)]
+    variables = ENVIRONMENT | node.clock_variables() | {"FAKETIME_NO_CACHE": "1"}
+    try:
+        # The second backup rereads the first.
+        for _ in range(2):
+            s3.lock_minutes.clear()
+            subprocess.run(command, env=variables, check=True, timeout=300)
+    finally:
+        s3.stop()
+    assert max(s3.lock_minutes) < 10 and sum(s3.lock_minutes) > 30, s3.lock_minutes
 
 
 def test_a_bucket_that_keeps_versions_is_warned_of(
