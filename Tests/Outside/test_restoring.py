@@ -9,10 +9,11 @@ from pathlib import Path
 
 import pytest
 from conftest import Serve, StartNodes
-from halfway import flip
-from keeping import Chat, admin, await_log, back_up, hasten, magpie, restored, texts
+from halfway import digest, flip
+from keeping import MB, Chat, admin, await_log, back_up, hasten, magpie, restored, texts
 from nodes import Node, Nodes
 from people import PASSWORD
+from places import small_disk
 from provider import Provider
 from rooms import Caller, Member
 from servers import Server, wait_until
@@ -133,6 +134,30 @@ def test_a_rollback_reopens_nothing(start_nodes: StartNodes) -> None:
     doors.check(operator_of(node), are_closed=True)
 
 
+def test_the_node_that_heard_more_counts_among_equals(start_nodes: StartNodes) -> None:
+    """Disabling an account adds no message, so only the length of the logs shows who missed it."""
+    nodes = start_nodes(backups="off")
+    first, _, third = nodes.all
+    chat = Chat(first.site)
+    upgrade(nodes)
+    chat.check(third.site)
+    third.kill()
+    # The outcome is unknown if the change still went to the dead node.
+    disable = f"/admin/users/{chat.ben.name}/disable"
+    wait_until(lambda: operator_of(first).status("POST", disable) < 300, "the account is disabled")
+    for node in nodes.all:
+        node.kill()
+
+    ahead, behind = ["--data", str(first.data)], ["--data", str(third.data)]
+    for both in (ahead + behind, behind + ahead):
+        said = magpie("recover", *both, "--dry-run")
+        assert said.count(", 1 message\n") == 2 and f"missing from {first.data}:" in said
+    magpie("rollback", *ahead, *behind, "--yes")
+    first.restart()
+    assert first.site.sign_in(chat.ada.name, PASSWORD).status == 201
+    assert first.site.sign_in(chat.ben.name, PASSWORD).status in (401, 403)
+
+
 def test_with_erased_names_the_last_backup_that_has_them(
     start_nodes: StartNodes, own_folder: Path
 ) -> None:
@@ -228,6 +253,29 @@ def damaged(folder: Path) -> Iterator[Damaged]:
     finally:
         nodes.stop()
     yield made
+
+
+def test_a_restore_with_losses_stays_until_the_next_one_fits(
+    damaged: Damaged, own_folder: Path
+) -> None:
+    """It may be all that can be served. Its marks about voters and damage go with it."""
+    harmed, disk = Path(shutil.copytree(damaged.place, own_folder / "place")), own_folder / "disk"
+    flip(next(harmed.glob("files/*/*")))
+    data = disk / "data"
+    again = ["restore", "--from", str(damaged.place), "--data", str(data), "--yes"]
+    with small_disk(disk, "80m"):
+        assert "can be served" in magpie("restore", "--from", harmed, "--data", data, status=1)
+        marks = [data / "VOTERS", data / "REBUILD"]
+        for mark in marks:
+            mark.touch()
+        before = digest(data)
+        # A restore needs 64 MB to spare.
+        (disk / "filler").write_bytes(bytes(20 * MB))
+        assert "MB free" in magpie(*again, status=1)
+        assert digest(data) == before
+        (disk / "filler").unlink()
+        assert "1 file" in magpie(*again)
+        assert not any(mark.exists() for mark in marks)
 
 
 KEYSPACES = {"entries": 1, "conversations": 2, "accounts": 3, "feeds": 4, "media": 6, "meta": 9}
