@@ -66,7 +66,7 @@ package final class WebPushSender: PushSender {
             throw refusal("endpoint: must be an https URL")
         }
         if let objection = rule.objection(to: endpoint) { throw refusal("endpoint: \(objection)") }
-        guard PushEncryption.isPublicKey(subscription.publicKey) else {
+        guard P256.isPoint(subscription.publicKey) else {
             throw refusal("keys.p256dh: is not an uncompressed point on P-256")
         }
         guard subscription.secret.count == PushEncryption.secretBytes else {
