@@ -12,7 +12,7 @@ import secrets
 import string
 import subprocess
 import time
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
@@ -280,7 +280,15 @@ def test_a_qr_code_holds_271_bytes_of_any_script_and_no_more(page: Page, own_fol
 # ---- words ----
 
 
-def words(language: str) -> dict[str, Any]:
+FOLDERS = ("", "more", "encryption")  # of words/; the first screen loads only the first
+IMPORT = re.compile(
+    r"""(?P<waits>withWords\(\s*\(\)\s*=>\s*)?\b(?:from|import)[\s(]*"(?P<path>\.[^"]+)"
+    (?:\),\s*"(?P<folder>\w+)")?""",
+    re.VERBOSE,
+)
+
+
+def words(language: str, folders: Iterable[str] = FOLDERS) -> dict[str, Any]:
     """The texts of a language, none of which is given twice."""
 
     def once(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
@@ -288,7 +296,9 @@ def words(language: str) -> dict[str, Any]:
         assert [key for key in keys if keys.count(key) > 1] == []
         return dict(pairs)
 
-    return dict(json.loads((WEB / f"words/{language}.json").read_text(), object_pairs_hook=once))
+    files = [WEB / "words" / folder / f"{language}.json" for folder in folders]
+    read = [json.loads(file.read_text(), object_pairs_hook=once) for file in files]
+    return once([pair for texts in read for pair in texts.items()])
 
 
 def fields(text: str | dict[str, str]) -> set[str]:
@@ -306,7 +316,8 @@ def fields(text: str | dict[str, str]) -> set[str]:
 def test_each_language_has_the_keys_and_fields_of_english(language: str) -> None:
     """And it is a translation, with forms for one and many wherever English has them."""
     english, other = words("en"), words(language)
-    assert set(other) == set(english)
+    for folder in FOLDERS:
+        assert set(words(language, [folder])) == set(words("en", [folder])), folder
     for key, text in english.items():
         assert fields(other[key]) == fields(text), key
         assert isinstance(text, str) or "one" in other[key], key
@@ -325,6 +336,21 @@ def test_the_code_uses_every_word_and_no_other() -> None:
         if path != WEB / "parts/words.js":
             assert not re.findall(r'\bt\((?!"\w+"[,)]).*', code), path
     assert used == set(words("en")) - {"direction"}
+
+
+def test_each_module_is_loaded_after_its_words() -> None:
+    """On every way of imports that leads to it."""
+    ways = [(WEB / "start.js", frozenset([""]))]
+    for path, folders in ways:
+        code = path.read_text()
+        missing = set(re.findall(r'\bt\("(\w+)"', code)) - set(words("en", folders))
+        assert not missing, f"{path} can be loaded with only {set(folders)}"
+        for found in IMPORT.finditer(code):
+            added = {"more", found["folder"] or ""} if found["waits"] else set()
+            way = ((path.parent / found["path"]).resolve(), folders | added)
+            if way not in ways and way[0] != WEB / "files.js":  # The server makes that file.
+                ways.append(way)
+    assert (WEB / "people/settings.js", {"", "more"}) in ways
 
 
 def test_the_page_speaks_german_in_a_german_browser(browser: Browser, site: Site) -> None:

@@ -4,6 +4,7 @@ import { ignoreExpected } from "./data/failure.js";
 import { cover } from "./parts/address.js";
 import { attempt, closeDialogs } from "./parts/dialog.js";
 import { $ } from "./parts/dom.js";
+import { withWords } from "./parts/words.js";
 
 export class Commands {
   constructor(app) {
@@ -20,7 +21,7 @@ export class Commands {
     if (/Mac/.test(navigator.userAgent)) $("search-key").textContent = "⌘ K";
     store.addEventListener("search", ({ detail }) => this.find(detail));
     $("me").onclick = () =>
-      attempt(async () => (await import("./people/own.js")).showOwnMenu(this));
+      attempt(async () => (await withWords(() => import("./people/own.js"))).showOwnMenu(this));
   }
 
   // The box opens before its code is there, so that no key is lost. Its last words are chosen, to
@@ -36,7 +37,7 @@ export class Commands {
         isEntered ||= key === "Enter";
       };
     attempt(async () => {
-      const { Box } = await import("./find/box.js");
+      const { Box } = await withWords(() => import("./find/box.js"));
       this.box ??= new Box(this.store, this);
       this.box.open(where);
       if (isEntered) this.box.enter();
@@ -44,22 +45,22 @@ export class Commands {
   }
 
   async begin(name) {
-    (await import("./chat/begin.js")).begin(this.store, name);
+    (await withWords(() => import("./chat/begin.js"))).begin(this.store, name);
   }
   async invite() {
-    (await import("./people/invitations.js")).invite(this.store);
+    (await withWords(() => import("./people/invitations.js"))).invite(this.store);
   }
   async people() {
-    (await import("./people/friends.js")).showPeople(this.store);
+    (await withWords(() => import("./people/friends.js"))).showPeople(this.store);
   }
   async notes() {
-    await (await import("./people/person.js")).writeTo(this.store, this.store.me);
+    await (await withWords(() => import("./people/person.js"))).writeTo(this.store, this.store.me);
   }
   async settings(page) {
-    await (await import("./people/settings.js")).showSettings(this.app, page);
+    await (await withWords(() => import("./people/settings.js"))).showSettings(this.app, page);
   }
   async keys() {
-    (await import("./people/shortcuts.js")).showShortcuts();
+    (await withWords(() => import("./people/shortcuts.js"))).showShortcuts();
   }
 
   // Where no conversation is open. Somebody who has none at all is shown how to begin.

@@ -6,7 +6,7 @@ import { attempt } from "../parts/dialog.js";
 import { $, arrange, classes, dots, el, icon, say } from "../parts/dom.js";
 import { onHold } from "../parts/hold.js";
 import { whenOf } from "../parts/times.js";
-import { t } from "../parts/words.js";
+import { t, withWords } from "../parts/words.js";
 import { typingText } from "./presence.js";
 
 const WINDOW = 40; // rows that are painted; space stands for the others
@@ -51,7 +51,9 @@ export class List {
   }
 
   showMenu(c, place) {
-    attempt(async () => (await import("./mine.js")).showOwnActions(this.store, c, place));
+    attempt(async () =>
+      (await withWords(() => import("./mine.js"))).showOwnActions(this.store, c, place),
+    );
   }
 
   async toggleLeft() {

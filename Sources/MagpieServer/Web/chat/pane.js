@@ -7,7 +7,7 @@ import { goToList } from "../parts/address.js";
 import { avatar } from "../parts/controls.js";
 import { attempt, tell } from "../parts/dialog.js";
 import { $, hasKeyboard, refill, say, showColumn } from "../parts/dom.js";
-import { listed, t } from "../parts/words.js";
+import { listed, t, withWords } from "../parts/words.js";
 import { Log } from "./log.js";
 import { Panel } from "./panel.js";
 import { presenceText, typingText } from "./presence.js";
@@ -34,7 +34,7 @@ export class Pane {
     listenToMessages(store, this);
     $("back").onclick = goToList;
     $("call").onclick = () =>
-      attempt(async () => (await import("./call.js")).call(store, this.current));
+      attempt(async () => (await withWords(() => import("./call.js"))).call(store, this.current));
     $("newest").onclick = () => {
       this.log.toEnd();
       if (hasKeyboard) $("text").focus();

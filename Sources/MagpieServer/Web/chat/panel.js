@@ -3,6 +3,7 @@
 import { cover } from "../parts/address.js";
 import { attempt } from "../parts/dialog.js";
 import { $, showColumn } from "../parts/dom.js";
+import { withWords } from "../parts/words.js";
 
 export class Panel {
   constructor(store, pane) {
@@ -23,7 +24,7 @@ export class Panel {
   show(name, seq) {
     const c = this.pane.current;
     return attempt(async () => {
-      const { PAGES } = await import("./pages.js");
+      const { PAGES } = await withWords(() => import("./pages.js"));
       if (c !== this.pane.current) return;
       const from = this.isOpen && this.name === "details" && name !== "details" && "details";
       this.hide();

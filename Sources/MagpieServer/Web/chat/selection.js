@@ -1,6 +1,7 @@
 // Several messages, chosen to be forwarded or copied together.
 import { ignoreExpected } from "../data/failure.js";
 import { $ } from "../parts/dom.js";
+import { withWords } from "../parts/words.js";
 
 export class Selection {
   constructor(store) {
@@ -35,6 +36,8 @@ export class Selection {
   paint() {
     $("selection").hidden = !this.isOn;
     if (this.isOn)
-      import("./chosen.js").then(({ paintBar }) => paintBar(this)).catch(ignoreExpected);
+      withWords(() => import("./chosen.js"))
+        .then(({ paintBar }) => paintBar(this))
+        .catch(ignoreExpected);
   }
 }

@@ -18,9 +18,13 @@ export function markExpected(cause) {
   throw new Failure(cause.message, { cause });
 }
 
+// A file that a module needs could not be loaded.
+export class CodeMissing extends Failure {}
+
 // Browsers tell only by the message that import() could not load a module.
 export const isCodeMissing = (error) =>
-  error instanceof TypeError && /dynamically imported|importing a module/i.test(error.message);
+  error instanceof CodeMissing ||
+  (error instanceof TypeError && /dynamically imported|importing a module/i.test(error.message));
 
 // Drops an expected failure, and reports anything else as an uncaught error. Either way the caller
 // goes on, so a mistake leaves no flag set and no queue stuck. `names` are further DOMExceptions

@@ -4,6 +4,7 @@ import { ignoreExpected } from "../data/failure.js";
 import { attempt } from "../parts/dialog.js";
 import { $ } from "../parts/dom.js";
 import { onHold } from "../parts/hold.js";
+import { withWords } from "../parts/words.js";
 
 const KEYS = /^(Enter|ContextMenu|[rfce])$/i;
 
@@ -14,7 +15,7 @@ export function listenToMessages(store, pane) {
   // Once they are loaded there is no wait, so the next key finds the focus where an action has put
   // it.
   async function act(use) {
-    actions ??= new (await import("./actions.js")).Actions(store, pane);
+    actions ??= new (await withWords(() => import("./actions.js"))).Actions(store, pane);
     await use();
   }
   function approach(event) {

@@ -7,8 +7,9 @@ import { loadEmoji } from "../compose/emoji.js";
 import { ignoreExpected } from "../data/failure.js";
 import { startPainter } from "../data/look.js";
 import { el } from "./dom.js";
+import { withWords } from "./words.js";
 
 for (const href of Object.keys(self.FILES))
   if (href.endsWith(".js")) document.head.append(el("link", { rel: "modulepreload", href }));
 startPainter();
-loadEmoji().catch(ignoreExpected);
+withWords(loadEmoji, "encryption").catch(ignoreExpected);

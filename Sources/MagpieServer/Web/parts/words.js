@@ -1,5 +1,6 @@
 // Texts in the person's language, from words/LANGUAGE.json. A text may have {fields}, and forms for
-// each {count}.
+// each {count}. Texts that the first screen does not need are in the folders of words/.
+import { CodeMissing } from "../data/failure.js";
 import { preferences } from "../data/preferences.js";
 
 export const LANGUAGES = { en: "English", de: "Deutsch", fr: "Français", es: "Español" };
@@ -14,6 +15,7 @@ export const locale =
 
 const plurals = new Intl.PluralRules(language);
 const numbers = new Intl.NumberFormat(locale);
+const loading = new Map(); // folder → the promise of its words
 let words;
 
 export function t(key, fields = {}) {
@@ -39,6 +41,28 @@ export function sizeOf(bytes, isExact) {
     maximumSignificantDigits: 3,
   };
   return (bytes / 1000 ** power).toLocaleString(locale, style);
+}
+
+async function loadFolder(folder) {
+  try {
+    Object.assign(words, await (await fetch(`words/${folder}/${language}.json`)).json());
+  } catch (cause) {
+    loading.delete(folder);
+    throw new CodeMissing(t("noConnectionNow"), { cause });
+  }
+}
+
+// Runs `load`, an import(), once the words of words/more and of the other `folders` are there:
+// modules use words while they load. They cannot wait themselves, because Safari fails when several
+// modules import one that has an `await` at its top level.
+export async function withWords(load, ...folders) {
+  await Promise.all(
+    ["more", ...folders].map((folder) => {
+      if (!loading.has(folder)) loading.set(folder, loadFolder(folder));
+      return loading.get(folder);
+    }),
+  );
+  return load();
 }
 
 // index.html names its texts in these attributes.

@@ -4,7 +4,7 @@ import { forgetInvitation, invitationCode, keepInvitation } from "../data/sessio
 import { actionList, avatar, avatarImage } from "../parts/controls.js";
 import { ask, tell } from "../parts/dialog.js";
 import { el, hueOf } from "../parts/dom.js";
-import { t } from "../parts/words.js";
+import { t, withWords } from "../parts/words.js";
 
 const HEADS = 4;
 
@@ -80,7 +80,7 @@ export async function offerInvitation(store, exit) {
     exit.switchAccount();
   };
   const accept = async () =>
-    (await import("./person.js")).enter(
+    (await withWords(() => import("./person.js"))).enter(
       store,
       await store.api.call("POST", `v1/invites/${code}/accept`),
     );
