@@ -75,6 +75,15 @@ extension ByteReader {
         return ids
     }
 
+    /// Takes a varint that must fit 32 bits.
+    package mutating func readVarint32() throws(DecodeError) -> UInt32 {
+        let start = offset
+        guard let value = UInt32(exactly: try readVarint()) else {
+            throw .invalid(offset: start, what: "32-bit number")
+        }
+        return value
+    }
+
     /// Takes 0, or 1 and a varint.
     package mutating func readOptionalVarint() throws(DecodeError) -> UInt64? {
         try readFlag() ? try readVarint() : nil

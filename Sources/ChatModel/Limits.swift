@@ -45,6 +45,8 @@ package struct Limits: Equatable, Sendable {
     package let accountsPerNetwork = 1_000
     /// Reports per user and hour.
     package let reportsPerHour = 20
+    /// New identities per user and day: each makes everybody who writes to them answer a question.
+    package let identitiesPerDay = 3
     /// Milliseconds of the node's work that one user may ask for at once.
     package var workMs = 2_000
     /// So long it takes until they may ask for as much again.

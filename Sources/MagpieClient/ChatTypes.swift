@@ -182,7 +182,7 @@ public enum ChatEvent: Equatable, Sendable {
         case .edit(let target, let content):
             self = .edited(conversation: conversation, seq: target, text: content.text)
         case .erase(let target): self = .erased(conversation: conversation, seq: target)
-        case .membership, .settings, .groupProfile, .retention, .expiry:
+        case .membership, .settings, .groupProfile, .retention, .expiry, .encryption:
             self = .changed(conversation: conversation, head: entry.seq, unread: 0)
         }
     }

@@ -53,7 +53,8 @@ enum FieldReader {
         guard media.count <= limits.mediaPerMessage else {
             throw refusal("\(field)media", "more than \(limits.mediaPerMessage)")
         }
-        guard isEdit || !text.isEmpty || !media.isEmpty else {
+        let encrypted = try encrypted(wire, field)
+        guard isEdit || !text.isEmpty || !media.isEmpty || encrypted != nil else {
             throw refusal("\(field)text", "is empty, and there is no media")
         }
         if let replyTo { _ = try sequence(replyTo, "\(field)replyTo") }
@@ -70,7 +71,22 @@ enum FieldReader {
             text: text, replyTo: replyTo,
             mentions: try identifiers(
                 mentions, "\(field)mentions", max: limits.mentionsPerMessage),
-            media: references)
+            media: references, encrypted: encrypted)
+    }
+
+    /// The encrypted content of a send or an edit, if it has any.
+    private static func encrypted(
+        _ wire: some WireContent, _ field: String
+    ) throws(ServiceError) -> [UInt8]? {
+        if wire.encrypted.isEmpty { return nil }
+        guard let message = EncryptedMessage([UInt8](wire.encrypted)) else {
+            throw refusal("\(field)encrypted", "has a wrong length or version")
+        }
+        guard wire.text.isEmpty, !wire.hasReplyTo else {
+            let name = wire.text.isEmpty ? "replyTo" : "text"
+            throw refusal(field + name, "must not stand beside encrypted")
+        }
+        return message.bytes
     }
 
     static func look(_ wire: WireMedia, _ path: String) throws(ServiceError) -> Look {

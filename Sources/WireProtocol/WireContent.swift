@@ -8,6 +8,7 @@ protocol WireContent {
     var hasReplyTo: Bool { get }
     var mentions: [String] { get set }
     var media: [WireMedia] { get set }
+    var encrypted: Data { get set }
 }
 
 extension WireSend: WireContent {}
@@ -21,6 +22,7 @@ extension WireContent {
         _ content: MessageContent, describe: (MediaReference, inout WireMedia) -> Void = { _, _ in }
     ) {
         text = content.text
+        if let encrypted = content.encrypted { self.encrypted = Data(encrypted) }
         if let replyTo = content.replyTo { self.replyTo = replyTo }
         mentions = content.mentions.map(\.description)
         media = content.media.map { item in

@@ -1,4 +1,5 @@
 internal import ChatModel
+internal import FoundationEssentials
 
 /// Entries of a conversation: the server's side.
 extension WireWriter {
@@ -18,6 +19,7 @@ extension WireWriter {
         case .edit(let target, let content):
             wire.edit.target = target
             wire.edit.set(content) { describe($0, at: .message(entry.conversation, target), &$1) }
+            wire.edit.text = content.shownText
         case .erase(let target): wire.erase.target = target
         case .membership(let user, let change, let role):
             wire.membership.user = user.description
@@ -41,6 +43,9 @@ extension WireWriter {
             }
             if let description = change.description { wire.settings.description_p = description }
         case .retention(let retention): wire.settings.retention = WireRetention(retention)
+        case .encryption(let change):
+            wire.settings.encryption.keyEpoch = change.keyEpoch
+            wire.settings.encryption.sharedWith = change.sharedWith?.description ?? ""
         case .expiry(let expiry):
             (wire.expiry.upTo, wire.expiry.filesOnly) = (expiry.upTo, expiry.isOfFiles)
             wire.edit = WireEditEntry()
@@ -60,6 +65,7 @@ extension WireWriter {
     private func message(_ message: Message, at place: MediaPlace) -> WireMessage {
         var wire = WireMessage()
         wire.set(message.content) { describe($0, at: place, &$1) }
+        wire.text = message.content.shownText
         if let editedAtMs = message.editedAtMs { wire.editedAtMs = editedAtMs }
         wire.erased = message.isErased
         wire.reactions = message.reactions.map { reaction in
@@ -128,6 +134,13 @@ extension WireViews {
             return .membership(
                 user: try FieldReader.identifier(membership.user, "membership.user"),
                 change: change, role: Role(membership.role) ?? .member)
+        case .settings(let settings) where settings.hasEncryption:
+            let receiver = settings.encryption.sharedWith
+            return .encryption(
+                EncryptionChange(
+                    keyEpoch: settings.encryption.keyEpoch,
+                    sharedWith: receiver.isEmpty
+                        ? nil : try FieldReader.identifier(receiver, "encryption.sharedWith")))
         case .settings(let settings) where settings.hasRetention:
             return .retention(settings.retention.retention)
         case .settings(let settings) where settings.hasAvatar || settings.hasDescription_p:
@@ -153,6 +166,6 @@ extension WireViews {
         return MessageContent(
             text: wire.text, replyTo: wire.hasReplyTo ? wire.replyTo : nil,
             mentions: try FieldReader.identifiers(wire.mentions, "mentions", max: .max),
-            media: references)
+            media: references, encrypted: wire.encrypted.isEmpty ? nil : [UInt8](wire.encrypted))
     }
 }

@@ -571,6 +571,9 @@ nonisolated struct WireMessage: Sendable {
 
   var revision: UInt64 = 0
 
+  /// With it, `text` is only a lock for clients that do not know the field.
+  var encrypted: Data = Data()
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -619,6 +622,8 @@ nonisolated struct WireEditEntry: Sendable {
   var mentions: [String] = []
 
   var media: [WireMedia] = []
+
+  var encrypted: Data = Data()
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -827,6 +832,16 @@ nonisolated struct WireSettingsEntry: Sendable {
   /// Clears the value of `retention`. Subsequent reads from it will return its default value.
   mutating func clearRetention() {self._retention = nil}
 
+  /// A key epoch began, or keys were shared.
+  var encryption: WireEncryption {
+    get {_encryption ?? WireEncryption()}
+    set {_encryption = newValue}
+  }
+  /// Returns true if `encryption` has been explicitly set.
+  var hasEncryption: Bool {self._encryption != nil}
+  /// Clears the value of `encryption`. Subsequent reads from it will return its default value.
+  mutating func clearEncryption() {self._encryption = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -838,6 +853,7 @@ nonisolated struct WireSettingsEntry: Sendable {
   fileprivate var _avatar: String? = nil
   fileprivate var _description_p: String? = nil
   fileprivate var _retention: WireRetention? = nil
+  fileprivate var _encryption: WireEncryption? = nil
 }
 
 /// A blob in a message. In a send only `blob` and `name` count.
@@ -1407,6 +1423,16 @@ nonisolated struct WireConversation: @unchecked Sendable {
     get {_storage._expiredSeq}
     set {_uniqueStorage()._expiredSeq = newValue}
   }
+
+  /// Absent in a plain conversation.
+  var encryption: WireEncryption {
+    get {_storage._encryption ?? WireEncryption()}
+    set {_uniqueStorage()._encryption = newValue}
+  }
+  /// Returns true if `encryption` has been explicitly set.
+  var hasEncryption: Bool {_storage._encryption != nil}
+  /// Clears the value of `encryption`. Subsequent reads from it will return its default value.
+  mutating func clearEncryption() {_uniqueStorage()._encryption = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1981,6 +2007,9 @@ nonisolated struct WireSend: Sendable {
 
   var media: [WireMedia] = []
 
+  /// Instead of `text` and `reply_to`, in an encrypted conversation.
+  var encrypted: Data = Data()
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   nonisolated enum OneOf_To: Equatable, Sendable {
@@ -2019,6 +2048,9 @@ nonisolated struct WireEdit: Sendable {
   var mentions: [String] = []
 
   var media: [WireMedia] = []
+
+  /// Instead of `text` and `reply_to`, in an encrypted conversation.
+  var encrypted: Data = Data()
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2982,6 +3014,12 @@ nonisolated struct WireMe: @unchecked Sendable {
     set {_uniqueStorage()._jitsiURL = newValue}
   }
 
+  /// The operator lets people set up encryption and turn it on.
+  var encryption: Bool {
+    get {_storage._encryption}
+    set {_uniqueStorage()._encryption = newValue}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -3455,6 +3493,145 @@ nonisolated struct WirePushSubscription: Sendable {
 
   fileprivate var _expirationTime: Double? = nil
   fileprivate var _keys: WirePushSubscription.Keys? = nil
+}
+
+nonisolated struct WireEncryption: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The number of the newest key epoch.
+  var keyEpoch: UInt32 = 0
+
+  /// Only in an entry: the user with whom keys were shared.
+  var sharedWith: String = String()
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+/// One of the caller's identities, with its key backup.
+nonisolated struct WireOwnIdentity: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var version: UInt32 = 0
+
+  var identity: Data = Data()
+
+  var backup: Data = Data()
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+/// Newest first.
+nonisolated struct WireOwnIdentities: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var identities: [WireOwnIdentity] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WireUserIdentity: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var user: String = String()
+
+  var identity: Data = Data()
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WireUserIdentities: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var identities: [WireUserIdentity] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WireKeyEpoch: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var record: Data = Data()
+
+  /// Wrapped keys. In a POST, one for each member of the record; in an answer, the caller's.
+  var keys: [Data] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+/// Ascending by number.
+nonisolated struct WireKeyEpochs: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var keyEpochs: [WireKeyEpoch] = []
+
+  var more: Bool {
+    get {_more ?? false}
+    set {_more = newValue}
+  }
+  /// Returns true if `more` has been explicitly set.
+  var hasMore: Bool {self._more != nil}
+  /// Clears the value of `more`. Subsequent reads from it will return its default value.
+  mutating func clearMore() {self._more = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _more: Bool? = nil
+}
+
+nonisolated struct WireSharedKey: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var keyEpoch: UInt32 = 0
+
+  var key: Data = Data()
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+}
+
+nonisolated struct WireSharedKeys: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var user: String = String()
+
+  var keys: [WireSharedKey] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
 }
 
 nonisolated struct WireRegistration: Sendable {
@@ -4451,7 +4628,7 @@ nonisolated extension WireEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
 
 nonisolated extension WireMessage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Message"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}text\0\u{3}reply_to\0\u{1}mentions\0\u{1}media\0\u{4}\u{2}edited_at_ms\0\u{1}erased\0\u{1}reactions\0\u{1}revision\0\u{b}sealed\0\u{c}\u{5}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}text\0\u{3}reply_to\0\u{1}mentions\0\u{1}media\0\u{1}encrypted\0\u{3}edited_at_ms\0\u{1}erased\0\u{1}reactions\0\u{1}revision\0\u{b}sealed\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4463,6 +4640,7 @@ nonisolated extension WireMessage: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self._replyTo) }()
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.mentions) }()
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.media) }()
+      case 5: try { try decoder.decodeSingularBytesField(value: &self.encrypted) }()
       case 6: try { try decoder.decodeSingularUInt64Field(value: &self._editedAtMs) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.erased) }()
       case 8: try { try decoder.decodeRepeatedMessageField(value: &self.reactions) }()
@@ -4489,6 +4667,9 @@ nonisolated extension WireMessage: SwiftProtobuf.Message, SwiftProtobuf._Message
     if !self.media.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.media, fieldNumber: 4)
     }
+    if !self.encrypted.isEmpty {
+      try visitor.visitSingularBytesField(value: self.encrypted, fieldNumber: 5)
+    }
     try { if let v = self._editedAtMs {
       try visitor.visitSingularUInt64Field(value: v, fieldNumber: 6)
     } }()
@@ -4513,6 +4694,7 @@ nonisolated extension WireMessage: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs.erased != rhs.erased {return false}
     if lhs.reactions != rhs.reactions {return false}
     if lhs.revision != rhs.revision {return false}
+    if lhs.encrypted != rhs.encrypted {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -4560,7 +4742,7 @@ nonisolated extension WireReaction: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension WireEditEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".EditEntry"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}target\0\u{1}text\0\u{3}reply_to\0\u{1}mentions\0\u{1}media\0\u{b}sealed\0\u{c}\u{6}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}target\0\u{1}text\0\u{3}reply_to\0\u{1}mentions\0\u{1}media\0\u{1}encrypted\0\u{b}sealed\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4573,6 +4755,7 @@ nonisolated extension WireEditEntry: SwiftProtobuf.Message, SwiftProtobuf._Messa
       case 3: try { try decoder.decodeSingularUInt64Field(value: &self._replyTo) }()
       case 4: try { try decoder.decodeRepeatedStringField(value: &self.mentions) }()
       case 5: try { try decoder.decodeRepeatedMessageField(value: &self.media) }()
+      case 6: try { try decoder.decodeSingularBytesField(value: &self.encrypted) }()
       default: break
       }
     }
@@ -4598,6 +4781,9 @@ nonisolated extension WireEditEntry: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if !self.media.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.media, fieldNumber: 5)
     }
+    if !self.encrypted.isEmpty {
+      try visitor.visitSingularBytesField(value: self.encrypted, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4607,6 +4793,7 @@ nonisolated extension WireEditEntry: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs._replyTo != rhs._replyTo {return false}
     if lhs.mentions != rhs.mentions {return false}
     if lhs.media != rhs.media {return false}
+    if lhs.encrypted != rhs.encrypted {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -4873,7 +5060,7 @@ nonisolated extension WireMembershipEntry: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireSettingsEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".SettingsEntry"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}avatar\0\u{1}retention\0\u{4}\u{2}open_history\0\u{1}open\0\u{3}admins_only\0\u{1}description\0\u{3}avatar_url\0\u{b}encryption\0\u{c}\u{4}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}avatar\0\u{1}retention\0\u{1}encryption\0\u{3}open_history\0\u{1}open\0\u{3}admins_only\0\u{1}description\0\u{3}avatar_url\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4884,6 +5071,7 @@ nonisolated extension WireSettingsEntry: SwiftProtobuf.Message, SwiftProtobuf._M
       case 1: try { try decoder.decodeSingularStringField(value: &self._title) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self._avatar) }()
       case 3: try { try decoder.decodeSingularMessageField(value: &self._retention) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._encryption) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self._openHistory) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self._open) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self._adminsOnly) }()
@@ -4907,6 +5095,9 @@ nonisolated extension WireSettingsEntry: SwiftProtobuf.Message, SwiftProtobuf._M
     } }()
     try { if let v = self._retention {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try { if let v = self._encryption {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
     } }()
     try { if let v = self._openHistory {
       try visitor.visitSingularBoolField(value: v, fieldNumber: 5)
@@ -4935,6 +5126,7 @@ nonisolated extension WireSettingsEntry: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs._description_p != rhs._description_p {return false}
     if lhs.avatarURL != rhs.avatarURL {return false}
     if lhs._retention != rhs._retention {return false}
+    if lhs._encryption != rhs._encryption {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -5476,7 +5668,7 @@ nonisolated extension WireRelation: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Conversation"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}kind\0\u{1}title\0\u{1}avatar\0\u{3}member_count\0\u{1}members\0\u{1}role\0\u{1}head\0\u{1}m\0\u{1}floor\0\u{1}unread\0\u{1}delivered\0\u{1}read\0\u{1}marks\0\u{1}last\0\u{3}last_at_ms\0\u{1}retention\0\u{2}\u{2}left\0\u{3}open_history\0\u{1}pins\0\u{1}open\0\u{3}admins_only\0\u{1}mine\0\u{3}avatar_url\0\u{1}description\0\u{3}retention_max\0\u{3}expired_seq\0\u{b}encryption\0\u{c}\u{12}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}kind\0\u{1}title\0\u{1}avatar\0\u{3}member_count\0\u{1}members\0\u{1}role\0\u{1}head\0\u{1}m\0\u{1}floor\0\u{1}unread\0\u{1}delivered\0\u{1}read\0\u{1}marks\0\u{1}last\0\u{3}last_at_ms\0\u{1}retention\0\u{1}encryption\0\u{1}left\0\u{3}open_history\0\u{1}pins\0\u{1}open\0\u{3}admins_only\0\u{1}mine\0\u{3}avatar_url\0\u{1}description\0\u{3}retention_max\0\u{3}expired_seq\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -5506,6 +5698,7 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _retention: WireRetention? = nil
     var _retentionMax: WireRetention? = nil
     var _expiredSeq: UInt64 = 0
+    var _encryption: WireEncryption? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -5543,6 +5736,7 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
       _retention = source._retention
       _retentionMax = source._retentionMax
       _expiredSeq = source._expiredSeq
+      _encryption = source._encryption
     }
   }
 
@@ -5578,6 +5772,7 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 15: try { try decoder.decodeSingularMessageField(value: &_storage._last) }()
         case 16: try { try decoder.decodeSingularUInt64Field(value: &_storage._lastAtMs) }()
         case 17: try { try decoder.decodeSingularMessageField(value: &_storage._retention) }()
+        case 18: try { try decoder.decodeSingularMessageField(value: &_storage._encryption) }()
         case 19: try { try decoder.decodeSingularBoolField(value: &_storage._left) }()
         case 20: try { try decoder.decodeSingularBoolField(value: &_storage._openHistory) }()
         case 21: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._pins) }()
@@ -5651,6 +5846,9 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
       try { if let v = _storage._retention {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
       } }()
+      try { if let v = _storage._encryption {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 18)
+      } }()
       if _storage._left != false {
         try visitor.visitSingularBoolField(value: _storage._left, fieldNumber: 19)
       }
@@ -5717,6 +5915,7 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._retention != rhs_storage._retention {return false}
         if _storage._retentionMax != rhs_storage._retentionMax {return false}
         if _storage._expiredSeq != rhs_storage._expiredSeq {return false}
+        if _storage._encryption != rhs_storage._encryption {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -6503,7 +6702,7 @@ nonisolated extension WireResume: SwiftProtobuf.Message, SwiftProtobuf._MessageI
 
 nonisolated extension WireSend: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Send"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}conversation\0\u{1}user\0\u{1}cid\0\u{1}text\0\u{3}reply_to\0\u{1}mentions\0\u{1}media\0\u{b}sealed\0\u{c}\u{8}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}conversation\0\u{1}user\0\u{1}cid\0\u{1}text\0\u{3}reply_to\0\u{1}mentions\0\u{1}media\0\u{1}encrypted\0\u{b}sealed\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -6532,6 +6731,7 @@ nonisolated extension WireSend: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       case 5: try { try decoder.decodeSingularUInt64Field(value: &self._replyTo) }()
       case 6: try { try decoder.decodeRepeatedStringField(value: &self.mentions) }()
       case 7: try { try decoder.decodeRepeatedMessageField(value: &self.media) }()
+      case 8: try { try decoder.decodeSingularBytesField(value: &self.encrypted) }()
       default: break
       }
     }
@@ -6568,6 +6768,9 @@ nonisolated extension WireSend: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     if !self.media.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.media, fieldNumber: 7)
     }
+    if !self.encrypted.isEmpty {
+      try visitor.visitSingularBytesField(value: self.encrypted, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -6578,6 +6781,7 @@ nonisolated extension WireSend: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     if lhs._replyTo != rhs._replyTo {return false}
     if lhs.mentions != rhs.mentions {return false}
     if lhs.media != rhs.media {return false}
+    if lhs.encrypted != rhs.encrypted {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -6585,7 +6789,7 @@ nonisolated extension WireSend: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
 
 nonisolated extension WireEdit: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Edit"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}conversation\0\u{1}target\0\u{1}cid\0\u{1}text\0\u{3}reply_to\0\u{1}mentions\0\u{1}media\0\u{b}sealed\0\u{c}\u{8}\u{1}")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}conversation\0\u{1}target\0\u{1}cid\0\u{1}text\0\u{3}reply_to\0\u{1}mentions\0\u{1}media\0\u{1}encrypted\0\u{b}sealed\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -6600,6 +6804,7 @@ nonisolated extension WireEdit: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       case 5: try { try decoder.decodeSingularUInt64Field(value: &self._replyTo) }()
       case 6: try { try decoder.decodeRepeatedStringField(value: &self.mentions) }()
       case 7: try { try decoder.decodeRepeatedMessageField(value: &self.media) }()
+      case 8: try { try decoder.decodeSingularBytesField(value: &self.encrypted) }()
       default: break
       }
     }
@@ -6631,6 +6836,9 @@ nonisolated extension WireEdit: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     if !self.media.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.media, fieldNumber: 7)
     }
+    if !self.encrypted.isEmpty {
+      try visitor.visitSingularBytesField(value: self.encrypted, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -6642,6 +6850,7 @@ nonisolated extension WireEdit: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     if lhs._replyTo != rhs._replyTo {return false}
     if lhs.mentions != rhs.mentions {return false}
     if lhs.media != rhs.media {return false}
+    if lhs.encrypted != rhs.encrypted {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -8186,7 +8395,7 @@ nonisolated extension WireTicket: SwiftProtobuf.Message, SwiftProtobuf._MessageI
 
 nonisolated extension WireMe: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Me"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}device\0\u{3}websocket_url\0\u{1}nodes\0\u{1}limits\0\u{3}jitsi_url\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}device\0\u{3}websocket_url\0\u{1}nodes\0\u{1}limits\0\u{3}jitsi_url\0\u{1}encryption\0")
 
   fileprivate class _StorageClass {
     var _user: WireUser? = nil
@@ -8195,6 +8404,7 @@ nonisolated extension WireMe: SwiftProtobuf.Message, SwiftProtobuf._MessageImple
     var _nodes: [WireNode] = []
     var _limits: WireLimits? = nil
     var _jitsiURL: String = String()
+    var _encryption: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -8211,6 +8421,7 @@ nonisolated extension WireMe: SwiftProtobuf.Message, SwiftProtobuf._MessageImple
       _nodes = source._nodes
       _limits = source._limits
       _jitsiURL = source._jitsiURL
+      _encryption = source._encryption
     }
   }
 
@@ -8235,6 +8446,7 @@ nonisolated extension WireMe: SwiftProtobuf.Message, SwiftProtobuf._MessageImple
         case 4: try { try decoder.decodeRepeatedMessageField(value: &_storage._nodes) }()
         case 5: try { try decoder.decodeSingularMessageField(value: &_storage._limits) }()
         case 6: try { try decoder.decodeSingularStringField(value: &_storage._jitsiURL) }()
+        case 7: try { try decoder.decodeSingularBoolField(value: &_storage._encryption) }()
         default: break
         }
       }
@@ -8265,6 +8477,9 @@ nonisolated extension WireMe: SwiftProtobuf.Message, SwiftProtobuf._MessageImple
       if !_storage._jitsiURL.isEmpty {
         try visitor.visitSingularStringField(value: _storage._jitsiURL, fieldNumber: 6)
       }
+      if _storage._encryption != false {
+        try visitor.visitSingularBoolField(value: _storage._encryption, fieldNumber: 7)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -8280,6 +8495,7 @@ nonisolated extension WireMe: SwiftProtobuf.Message, SwiftProtobuf._MessageImple
         if _storage._nodes != rhs_storage._nodes {return false}
         if _storage._limits != rhs_storage._limits {return false}
         if _storage._jitsiURL != rhs_storage._jitsiURL {return false}
+        if _storage._encryption != rhs_storage._encryption {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -8944,6 +9160,320 @@ nonisolated extension WirePushSubscription.Keys: SwiftProtobuf.Message, SwiftPro
   static func ==(lhs: WirePushSubscription.Keys, rhs: WirePushSubscription.Keys) -> Bool {
     if lhs.p256Dh != rhs.p256Dh {return false}
     if lhs.auth != rhs.auth {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireEncryption: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".Encryption"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}key_epoch\0\u{3}shared_with\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.keyEpoch) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.sharedWith) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.keyEpoch != 0 {
+      try visitor.visitSingularUInt32Field(value: self.keyEpoch, fieldNumber: 1)
+    }
+    if !self.sharedWith.isEmpty {
+      try visitor.visitSingularStringField(value: self.sharedWith, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireEncryption, rhs: WireEncryption) -> Bool {
+    if lhs.keyEpoch != rhs.keyEpoch {return false}
+    if lhs.sharedWith != rhs.sharedWith {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireOwnIdentity: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".OwnIdentity"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}identity\0\u{1}backup\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.version) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.identity) }()
+      case 3: try { try decoder.decodeSingularBytesField(value: &self.backup) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.version != 0 {
+      try visitor.visitSingularUInt32Field(value: self.version, fieldNumber: 1)
+    }
+    if !self.identity.isEmpty {
+      try visitor.visitSingularBytesField(value: self.identity, fieldNumber: 2)
+    }
+    if !self.backup.isEmpty {
+      try visitor.visitSingularBytesField(value: self.backup, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireOwnIdentity, rhs: WireOwnIdentity) -> Bool {
+    if lhs.version != rhs.version {return false}
+    if lhs.identity != rhs.identity {return false}
+    if lhs.backup != rhs.backup {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireOwnIdentities: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".OwnIdentities"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}identities\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.identities) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.identities.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.identities, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireOwnIdentities, rhs: WireOwnIdentities) -> Bool {
+    if lhs.identities != rhs.identities {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireUserIdentity: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".UserIdentity"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}identity\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.user) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.identity) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.user.isEmpty {
+      try visitor.visitSingularStringField(value: self.user, fieldNumber: 1)
+    }
+    if !self.identity.isEmpty {
+      try visitor.visitSingularBytesField(value: self.identity, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireUserIdentity, rhs: WireUserIdentity) -> Bool {
+    if lhs.user != rhs.user {return false}
+    if lhs.identity != rhs.identity {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireUserIdentities: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".UserIdentities"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}identities\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.identities) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.identities.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.identities, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireUserIdentities, rhs: WireUserIdentities) -> Bool {
+    if lhs.identities != rhs.identities {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireKeyEpoch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".KeyEpoch"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}record\0\u{1}keys\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.record) }()
+      case 2: try { try decoder.decodeRepeatedBytesField(value: &self.keys) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.record.isEmpty {
+      try visitor.visitSingularBytesField(value: self.record, fieldNumber: 1)
+    }
+    if !self.keys.isEmpty {
+      try visitor.visitRepeatedBytesField(value: self.keys, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireKeyEpoch, rhs: WireKeyEpoch) -> Bool {
+    if lhs.record != rhs.record {return false}
+    if lhs.keys != rhs.keys {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireKeyEpochs: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".KeyEpochs"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}key_epochs\0\u{1}more\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.keyEpochs) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self._more) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.keyEpochs.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.keyEpochs, fieldNumber: 1)
+    }
+    try { if let v = self._more {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireKeyEpochs, rhs: WireKeyEpochs) -> Bool {
+    if lhs.keyEpochs != rhs.keyEpochs {return false}
+    if lhs._more != rhs._more {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireSharedKey: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".SharedKey"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}key_epoch\0\u{1}key\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.keyEpoch) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.key) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.keyEpoch != 0 {
+      try visitor.visitSingularUInt32Field(value: self.keyEpoch, fieldNumber: 1)
+    }
+    if !self.key.isEmpty {
+      try visitor.visitSingularBytesField(value: self.key, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireSharedKey, rhs: WireSharedKey) -> Bool {
+    if lhs.keyEpoch != rhs.keyEpoch {return false}
+    if lhs.key != rhs.key {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireSharedKeys: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".SharedKeys"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}keys\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.user) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.keys) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.user.isEmpty {
+      try visitor.visitSingularStringField(value: self.user, fieldNumber: 1)
+    }
+    if !self.keys.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.keys, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireSharedKeys, rhs: WireSharedKeys) -> Bool {
+    if lhs.user != rhs.user {return false}
+    if lhs.keys != rhs.keys {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -8,6 +8,7 @@ package enum ErrorCode: String, Sendable, CaseIterable {
     case unsupportedMediaType = "unsupported_media_type"
     case rangeNotSatisfiable = "range_not_satisfiable"
     case conflict
+    case staleKeyEpoch = "stale_key_epoch"
     case gone
     case tooLarge = "too_large"
     case readOnly = "read_only"
@@ -25,7 +26,7 @@ package enum ErrorCode: String, Sendable, CaseIterable {
         case .permissionDenied: 403
         case .notFound: 404
         case .methodNotAllowed: 405
-        case .conflict: 409
+        case .conflict, .staleKeyEpoch: 409
         case .gone: 410
         case .tooLarge: 413
         case .unsupportedMediaType: 415

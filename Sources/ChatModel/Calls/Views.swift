@@ -143,6 +143,8 @@ package struct ConversationView: Equatable, Sendable {
     package var profile = GroupProfile()
     /// How long its messages are kept.
     package var retention = RetentionView()
+    /// The number of its newest key epoch; nil in a plain conversation.
+    package var keyEpoch: UInt32?
     /// The pinned messages that the asker may read, ascending.
     package var pins: [EntrySequence]
 

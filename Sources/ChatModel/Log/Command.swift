@@ -57,6 +57,8 @@ package enum Command: Equatable, Sendable {
     case retention(ConversationID, RetentionChange)
     /// Partition: the conversation.
     case imported(ConversationID, ImportChange)
+    /// Identities and key epochs.
+    indirect case encryption(EncryptionCommand)
 
     /// Whether it goes to the meta shard, whatever its slot.
     package var isMeta: Bool {
@@ -85,6 +87,7 @@ package enum Command: Equatable, Sendable {
         case .held(_, let command): command.slot
         case .people(let command): command.slot
         case .push(let command): command.slot
+        case .encryption(let command): command.slot
         // It goes to the meta shard, which owns no slots.
         case .setMap, .setKey: Slot(rawValue: 0)
         }

@@ -46,6 +46,7 @@ package enum CommandCodec {
         case .setMap(let map): map.write(to: &writer)
         case .people(let command): command.write(to: &writer)
         case .push(let command): command.write(to: &writer)
+        case .encryption(let command): command.write(to: &writer)
         case .setKey(let key): key.write(to: &writer)
         case .setLastSeen(let user, let atMs):
             writer.write(id: user)
@@ -106,6 +107,7 @@ package enum CommandCodec {
         case .setGroupProfile: 27
         case .retention: 28
         case .imported: 29
+        case .encryption: 30
         }
     }
 
@@ -195,6 +197,7 @@ package enum CommandCodec {
             guard !isHeld else { throw .invalid(offset: reader.offset - 2, what: "command kind") }
             return .held(untilMs: try reader.readVarint(), try read(&reader, isHeld: true))
         case 26: return .push(try PushCommand(from: &reader))
+        case 30: return .encryption(try EncryptionCommand(from: &reader))
         default: return try readInConversation(kind, &reader)
         }
     }

@@ -71,12 +71,14 @@ package enum EntryBody: Equatable, Sendable {
     case retention(Retention)
     /// Earlier messages have expired.
     case expiry(Expiry)
+    /// A key epoch began, or keys were shared.
+    case encryption(EncryptionChange)
 
     /// The earlier message that it changes, if any.
     package var target: EntrySequence? {
         switch self {
         case .edit(let target, _), .erase(let target), .annotation(let target, _): target
-        case .message, .membership, .settings, .groupProfile, .retention, .expiry: nil
+        case .message, .membership, .settings, .groupProfile, .retention, .expiry, .encryption: nil
         }
     }
 
@@ -85,7 +87,9 @@ package enum EntryBody: Equatable, Sendable {
     package var withoutContent: EntryBody? {
         switch self {
         case .edit, .annotation: .edit(target: 0, content: MessageContent(text: ""))
-        case .message, .erase, .membership, .settings, .groupProfile, .retention, .expiry: nil
+        case .message, .erase, .membership, .settings, .groupProfile, .retention, .expiry,
+            .encryption:
+            nil
         }
     }
 }
@@ -100,22 +104,29 @@ package struct MessageContent: Equatable, Sendable {
     package var mentions: [UserID]
     /// Attached blobs.
     package var media: [MediaReference]
+    /// An ``EncryptedMessage``, which holds the text and the seq answered to in their stead.
+    package var encrypted: [UInt8]?
     /// Their ids and those of their thumbnails.
     package var blobs: [BlobID] { media.flatMap(\.blobs) }
+    /// Whether anything may remain without the files. Only members know that of encrypted content.
+    package var hasWords: Bool { !text.isEmpty || encrypted != nil }
+    /// The text for those who cannot decrypt.
+    package var shownText: String { encrypted == nil ? text : EncryptedMessage.placeholder }
 
     /// Content with all its parts.
     package init(
         text: String, replyTo: EntrySequence? = nil, mentions: [UserID] = [],
-        media: [MediaReference] = []
+        media: [MediaReference] = [], encrypted: [UInt8]? = nil
     ) {
         self.text = text
         self.replyTo = replyTo
         self.mentions = mentions
         self.media = media
+        self.encrypted = encrypted
     }
 
     fileprivate var estimatedBytes: Int {
-        var bytes = text.utf8.count + mentions.count * 40
+        var bytes = text.utf8.count + mentions.count * 40 + (encrypted?.count ?? 0) * 4 / 3
         for item in media { bytes += 320 + item.name.utf8.count + item.type.utf8.count }
         return bytes
     }

@@ -54,6 +54,7 @@ package enum EntryCodec {
         case .groupProfile(let change): change.write(to: &writer)
         case .retention(let retention): retention.write(to: &writer)
         case .expiry(let expiry): expiry.write(to: &writer)
+        case .encryption(let change): change.write(to: &writer)
         case .annotation(let target, let annotation):
             writer.write(varint: target)
             annotation.write(to: &writer)
@@ -123,6 +124,7 @@ package enum EntryCodec {
         case .groupProfile: 7
         case .retention: 8
         case .expiry: 9
+        case .encryption: 10
         }
     }
 
@@ -169,6 +171,7 @@ package enum EntryCodec {
         case 7: return .groupProfile(try GroupProfile(from: &reader))
         case 8: return .retention(try Retention(from: &reader))
         case 9: return .expiry(try Expiry(from: &reader))
+        case 10: return .encryption(try EncryptionChange(from: &reader))
         default:
             throw .invalid(offset: 1, what: "entry kind")
         }
@@ -180,9 +183,11 @@ package enum EntryCodec {
         var bits: UInt8 = content.replyTo == nil ? 0 : 1
         if !content.mentions.isEmpty { bits |= 2 }
         if !content.media.isEmpty { bits |= 4 }
+        if content.encrypted != nil { bits |= 8 }
         writer.write(bits)
         if let replyTo = content.replyTo { writer.write(varint: replyTo) }
         if !content.mentions.isEmpty { writer.write(ids: content.mentions) }
+        if let encrypted = content.encrypted { writer.write(prefixed: encrypted) }
         guard !content.media.isEmpty else { return }
         writer.write(varint: UInt64(content.media.count))
         for item in content.media {
@@ -201,9 +206,10 @@ package enum EntryCodec {
         var content = MessageContent(text: try reader.readText())
         let start = reader.offset
         let bits = try reader.readByte()
-        guard bits < 8 else { throw .invalid(offset: start, what: "content bits") }
+        guard bits < 16 else { throw .invalid(offset: start, what: "content bits") }
         if bits & 1 != 0 { content.replyTo = try reader.readVarint() }
         if bits & 2 != 0 { content.mentions = try reader.readIDs() }
+        if bits & 8 != 0 { content.encrypted = try reader.readPrefixedBytes() }
         guard bits & 4 != 0 else { return content }
         // The least a reference takes is 20 bytes, so a count cannot make us reserve much.
         let count = try reader.readCount(max: reader.remaining / 20)

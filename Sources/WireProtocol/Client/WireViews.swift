@@ -33,6 +33,7 @@ enum WireViews {
         view.retention.inForce = wire.retention.retention
         view.retention.maximum = wire.retentionMax.retention
         view.retention.expiredSeq = wire.expiredSeq
+        view.keyEpoch = wire.hasEncryption ? wire.encryption.keyEpoch : nil
         view.state.own = wire.hasMine ? wire.mine.settings : nil
         return view
     }

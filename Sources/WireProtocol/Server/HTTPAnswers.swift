@@ -37,7 +37,7 @@ package struct HTTPAnswerEncoder: Sendable {
     /// `GET /v1/me`.
     package func me(
         _ user: UserView, device: DeviceID, websocketURL: String, nodes: [NodeView], limits: Limits,
-        jitsiURL: String? = nil
+        jitsiURL: String? = nil, offersEncryption: Bool = false
     ) -> [UInt8] {
         var wire = WireMe()
         wire.user = writer.user(user)
@@ -46,6 +46,7 @@ package struct HTTPAnswerEncoder: Sendable {
         wire.nodes = nodes.map(writer.node)
         wire.limits = writer.limits(limits)
         wire.jitsiURL = jitsiURL ?? ""
+        wire.encryption = offersEncryption
         return WireCodec.encode(wire, encoding)
     }
 
@@ -179,7 +180,7 @@ package struct HTTPAnswerEncoder: Sendable {
         case .permissionDenied: "Forbidden"
         case .notFound: "Not Found"
         case .methodNotAllowed: "Method Not Allowed"
-        case .conflict: "Conflict"
+        case .conflict, .staleKeyEpoch: "Conflict"
         case .gone: "Gone"
         case .tooLarge: "Content Too Large"
         case .unsupportedMediaType: "Unsupported Media Type"

@@ -54,6 +54,7 @@ struct WireWriter {
         if inForce != Retention() { wire.retention = WireRetention(inForce) }
         if maximum != Retention() { wire.retentionMax = WireRetention(maximum) }
         wire.expiredSeq = view.retention.expiredSeq
+        if let keyEpoch = view.keyEpoch { wire.encryption.keyEpoch = keyEpoch }
         if let own = view.state.own { wire.mine = WireMine(own, in: view.state.conversation) }
         return wire
     }
