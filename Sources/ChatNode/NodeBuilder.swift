@@ -89,6 +89,13 @@ final class NodeBuilder {
         shards: shards, store: store, pauseMsMin: configuration.retentionPauseMs,
         graceMs: configuration.receivedGraceMs)
 
+    // MARK: End-to-end encryption
+
+    private lazy var identities = Identities(
+        shards: shards, limits: limits, isOffered: configuration.offersEncryption)
+    private lazy var keyEpochs = KeyEpochs(
+        shards: shards, quotas: quotas, isOffered: configuration.offersEncryption)
+
     // MARK: Files
 
     lazy var media = storage.opening.keeper(store, storage.blobs, storage.disk) {
@@ -168,5 +175,6 @@ final class NodeBuilder {
         imports: Imports(
             shards: shards, names: names, attachments: attachments, plans: plans,
             invitations: invitations, limits: limits, random: random),
-        exports: Exports(shards: shards, media: media))
+        exports: Exports(shards: shards, media: media), identities: identities,
+        keyEpochs: keyEpochs)
 }

@@ -24,6 +24,8 @@ package struct NodeConfiguration: Sendable {
     package var publicURL: String?
     /// Whether it follows the log for Web Push; see ``Pushes/start(through:)``.
     package var isPushing = false
+    /// False refuses first identities and first key epochs.
+    package var offersEncryption = true
     /// Bytes for memtables and caches together.
     package var memoryBudget = 512 << 20
     /// Bytes of disk that it may take; nil: as many as the volume has.

@@ -16,9 +16,12 @@ enum SearchDocuments {
         Array("\u{1}\(conversation)/\(seq)".utf8)
     }
 
-    /// The document of an entry; nil when it has none: it is no message, or was erased.
+    /// The document of an entry; nil when it has none: it is no message, is encrypted, or was
+    /// erased.
     static func document(_ entry: Entry) -> (document: SearchDocument, content: Content)? {
-        guard case .message(let message) = entry.body, !message.isErased else { return nil }
+        guard case .message(let message) = entry.body, !message.isErased,
+            message.content.encrypted == nil
+        else { return nil }
         let document = SearchDocument(
             key: DocumentKey(conversation: SearchID(entry.conversation), seq: entry.seq),
             time: entry.atMs, sender: SearchID(entry.from), flags: flags(message.content))

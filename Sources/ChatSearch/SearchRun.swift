@@ -52,6 +52,9 @@ package struct SearchRun {
         limit = min(max(query.limit ?? SearchQuery.limitDefault, 1), SearchQuery.limitMax)
         let rights = try Self.rights(query, asker, queries, unlisted, nowNs)
         view.isPartial = !rights.isComplete
+        view.isSealedNotSearched = try rights.conversations.contains {
+            try queries.isEncrypted($0, for: asker)
+        }
         meaning = Self.meaning(
             query, SearchNames(asker, queries, names, rights.conversations),
             now: clock.wallMilliseconds())

@@ -32,6 +32,8 @@ package struct ServerConfiguration: Sendable, Equatable {
     package var presenceSeconds = 0
     /// The Jitsi server on which clients open calls.
     package var jitsiURL: String?
+    /// People may set up end-to-end encryption and turn it on.
+    package var offersEncryption = false
     /// Sign-in by OpenID Connect.
     var provider = ProviderSettings()
     /// Web Push.
@@ -88,6 +90,7 @@ package struct ServerConfiguration: Sendable, Equatable {
         var node = NodeConfiguration(directory: data)
         node.publicURL = publicURL
         node.isPushing = push.isOn
+        node.offersEncryption = offersEncryption
         node.passwordCost = passwordHashing == "weak" ? .weak : .standard
         node.memoryBudget = memoryMegabytes << 20
         node.diskBudget = diskBudgetMegabytes.map { UInt64($0) << 20 }

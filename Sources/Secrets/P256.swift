@@ -18,9 +18,18 @@ package enum P256 {
 
     /// Whether the bytes are a point on the curve.
     package static func isPoint(_ point: [UInt8]) -> Bool {
-        guard let key = publicKey(point) else { return false }
-        EVP_PKEY_free(key)
-        return true
+        guard point.count == pointBytes, point[0] == 4 else { return false }
+        // Reading a whole key takes many times as long, and a key epoch has 300 points.
+        guard let group = EC_GROUP_new_by_curve_name(NID_X9_62_prime256v1),
+            let parsed = EC_POINT_new(group)
+        else { preconditionFailure("out of memory") }
+        defer { EC_GROUP_free(group) }
+        defer { EC_POINT_free(parsed) }
+        let isOnCurve =
+            EC_POINT_oct2point(group, parsed, point, point.count, nil) == 1
+            && EC_POINT_is_on_curve(group, parsed, nil) == 1
+        if !isOnCurve { ERR_clear_error() }
+        return isOnCurve
     }
 
     /// Whether the owner of `point` signed the message's SHA-256. Both values of s count, since

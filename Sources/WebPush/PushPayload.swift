@@ -69,8 +69,8 @@ struct PushPayload {
 
     private static func summary(_ entry: Entry) -> String {
         guard case .message(let message) = entry.body else { return "" }
-        guard message.content.text.isEmpty, let file = message.content.media.first else {
-            return message.content.text
+        guard !message.content.hasWords, let file = message.content.media.first else {
+            return message.content.shownText
         }
         if file.type.hasPrefix("image/") { return "📷" }
         if file.type.hasPrefix("audio/") { return "🎤" }

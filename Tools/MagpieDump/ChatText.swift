@@ -32,6 +32,9 @@ final class ChatText {
             case .message(let message): Self.words(message.content)
             case .edit(let target, let content): "edit of \(target) \(Self.words(content))"
             case .settings(let title?, _): "title \(Self.quoted(title))"
+            case .encryption(let change):
+                change.sharedWith.map { named("keys shared with \($0)") }
+                    ?? "key epoch \(change.keyEpoch) begins"
             default: Self.name(ofCase: entry.body)
             }
         return named("\(UTCTime(ms: entry.atMs)) \(entry.from): ") + what
@@ -59,7 +62,20 @@ final class ChatText {
         case .imported(let conversation, .messages(let messages)):
             named("import into \(conversation): ")
                 + messages.map { Self.words($0.content) }.joined(separator: ", ")
+        case .encryption(let command): named(Self.words(command))
         default: Self.name(ofCase: command)
+        }
+    }
+
+    private static func words(_ command: EncryptionCommand) -> String {
+        switch command {
+        case .addIdentity(let user, let identity): "identity \(identity.version) of \(user)"
+        case .beginKeyEpoch(let record, let hash, _):
+            "in \(record.conversation): " + RowText.describe(record, hash: hash)
+        case .shareKeys(let conversation, let giver, let shared):
+            "keys shared in \(conversation) by \(giver) with \(shared.user)"
+        case .addMember(let group, let actor, let user, _):
+            "\(user) is added to \(group) by \(actor), and has an identity"
         }
     }
 
@@ -84,7 +100,11 @@ final class ChatText {
     }
 
     private static func words(_ content: MessageContent) -> String {
-        ([quoted(content.text)] + content.media.map { "file \(quoted($0.name))" })
+        if let encrypted = content.encrypted {
+            let files = content.media.map { ", encrypted file \($0.blob)" }
+            return RowText.describe(encrypted: encrypted) + files.joined()
+        }
+        return ([quoted(content.text)] + content.media.map { "file \(quoted($0.name))" })
             .joined(separator: " ")
     }
 

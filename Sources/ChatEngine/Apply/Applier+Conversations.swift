@@ -126,6 +126,8 @@ extension Applier {
         }
         var head = before
         switch rule {
+        case .open(true) where head.keyEpoch != nil, .openHistory(true) where head.keyEpoch != nil:
+            throw ServiceError.openAndEncrypted
         case .openHistory(false) where head.isOpen:
             throw ServiceError(
                 .conflict, "openHistory: everyone reads an open group; close it first")
@@ -153,7 +155,8 @@ extension Applier {
     ) throws {
         let key = KeySchema.ownSettings(conversation, user)
         guard var change else { return rows.delete(.conversations, key) }
-        _ = try access(conversation, user)
+        let (head, _) = try access(conversation, user)
+        if head.keyEpoch != nil, change.draft?.isEmpty == false { throw ServiceError.onlyEncrypted }
         guard change.draft?.utf8.count ?? 0 <= limits.textBytes else {
             throw ServiceError(.tooLarge, "draft: more than \(limits.textBytes) bytes")
         }

@@ -43,7 +43,7 @@ extension Applier {
         guard case .message(var message) = stored.entry.body, !message.isErased,
             !onlyFiles || !message.content.media.isEmpty
         else { return false }
-        let keepsText = onlyFiles && !message.content.text.isEmpty
+        let keepsText = onlyFiles && message.content.hasWords
         try eraseTraces(of: stored.entry, message, keepingText: keepsText)
         // The revision of a message that stays is the start of its chain of edits.
         message.content.media = []

@@ -28,7 +28,7 @@ extension Applier {
         _ = try remove(user, from: group, by: user, member.role, head, heirs: heirs)
     }
 
-    private func groupAccess(
+    func groupAccess(
         _ conversation: ConversationID, _ user: UserID
     ) throws -> (head: HeadRow, member: MemberRow) {
         let found = try access(conversation, user)
@@ -52,7 +52,7 @@ extension Applier {
 
     mutating func add(
         _ users: [UserID], _ role: Role, to conversation: ConversationID, by actor: UserID,
-        _ actorRole: Role, _ before: HeadRow, areGuests: Bool = false
+        _ actorRole: Role, _ before: HeadRow, areGuests: Bool = false, haveIdentities: Bool = false
     ) throws -> CommandResult {
         var head = before
         var joining: [UserID] = []
@@ -76,6 +76,7 @@ extension Applier {
         guard joining.isEmpty || (actorRole >= .admin && role <= actorRole) else {
             throw ServiceError(.permissionDenied, "only an admin adds members, up to their role")
         }
+        try head.checkEncrypted(adding: joining.count, haveIdentities: haveIdentities)
         try checkMembers(head.memberCount, adding: joining.count)
         if role == .owner { head.ownerCount += UInt64(joining.count) }
         guard head.ownerCount > 0 else {
@@ -104,6 +105,7 @@ extension Applier {
             setRole(user, row, role, in: conversation, by: actor, &head, hears: audience)
         }
         head.memberCount += UInt64(joining.count)
+        if !joining.isEmpty { head.keyEpoch?.isStale = true }
         noteChange(conversation, &head, from: before, cameOrWent: feedsAll(before) ? [] : joining)
         return .done
     }
@@ -177,6 +179,7 @@ extension Applier {
         if level >= .discreet { row.left?.memberCount = head.memberCount }
         rows.put(row, of: user, in: conversation)
         head.memberCount &-= 1
+        head.keyEpoch?.isStale = true
         if head.isOpen, head.memberCount == 0 {
             head.isOpen = false
             relist(conversation, from: head.title, to: nil)
@@ -216,6 +219,10 @@ extension RowView {
             guard role >= .admin else {
                 throw ServiceError(.permissionDenied, "only an admin of a group invites to it")
             }
+        }
+        guard head.keyEpoch == nil else {
+            // The server knows every link, so it could let itself in.
+            throw ServiceError(.conflict, "this group is encrypted: only its admins add people")
         }
         if let user, try wasRemoved(user, from: conversation) {
             throw ServiceError(

@@ -41,6 +41,7 @@ extension Applier {
             if let refusal = try rows.objection(toWriter: author.user, in: conversation) {
                 throw refusal
             }
+            try check(content, under: nil)
             try check(content, answering: Stretches())
             try openDirect(conversation, by: author.user, peer: peer)
         }
@@ -49,6 +50,7 @@ extension Applier {
             throw refusal
         }
         if !isNew {
+            try check(content, under: head.keyEpoch)
             try check(
                 content, answering: content.replyTo.map { _ in member.stretches(upTo: head.seq) })
         }
@@ -88,6 +90,11 @@ extension Applier {
         var (stored, message) = try targetMessage(conversation, target, head, member)
         guard stored.entry.from == author.user else {
             throw ServiceError(.permissionDenied, "only the sender edits a message")
+        }
+        try check(content, under: head.keyEpoch)
+        // Otherwise a message that the server has read would look as if it had not.
+        guard content.encrypted == nil || message.content.encrypted != nil else {
+            throw ServiceError(.permissionDenied, "a message from before encryption is not edited")
         }
         guard stored.edits < limits.editsPerMessage else {
             throw ServiceError(
@@ -260,7 +267,7 @@ extension Applier {
     /// Checks the limits of what a sender wrote, and that it answers something they may read;
     /// nil: what it answers was checked before.
     func check(_ content: MessageContent, answering readable: Stretches?) throws {
-        if content.text.isEmpty, content.media.isEmpty {
+        if !content.hasWords, content.media.isEmpty {
             throw ServiceError(.invalidArgument, "text: must not be empty without media")
         }
         if content.text.utf8.count > limits.textBytes {
@@ -287,7 +294,7 @@ extension Applier {
         let isShort = level >= .discreet
         let row = DedupRow(
             expiryMs: isBeyond ? .max : expiryMs, seq: entry.seq, m: entry.m, atMs: entry.atMs,
-            contentHash: DedupRow.kept(digest.contentHash, isShort: isShort), isShort: isShort)
+            contentHash: digest.keptHash(isShort: isShort), isShort: isShort)
         let key = isShort ? digest.shortKey : KeySchema.dedup(digest.conversation, digest.author)
         rows.put(.dedup, key, row)
         return Sent(

@@ -88,6 +88,7 @@ struct Applier {
         case .setKey(let key): try setKey(key)
         case .people(let command): try perform(command)
         case .push(let command): try perform(command)
+        case .encryption(let command): try perform(command)
         case .retention(let conversation, let change): try perform(change, in: conversation)
         case .imported(let conversation, let change): try perform(change, in: conversation)
         }

@@ -6,8 +6,8 @@ struct SendDigest {
     let conversation: ConversationID
     let author: Author
     /// XXH3 over what the sender chose, seeded by the row's key: equal content under two ids has
-    /// two hashes.
-    let contentHash: UInt64
+    /// two hashes. Nil for encrypted content, which has other bytes at each try.
+    private let contentHash: UInt64?
     /// Of its row in the short form.
     let shortKey: [UInt8]
 
@@ -18,10 +18,19 @@ struct SendDigest {
         self.conversation = conversation
         self.author = author
         shortKey = KeySchema.dedup(conversation, author, isShort: true)
+        guard change.content?.encrypted == nil else {
+            contentHash = nil
+            return
+        }
         writer.removeAll()
         change.writeChoice(to: &writer)
         let seed = Checksum.xxh3(KeySchema.dedup(conversation, author))
         contentHash = Checksum.xxh3(writer.bytes, seed: seed)
+    }
+
+    /// What a row of one form keeps of the content.
+    func keptHash(isShort: Bool) -> UInt64 {
+        contentHash.map { DedupRow.kept($0, isShort: isShort) } ?? DedupRow.forgotten
     }
 }
 
@@ -33,8 +42,8 @@ extension RowView {
             let row = try dedup(
                 digest.conversation, head, digest.author, atMs: nowMs, shortKey: digest.shortKey)
         else { return nil }
-        let hash = DedupRow.kept(digest.contentHash, isShort: row.isShort)
-        guard row.contentHash == hash || row.contentHash == DedupRow.forgotten else {
+        let (hash, unknown) = (digest.keptHash(isShort: row.isShort), DedupRow.forgotten)
+        guard row.contentHash == hash || row.contentHash == unknown || hash == unknown else {
             throw ServiceError(.conflict, "cid: was used for other content")
         }
         return Sent(

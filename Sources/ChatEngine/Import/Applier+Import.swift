@@ -27,7 +27,8 @@ extension Applier {
             let new = try unique([owner] + imported.members).filter {
                 try rows.anyMember(conversation, $0) == nil
             }
-            guard head.kind == .group, head.ownerCount > 0, !new.isEmpty else { return }
+            guard head.kind == .group, head.ownerCount > 0, head.keyEpoch == nil, !new.isEmpty
+            else { return }
             stampMs = max(stampMs, head.lastAtMs)
             _ = try add(new, .member, to: conversation, by: owner, .admin, head)
         } else if imported.kind == .direct {
@@ -50,6 +51,7 @@ extension Applier {
         guard var head = try rows.head(conversation) else {
             throw ServiceError(.notFound, "no such conversation")
         }
+        guard head.keyEpoch == nil else { throw ServiceError.onlyEncrypted }
         for message in messages { try check(message.content, answering: nil) }
         let (first, told, nowMs) = (head.seq + 1, events.count, stampMs)
         let audience = try audience(conversation)

@@ -22,6 +22,7 @@ struct ConversationMending {
     private var members: [UserID: MemberRow] = [:]
     private var senders: Set<UserID> = []
     private var retention: Retention?
+    private var isEncrypted = false
 
     init(_ id: ConversationID, in rows: OfflineRows, atMs: Milliseconds) {
         (self.id, self.rows, view) = (id, rows, rows.queries.view)
@@ -64,12 +65,14 @@ struct ConversationMending {
         switch entry.body {
         case .message(let message):
             senders.insert(entry.from)
+            if message.content.encrypted != nil { isEncrypted = true }
             try mend(message, of: stored)
         case .membership(let user, let change, let role): follow(change, of: user, role, entry)
         case .settings(let title, let rule):
             told.title = title ?? told.title
             if let rule { follow(rule, at: entry.seq) }
         case .retention(let choice): retention = choice
+        case .encryption: isEncrypted = true
         default: break
         }
     }
@@ -165,6 +168,7 @@ struct ConversationMending {
         let missing = try members.filter { try view.anyMember(id, $0.key) == nil }
         result.isRebuilt = stored == nil || !missing.isEmpty
         let isChoiceLost = try view.get(.conversations, KeySchema.retention(id)) == nil
+        let wasEncrypted = isEncrypted || head.keyEpoch != nil
         try change { [id, view, retention] applier in
             for (user, var row) in missing {
                 row.isGuest = try view.account(user).isGuest
@@ -176,6 +180,7 @@ struct ConversationMending {
                 if row.left == nil, row.role == .owner { head.ownerCount += 1 }
                 return true
             }
+            head.keyEpoch = try applier.rows.mendKeyEpochs(of: id, wasEncrypted: wasEncrypted)
             applier.rows.put(head, of: id)
             if isChoiceLost, let retention {
                 var row = RetentionRow()

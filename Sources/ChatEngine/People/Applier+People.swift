@@ -128,6 +128,8 @@ extension Applier {
         noteProfile(user, &empty)
         rows.put(.accounts, KeySchema.profile(user), empty)
         rows.delete(.accounts, KeySchema.credential(user))
+        // Earlier levels must write the same rows as their releases did.
+        if level >= .careful { rows.delete(.accounts, KeySchema.identities(user)) }
         rows.delete(.presence, KeySchema.lastSeen(user))
         move(user, in: .guests, from: account.guestUntilMs, to: nil)
         account.status = .deleted

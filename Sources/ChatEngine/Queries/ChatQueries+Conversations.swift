@@ -37,6 +37,7 @@ extension ChatQueries {
             whole.profile = try view.groupProfile(conversation)
         }
         whole.retention = try retention(of: conversation)
+        whole.keyEpoch = try keyEpoch(of: conversation, head, asker: asker, member)
         return whole
     }
 

@@ -74,7 +74,9 @@ extension ChatQueries {
         let isMember = try reader.map { try self.isMember($0, of: conversation) } ?? true
         let pins = isMember ? try view.pins(conversation) : []
         let messages = found?.entries.compactMap { entry -> ExportedMessage? in
-            guard case .message(let message) = entry.body, !message.isErased else { return nil }
+            guard case .message(var message) = entry.body, !message.isErased else { return nil }
+            // Without their keys, the files are of no use to anybody.
+            if message.content.encrypted != nil { message.content.media = [] }
             return (entry, message, pins.contains(entry.seq))
         }
         return (messages ?? [], found?.hasMoreAfter == true ? found?.entries.last?.seq : nil)
@@ -83,7 +85,7 @@ extension ChatQueries {
     /// The line of a message.
     package func exportLine(_ exported: ExportedMessage) throws -> String {
         let (entry, message, isPinned) = exported
-        let content = message.content
+        let (content, isEncrypted) = (message.content, message.content.encrypted != nil)
         let files = content.media.enumerated().map { place, file in
             object([
                 "path": text(file.exportPath(seq: entry.seq, place: place)),
@@ -96,7 +98,8 @@ extension ChatQueries {
         }
         return object([
             "type": text("message"), "seq": "\(entry.seq)", "at": time(entry.atMs),
-            "from": try person(entry.from), "text": text(content.text),
+            "from": try person(entry.from), "text": isEncrypted ? nil : text(content.text),
+            "encrypted": isEncrypted ? "true" : nil,
             "editedAt": message.editedAtMs.map(time), "replyTo": content.replyTo.map { "\($0)" },
             "mentions": list(try content.mentions.map(person)), "files": list(files),
             "reactions": list(reactions), "pinned": isPinned ? "true" : nil,

@@ -20,6 +20,8 @@ package struct Sight: Equatable, Sendable {
     let memberCount: UInt64
     /// They are no longer a member.
     package let hasLeft: Bool
+    /// It is encrypted now, which those who have left may not know.
+    let isEncrypted: Bool
 
     init(
         _ conversation: ConversationID, _ head: HeadRow, _ member: MemberRow, formerTitle: String?
@@ -32,6 +34,7 @@ package struct Sight: Equatable, Sendable {
         m = member.left?.m ?? head.m
         memberCount = member.left.map { $0.memberCount } ?? head.memberCount
         hasLeft = member.left != nil
+        isEncrypted = head.keyEpoch != nil
     }
 
     /// Whether they may know what a message says now: it was not changed after they left.

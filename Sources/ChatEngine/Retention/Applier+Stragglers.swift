@@ -56,7 +56,7 @@ extension Applier {
             guard case .message(let message) = stored.entry.body, !message.isErased else {
                 continue
             }
-            if !ofFiles || message.content.text.isEmpty {
+            if !ofFiles || !message.content.hasWords {
                 _ = try erase(stored, message, by: .server, cid: nil, &head)
             } else if try scrub(stored, onlyFiles: true, revision: nil) {
                 events.append(.entries(conversation, due.seq...due.seq, audience: nil))

@@ -91,7 +91,7 @@ extension ChatQueries {
                 let content = message.content
                 if message.isErased || !isWhole && content.media.isEmpty { return true }
                 forecast.files += content.media.count
-                if isWhole || content.text.isEmpty { forecast.messages += 1 }
+                if isWhole || !content.hasWords { forecast.messages += 1 }
                 if !place.isCounted { forecast.conversations += 1 }
                 place.isCounted = true
                 return true

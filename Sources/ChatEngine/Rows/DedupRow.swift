@@ -14,7 +14,7 @@ struct DedupRow: StoredRow {
     var contentHash: UInt64
     var isShort = false
 
-    /// Instead of the hash of what was erased.
+    /// Instead of the hash of what was erased, or is encrypted.
     static let forgotten: UInt64 = 0
     /// The tree expects the expiry in the first bytes.
     static let startsWithVersion = false

@@ -57,10 +57,13 @@ package enum KeySchema {
             16: ("history", [.number("seq")]),
             17: ("straggler", [.number("sent"), .number("seq")]),
             18: ("straggler with files", [.number("sent"), .number("seq")]),
+            19: ("key epoch", [.number("number")]),
+            20: ("wrapped keys", [.id("user"), .number("key epoch")]),
         ],
         .accounts: [
             0: ("profile", []), 1: ("credential", []), 2: ("device", [.id("device")]),
             3: ("account", []), 4: ("grant", []), 5: ("push subscriptions", []),
+            6: ("identities", []),
         ],
         .feeds: [
             0: ("feed head", []),
@@ -190,6 +193,16 @@ package enum KeySchema {
         let prefix = stragglers(conversation, ofFiles: ofFiles)
         return key(key(prefix, then: straggler.sentMs), then: straggler.seq)
     }
+    static func keyEpochs(_ conversation: ConversationID) -> [UInt8] { key(conversation, 19) }
+    static func keyEpoch(_ conversation: ConversationID, _ number: UInt32) -> [UInt8] {
+        key(keyEpochs(conversation), then: UInt64(number))
+    }
+    static func wrappedKeys(_ conversation: ConversationID) -> [UInt8] { key(conversation, 20) }
+    static func wrappedKeys(
+        _ conversation: ConversationID, _ user: UserID, _ keyEpoch: UInt32
+    ) -> [UInt8] {
+        key(key(conversation, 20, user), then: UInt64(keyEpoch))
+    }
 
     static func profile(_ user: UserID) -> [UInt8] { key(user, 0) }
     static func credential(_ user: UserID) -> [UInt8] { key(user, 1) }
@@ -198,6 +211,7 @@ package enum KeySchema {
     static func account(_ user: UserID) -> [UInt8] { key(user, 3) }
     static func grant(_ user: UserID) -> [UInt8] { key(user, 4) }
     static func subscriptions(_ user: UserID) -> [UInt8] { key(user, 5) }
+    static func identities(_ user: UserID) -> [UInt8] { key(user, 6) }
 
     static func feedHead(_ user: UserID) -> [UInt8] { key(user, 0) }
     static func list(_ user: UserID) -> [UInt8] { key(user, 1) }

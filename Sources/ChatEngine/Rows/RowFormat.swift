@@ -86,12 +86,15 @@ struct HeadRow: StoredRow {
     var isAdminsOnly = false
     /// By how much the newest entry's time is ahead of inner time, wrapping.
     var driftMs: Milliseconds = 0
+    /// Nil unless the conversation is encrypted.
+    var keyEpoch: NewestKeyEpoch?
 
     private static let open: UInt8 = 0x80
     private static let adminsOnly: UInt8 = 0x40
     private static let drifted: UInt8 = 0x20
     private static let turned: UInt8 = 0x10
     private static let shortDedup: UInt8 = 0x08
+    private static let encrypted: UInt8 = 0x04
 
     /// Whether members see each other's marks.
     func isSmall(_ limits: Limits) -> Bool {
@@ -100,7 +103,7 @@ struct HeadRow: StoredRow {
 
     static func read(_ reader: inout ByteReader) throws -> Self {
         let bits = try reader.readByte()
-        let flags = open | adminsOnly | drifted | turned | shortDedup
+        let flags = open | adminsOnly | drifted | turned | shortDedup | encrypted
         guard let kind = ConversationKind(rawValue: bits & ~flags) else {
             throw DecodeError.invalid(offset: 1, what: "conversation kind")
         }
@@ -115,6 +118,7 @@ struct HeadRow: StoredRow {
         row.hasOnlyShortDedup = bits & shortDedup != 0
         if bits & drifted != 0 { row.driftMs = try RowFormat.readAboveZero(&reader) }
         if bits & turned != 0 { row.turn = try RowFormat.readAboveZero(&reader) }
+        if bits & encrypted != 0 { row.keyEpoch = try NewestKeyEpoch.read(&reader) }
         if reader.remaining == 0 { return row }
         let openSince = try reader.readVarint()
         row.openSince = openSince > 0 ? openSince : nil
@@ -126,7 +130,8 @@ struct HeadRow: StoredRow {
         writer.write(
             kind.rawValue | (isOpen ? Self.open : 0) | (isAdminsOnly ? Self.adminsOnly : 0)
                 | (driftMs != 0 ? Self.drifted : 0) | (turn != 0 ? Self.turned : 0)
-                | (hasOnlyShortDedup ? Self.shortDedup : 0))
+                | (hasOnlyShortDedup ? Self.shortDedup : 0)
+                | (keyEpoch != nil ? Self.encrypted : 0))
         for counter in [seq, m, change, memberCount, ownerCount] {
             writer.write(varint: counter)
         }
@@ -135,6 +140,7 @@ struct HeadRow: StoredRow {
         writer.write(text: title)
         if driftMs != 0 { writer.write(varint: driftMs) }
         if turn != 0 { writer.write(varint: turn) }
+        keyEpoch?.write(to: &writer)
         if openSince != nil || !eras.isEmpty { writer.write(varint: openSince ?? 0) }
         if !eras.isEmpty { eras.write(&writer) }
     }

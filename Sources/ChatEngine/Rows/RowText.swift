@@ -1,5 +1,5 @@
 import Bytes
-import ChatModel
+package import ChatModel
 package import LSMTree
 
 /// The values of rows about people and conversations in words, for dumps.
@@ -14,6 +14,23 @@ package struct RowText {
         guard let field = key.dropFirst(KeySchema.partitionBytes).first else { return nil }
         let facts = try? facts(keyspace, field, value)
         return facts?.compactMap(\.self).joined(separator: ", ")
+    }
+
+    /// A key epoch in words.
+    package static func describe(_ record: KeyEpochRecord, hash: [UInt8]) -> String {
+        "key epoch \(record.number) with hash \(start(of: hash)), signed by \(record.signer.user), "
+            + "for " + record.members.map(\.user.description).joined(separator: " and ")
+    }
+
+    /// Encrypted content in words. Its hash is that of its key epoch.
+    package static func describe(encrypted: [UInt8]) -> String {
+        let hash = EncryptedMessage(encrypted).map { " under hash " + start(of: $0.keyEpochHash) }
+        return "encrypted, \(encrypted.count) bytes\(hash ?? "")"
+    }
+
+    /// Enough of a hash or a public key to tell it from others.
+    private static func start(of bytes: some Collection<UInt8>) -> String {
+        Hex.encode(Array(bytes.prefix(8))) + "…"
     }
 
     /// ``KeySchema/fields`` names the numbers.
@@ -32,11 +49,18 @@ package struct RowText {
             let row = try Account(decoding: value)
             let guest = row.guestUntilMs.map { "guest until \(UTCTime(ms: $0))" }
             return ["\(row.status)", row.isOperator ? "operator" : nil, guest]
+        case (.accounts, 6):
+            return try IdentitiesRow(decoding: value).items.map {
+                "identity \($0.identity.version) \(Self.start(of: $0.identity.identity)) with a key "
+                    + "backup, added \(UTCTime(ms: $0.addedAtMs))"
+            }
         case (.conversations, 0):
             let row = try HeadRow(decoding: value)
             return [
                 "\(row.kind) \(quote(row.title))", "members \(row.memberCount)",
                 "messages \(row.m)", "last seq \(row.seq) at \(UTCTime(ms: row.lastAtMs))",
+                row.keyEpoch.map { "encrypted under key epoch \($0.number)" },
+                row.keyEpoch?.isStale == true ? "stale" : nil,
             ]
         case (.conversations, 1):
             let row = try MemberRow(decoding: value)
@@ -55,6 +79,12 @@ package struct RowText {
             return [
                 "description \(quote(row.description ?? ""))", row.picture.map { "picture \($0)" },
             ]
+        case (.conversations, 19):
+            let row = try KeyEpochRow(decoding: value)
+            return KeyEpochRecord(row.record).map { [Self.describe($0, hash: row.hash)] }
+        case (.conversations, 20):
+            let givers = try WrappedKeysRow(decoding: value).shared.map { "shared by \($0.giver)" }
+            return ["a wrapped key"] + givers
         case (.meta, ShardTable.reports.rawValue):
             let row = try Report(decoding: value)
             return ["by \(row.reporter)", "about \(row.user)", quote(row.reason)]

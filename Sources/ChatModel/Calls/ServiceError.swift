@@ -72,6 +72,9 @@ package struct ServiceError: Error, Equatable, Sendable {
     /// For whatever a disabled or deleted account asks.
     package static let accountClosed = ServiceError(
         .permissionDenied, "this account is closed: ask the operator of this server")
+    /// For a plain message, draft or import in an encrypted conversation.
+    package static let onlyEncrypted = ServiceError(
+        .permissionDenied, "this conversation is encrypted and takes no plain text")
     /// For a code that is unknown, expired, used up or revoked.
     package static let invitationOver = ServiceError(
         .notFound, "this invitation is not valid any more: ask for another")

@@ -20,6 +20,8 @@ final class ChangeLookUp: Sendable {
         var retention: RetentionChange?
         /// Who may take over the group that the user leaves.
         var heirs: [UserID] = []
+        /// Whoever is to be added may enter an encrypted group.
+        var hasIdentity = false
     }
 
     private let names: Names
@@ -65,6 +67,7 @@ final class ChangeLookUp: Sendable {
                     try level.takesGuestsBack && role == .member
                     && queries.formerGroup(ofGuest: member) == conversation
                 try requireWelcome(user, adding: member, mayBeGuest: isReturn, queries)
+                return Found(hasIdentity: try queries.identity(of: member) != nil)
             }
         case .changeMember(let group, user, nil) where level.namesHeirs:
             return Found(heirs: try queries.heirs(of: user, in: group))
@@ -96,7 +99,8 @@ final class ChangeLookUp: Sendable {
             }
         }
         if let content = message.change.content {
-            found.media = try attachments.lookUp(content.media, for: user, queries)
+            found.media = try attachments.lookUp(
+                content.media, areEncrypted: content.encrypted != nil, for: user, queries)
             found.showsBlobs = !found.media.isEmpty
         }
         return found
@@ -164,6 +168,8 @@ final class ChangeLookUp: Sendable {
             return .retention(conversation, found.retention ?? .choose(by: user, choice))
         case .changeMember(let group, _, nil) where !found.heirs.isEmpty:
             return .people(.leave(group, user, heirs: found.heirs))
+        case .changeMember(let group, let member, let role?) where found.hasIdentity:
+            return .encryption(.addMember(group, by: user, user: member, role))
         case .changeMember(let conversation, let member, let role):
             return .changeMembers(
                 conversation: conversation, by: user, users: [member], role: role)

@@ -12,6 +12,12 @@ extension ChangeRequest {
         }
     }
 
+    /// True if the change has encrypted content, whose command older nodes could not read.
+    var isEncrypted: Bool {
+        guard case .message(let message) = self else { return false }
+        return message.change.content?.encrypted != nil
+    }
+
     /// What the change takes from its user's share of work, in microseconds.
     var cost: Int {
         guard case .createGroup(let members, _, _) = self else { return WorkShares.change }

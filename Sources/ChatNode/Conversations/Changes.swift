@@ -38,6 +38,9 @@ final class Changes: ChangePort {
         if let refusal = quotas.work.refusal(of: .user(user), taking: request.cost) {
             return shards.refuse(answer, refusal)
         }
+        if request.isEncrypted, !shards.level.hasEncryption {
+            return shards.refuse(answer, .olderNodes)
+        }
         let rateRefusal = request.countsAsMessage ? quotas.messageRefusal(user) : nil
         if let refusal = rateRefusal ?? request.nameRefusal {
             return answerIfDuplicate(request, user, orRefuse: refusal, answer)

@@ -78,7 +78,7 @@ extension Command {
     fileprivate var isAddition: Bool {
         switch self {
         case .createAccount, .createGroup, .createDirect, .registerBlob, .push(.subscribe),
-            .imported:
+            .imported, .encryption(.beginKeyEpoch), .encryption(.shareKeys):
             true
         case .people(let command): command.isAddition
         case .message(_, _, _, let change): change.isAddition
@@ -86,7 +86,7 @@ extension Command {
         case .openDevice, .useDevice, .revokeDevice, .updateProfile, .touchFeed, .setLastSeen,
             .retireBlob, .changeMembers, .setTitle, .setGroupProfile, .setRule, .mark, .clearWork,
             .setMap,
-            .setKey, .setFate, .push, .retention:
+            .setKey, .setFate, .push, .retention, .encryption:
             false
         }
     }

@@ -16,6 +16,8 @@ final class Attachments: Sendable {
     static let triesMax = 3
     private static let thumbnailPixelsMax: UInt32 = 2_048
     private static let thumbnailBytesMax: UInt64 = 1 << 20
+    /// What encryption adds to a file of that size: its header, a nonce and a tag.
+    private static let encryptionBytes: UInt64 = 8 + 12 + 16
 
     private let shards: Shards
     private let innerTimes: InnerTimes
@@ -41,7 +43,7 @@ final class Attachments: Sendable {
 
     /// The files of a message, with what is known of them.
     func lookUp(
-        _ media: [MediaReference], for user: UserID, _ queries: Queries
+        _ media: [MediaReference], areEncrypted: Bool = false, for user: UserID, _ queries: Queries
     ) throws -> [MediaReference] {
         guard media.count <= limits.mediaPerMessage else {
             throw ServiceError(
@@ -55,12 +57,28 @@ final class Attachments: Sendable {
         }
         return try media.map { item in
             let file = try record(item.blob)
-            if let thumbnail = item.look.thumbnail { try Self.check(thumbnail: record(thumbnail)) }
+            let thumbnail = try item.look.thumbnail.map(record)
+            if areEncrypted { return try Self.encrypted(file, thumbnail: thumbnail) }
+            if let thumbnail { try Self.check(thumbnail: thumbnail) }
             let told = shards.level.hasLooks ? item.look : Look()
             return MediaReference(
                 blob: item.blob, name: item.name, type: file.type, size: file.size,
                 look: Self.look(of: file, told: told))
         }
+    }
+
+    /// The name and the look of an encrypted file are inside its message, so none are kept.
+    private static func encrypted(
+        _ file: BlobRecord, thumbnail: BlobRecord?
+    ) throws -> MediaReference {
+        guard thumbnail?.size ?? 0 <= thumbnailBytesMax + encryptionBytes else {
+            throw ServiceError(
+                .invalidArgument,
+                "media.thumbnail: must have at most \(thumbnailBytesMax >> 20) MiB")
+        }
+        return MediaReference(
+            blob: file.blob, name: "", type: file.type, size: file.size,
+            look: Look(thumbnail: thumbnail?.blob))
     }
 
     /// A thumbnail must be small, because readers load it unasked.

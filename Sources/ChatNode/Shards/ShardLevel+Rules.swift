@@ -32,6 +32,8 @@ extension ShardLevel {
     var expiresImports: Bool { self >= .careful }
     /// A stricter retention policy can wait, by the inner time of the meta shard.
     var delaysRetention: Bool { self >= .careful }
+    /// Shards keep identities and key epochs, and take encrypted messages.
+    var hasEncryption: Bool { self >= .careful }
     /// An empty batch takes a shard's time back to the leader's clock.
     var correctsTimeAhead: Bool { self >= .discreet }
 }

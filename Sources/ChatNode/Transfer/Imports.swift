@@ -152,9 +152,10 @@ final class Imports: ImportPort {
         _ answer: @escaping Answer<ImportAnswer>
     ) {
         let start = attachments.beginLookUp()
-        shards.read(.all, for: .node, orRefuse: answer) { [self] queries in
+        shards.read(.all, for: .node, orRefuse: answer) { [self] queries -> [ImportedMessage] in
+            if try queries.isEncrypted(conversation) { throw ServiceError.onlyEncrypted }
             // A later export brings nothing more of a deleted account.
-            try messages.filter { try !queries.account($0.author.user).isDeleted }.map {
+            return try messages.filter { try !queries.account($0.author.user).isDeleted }.map {
                 var message = $0
                 let media = try attachments.lookUp($0.content.media, for: $0.author.user, queries)
                 message.content.media = media.map { file in
@@ -165,6 +166,7 @@ final class Imports: ImportPort {
                 return message
             }
         } then: { [self] messages in
+            guard !messages.isEmpty else { return answer(.success(.done)) }
             var command = Command.imported(conversation, .messages(messages))
             if messages.contains(where: { !$0.content.media.isEmpty }) {
                 command = attachments.withDeadline(command, since: start)

@@ -166,7 +166,8 @@ extension Routes {
             $0.me(
                 user, device: identity.device,
                 websocketURL: websocketURL(context, of: identity.user),
-                nodes: nodes(context), limits: limits, jitsiURL: configuration.jitsiURL)
+                nodes: nodes(context), limits: limits, jitsiURL: configuration.jitsiURL,
+                offersEncryption: node.identities.isOffered)
         }
     }
 

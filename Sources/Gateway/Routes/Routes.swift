@@ -27,7 +27,7 @@ struct Routes: Sendable {
         let table =
             accountCalls + userCalls + conversationCalls + searchCalls + mediaCalls
             + resumableCalls + peopleCalls + providerCalls + pushCalls + adminUserCalls
-            + healthCalls + clusterCalls + transferCalls
+            + healthCalls + clusterCalls + transferCalls + encryptionCalls
         var methods: [(path: RouterPath, methods: [HTTPRequest.Method])] = []
         for call in table {
             router.on(call.path, method: call.method, use: call.handler)

@@ -50,6 +50,9 @@ extension Setting {
         Setting(
             "jitsiUrl", flag: "jitsi-url", .url, \.jitsiURL, sample: "https://meet.example.org",
             "The Jitsi server on which people call each other; without it there are no calls."),
+        Setting(
+            "encryption", flag: "encryption", .toggle, \.offersEncryption, default: true,
+            "End-to-end encryption may be set up and turned on; what is encrypted stays so."),
     ]
 
     private static let provider = [

@@ -34,13 +34,18 @@ package struct NodePorts: Sendable {
     package let imports: any ImportPort
     /// Archives of conversations.
     package let exports: any ExportPort
+    /// People's public keys and key backups.
+    package let identities: any IdentityPort
+    /// The keys of encrypted conversations.
+    package let keyEpochs: any KeyEpochPort
 
     package init(
         sockets: any SocketPort, registrations: any RegistrationPort, signIns: any SignInPort,
         profiles: any ProfilePort, people: any PeoplePort, operators: any OperatorPort,
         changes: any ChangePort, conversations: any ConversationPort, searches: any SearchPort,
         presence: any PresencePort, uploads: any UploadsPort, downloads: any DownloadPort,
-        backups: any BackupPort, imports: any ImportPort, exports: any ExportPort
+        backups: any BackupPort, imports: any ImportPort, exports: any ExportPort,
+        identities: any IdentityPort, keyEpochs: any KeyEpochPort
     ) {
         self.sockets = sockets
         self.registrations = registrations
@@ -57,5 +62,7 @@ package struct NodePorts: Sendable {
         self.backups = backups
         self.imports = imports
         self.exports = exports
+        self.identities = identities
+        self.keyEpochs = keyEpochs
     }
 }

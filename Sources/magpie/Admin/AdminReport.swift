@@ -105,7 +105,8 @@ extension Admin.Report {
 extension ReportView: ShownAnswer {
     var lines: [String] {
         let message: Message? = if case .message(let message) = entry?.body { message } else { nil }
-        let text = message?.isErased == true ? "(erased)" : message?.content.text.nonEmpty
+        let words = message?.content.encrypted == nil ? message?.content.text : "(encrypted)"
+        let text = message?.isErased == true ? "(erased)" : words?.nonEmpty
         let files = message?.content.media.map { $0.name.nonEmpty ?? "(no name)" } ?? []
         return labelled([
             "report": id, "time": shownTime(id.high), "by": reporter.handle, "about": user.handle,

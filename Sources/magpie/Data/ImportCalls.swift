@@ -33,6 +33,16 @@ extension OperatorAccess {
         return Set(lacking)
     }
 
+    /// Asks with an empty batch, so that no file is uploaded for messages that would be refused.
+    func isEncrypted(_ id: ConversationID) throws -> Bool {
+        do {
+            _ = try ask(import: .messages(id, []))
+            return false
+        } catch let error as ServiceError where error == .onlyEncrypted {
+            return true
+        }
+    }
+
     private static var otherRelease: CommandFailure {
         CommandFailure("the server's answer does not fit: use its release of magpie")
     }

@@ -161,6 +161,15 @@ final class Importer {
         let (id, cid) = (opened.id, opened.at.cid)
         let lacking = try server.lacking(waiting.map { cid($0.key) }, in: id)
         knownCount += waiting.count - lacking.count
+        if !lacking.isEmpty, added == nil, try server.isEncrypted(id) {
+            for message in waiting where lacking.contains(cid(message.key)) {
+                omissions.add(
+                    "message for a conversation that is encrypted here",
+                    at: Self.place(of: message, in: source), text: message.text)
+            }
+            waiting = []
+            return
+        }
         var (batch, writer) = ([ImportedMessage](), ByteWriter())
         for message in waiting {
             if lacking.contains(cid(message.key)) {
@@ -188,11 +197,15 @@ final class Importer {
         batch = []
     }
 
+    private static func place(of message: ChatImport.Message, in source: Conversation) -> String {
+        "\(source.title), \(UTCTime(ms: message.atMs))"
+    }
+
     /// Uploads its files. Nil when nothing is left of it.
     private func convert(
         _ message: ChatImport.Message, in source: Conversation, cid: (String) -> ClientMessageID
     ) throws -> ImportedMessage? {
-        let place = "\(source.title), \(UTCTime(ms: message.atMs))"
+        let place = Self.place(of: message, in: source)
         guard let (author, username, _) = accounts[message.author], !username.isEmpty else {
             omissions.add(
                 "message of an account that was deleted here", at: place, text: message.text)

@@ -1,0 +1,112 @@
+package import ChatModel
+import LSMTree
+
+/// Identities and key epochs.
+extension ChatQueries {
+    /// The identities that an account keeps, newest first.
+    package func identities(of user: UserID) throws -> [OwnIdentity] {
+        try view.identities(user).items.map(\.identity)
+    }
+
+    /// Somebody's newest identity; nil if they have none.
+    package func identity(of user: UserID) throws -> [UInt8]? {
+        try view.identities(user).items.first?.identity.identity
+    }
+
+    /// When an account added the identities that it keeps, newest first.
+    package func identityTimes(of user: UserID) throws -> [Milliseconds] {
+        try view.identities(user).items.map(\.addedAtMs)
+    }
+
+    /// Whether an identity is news to an account; false for a repeat. Throws what apply would.
+    package func isNew(_ identity: OwnIdentity, of user: UserID) throws -> Bool {
+        try view.isNew(identity, of: user)
+    }
+
+    /// Whether a conversation takes only encrypted messages.
+    package func isEncrypted(_ conversation: ConversationID) throws -> Bool {
+        try view.head(conversation)?.keyEpoch != nil
+    }
+
+    /// Whether the asker's part of a conversation may hold encrypted messages.
+    package func isEncrypted(_ sight: Sight, for asker: UserID) throws -> Bool {
+        guard sight.isEncrypted, sight.hasLeft else { return sight.isEncrypted }
+        return try lastKeyEpoch(listing: asker, in: sight.conversation) != nil
+    }
+
+    /// Whether a record would begin a key epoch; false if it is the newest already. Throws what
+    /// apply would, and also if it lists another identity than a member's present one.
+    package func isNew(_ record: KeyEpochRecord, hash: [UInt8]) throws -> Bool {
+        guard let (head, signer) = try place(of: record.signer.user, in: record.conversation),
+            signer.left == nil
+        else { throw ServiceError(.notFound, "no such conversation") }
+        if head.keyEpoch?.hash == hash { return false }
+        try view.check(record, signedBy: signer, head)
+        for member in record.members where try identity(of: member.user) != member.identity.bytes {
+            throw ServiceError(
+                .staleKeyEpoch, "record: does not list the present identity of \(member.user)")
+        }
+        return true
+    }
+
+    /// The next key epochs that list the asker, and for a present member the newest; nil for
+    /// strangers.
+    package func keyEpochs(
+        of conversation: ConversationID, asker: UserID, after: UInt32
+    ) throws -> KeyEpochPage? {
+        guard let (head, member) = try place(of: asker, in: conversation) else { return nil }
+        guard let newest = head.keyEpoch?.number, after < newest else {
+            return KeyEpochPage(keyEpochs: [], hasMore: false)
+        }
+        var found: [(number: UInt32, keys: [[UInt8]])] = []
+        try scanWrappedKeys(of: asker, in: conversation, from: after + 1) { number, row in
+            found.append((number, row.keys))
+            return found.count <= KeyEpochPage.countMax
+        }
+        if member.left == nil, found.last?.number != newest { found.append((newest, [])) }
+        let keyEpochs = try found.prefix(KeyEpochPage.countMax).map { number, keys in
+            let key = KeySchema.keyEpoch(conversation, number)
+            guard let row = try view.row(.conversations, key, KeyEpochRow.self) else {
+                throw EngineError.missingRow(
+                    keyspace: Keyspace.conversations.rawValue, key: key,
+                    expected: "the record of a key epoch")
+            }
+            return KeyEpoch(record: row.record, keys: keys)
+        }
+        return KeyEpochPage(keyEpochs: keyEpochs, hasMore: found.count > keyEpochs.count)
+    }
+
+    /// The newest key epoch that somebody may know of. A later one would tell those who have left
+    /// what happened since.
+    func keyEpoch(
+        of conversation: ConversationID, _ head: HeadRow, asker: UserID, _ member: MemberRow
+    ) throws -> UInt32? {
+        guard head.keyEpoch != nil, member.left != nil else { return head.keyEpoch?.number }
+        return try lastKeyEpoch(listing: asker, in: conversation)
+    }
+
+    private func lastKeyEpoch(listing user: UserID, in conversation: ConversationID) throws
+        -> UInt32?
+    {
+        var last: UInt32?
+        try scanWrappedKeys(of: user, in: conversation, from: 1, isReversed: true) { number, _ in
+            last = number
+            return false
+        }
+        return last
+    }
+
+    private func scanWrappedKeys(
+        of user: UserID, in conversation: ConversationID, from first: UInt32,
+        isReversed: Bool = false, _ body: (UInt32, WrappedKeysRow) -> Bool
+    ) throws {
+        try view.scan(
+            .conversations, from: KeySchema.wrappedKeys(conversation, user, first),
+            to: KeySchema.wrappedKeys(conversation, user, .max) + [0], isReversed: isReversed
+        ) { key, value in
+            body(
+                try KeySchema.keyEpochNumber(in: key),
+                try view.row(.conversations, key, value: value))
+        }
+    }
+}

@@ -1,0 +1,87 @@
+import ChatEngine
+import ChatModel
+import Secrets
+import Session
+
+/// Takes and gives people's identities and key backups.
+final class Identities: IdentityPort {
+    let isOffered: Bool
+    private let shards: Shards
+    private let limits: Limits
+
+    init(shards: Shards, limits: Limits, isOffered: Bool) {
+        self.shards = shards
+        self.limits = limits
+        self.isOffered = isOffered
+    }
+
+    func add(_ new: OwnIdentity, by identity: Identity, answer: @escaping Answer<Bool>) {
+        guard shards.level.hasEncryption else { return shards.refuse(answer, .olderNodes) }
+        let user = identity.user
+        shards.read(.slots([user.slot]), by: identity, orRefuse: answer) { [self] queries in
+            try Self.checkFormat(of: new)
+            guard try queries.isNew(new, of: user) else { return false }
+            guard isOffered || new.version > 1 else { throw ServiceError.encryptionIsOff }
+            try checkRate(try queries.identityTimes(of: user))
+            return true
+        } then: { [self] isNew in
+            guard isNew else { return answer(.success(false)) }
+            shards.propose(.encryption(.addIdentity(user, new)), orRefuse: answer) { _ in
+                answer(.success(true))
+            }
+        }
+    }
+
+    func ownIdentities(of identity: Identity, answer: @escaping Answer<[OwnIdentity]>) {
+        guard shards.level.hasEncryption else { return shards.refuse(answer, .olderNodes) }
+        shards.read(.slots([identity.user.slot]), by: identity, answer) {
+            try $0.identities(of: identity.user)
+        }
+    }
+
+    func identities(
+        of users: [UserID], for identity: Identity, answer: @escaping Answer<[UserIdentity]>
+    ) {
+        guard shards.level.hasEncryption else { return shards.refuse(answer, .olderNodes) }
+        shards.read(.slots(users.map(\.slot)), by: identity, answer) { queries in
+            try users.compactMap { user in
+                guard try queries.user(user, asker: identity.user) != nil else { return nil }
+                return try queries.identity(of: user).map { UserIdentity(user: user, identity: $0) }
+            }
+        }
+    }
+
+    private static func checkFormat(of new: OwnIdentity) throws {
+        guard PublicIdentity(new.identity)?.isOnCurve == true else {
+            throw ServiceError(.invalidArgument, "identity: is not two points of P-256")
+        }
+        guard new.hasBackupLength else {
+            throw ServiceError(.invalidArgument, "backup: has a wrong length")
+        }
+    }
+
+    /// The rows count, so that neither another node nor a restart gives more. Two calls at once
+    /// cannot pass together, since apply takes each version once.
+    private func checkRate(_ times: [Milliseconds]) throws {
+        guard limits.isRateLimited,
+            let oldestMs = times.dropFirst(limits.identitiesPerDay - 1).first
+        else { return }
+        let (nowMs, dayMs) = (shards.wallMs, NodeLimits.dayMs)
+        // A time far ahead was set by a wrong clock, and must not keep anybody waiting for it.
+        guard oldestMs < nowMs + dayMs, nowMs < oldestMs + dayMs else { return }
+        throw ServiceError(
+            .rateLimited, "an account takes \(limits.identitiesPerDay) new identities a day",
+            retryAfterMs: oldestMs + dayMs - nowMs)
+    }
+}
+
+extension PublicIdentity {
+    /// Whether both points are points of P-256.
+    var isOnCurve: Bool { P256.isPoint(signingPoint) && P256.isPoint(agreementPoint) }
+}
+
+extension ServiceError {
+    /// For a first identity or a first key epoch with the setting `encryption` off.
+    static let encryptionIsOff = ServiceError(
+        .permissionDenied, "the operator of this server has switched encryption off")
+}

@@ -1,0 +1,123 @@
+import ChatEngine
+import ChatModel
+import Secrets
+import Session
+
+/// Takes and gives the key epochs of encrypted conversations.
+///
+/// Points and signatures are checked on a read lane, at the asker's expense, so that the apply lane
+/// does no cryptography.
+final class KeyEpochs: KeyEpochPort {
+    private let shards: Shards
+    private let quotas: Quotas
+    private let isOffered: Bool
+
+    init(shards: Shards, quotas: Quotas, isOffered: Bool) {
+        self.shards = shards
+        self.quotas = quotas
+        self.isOffered = isOffered
+    }
+
+    func begin(
+        _ keyEpoch: KeyEpoch, in conversation: ConversationID, by identity: Identity,
+        answer: @escaping Answer<UInt32?>
+    ) {
+        let user = identity.user
+        if let refusal = refusal(toWriter: user) { return shards.refuse(answer, refusal) }
+        // The members' identities may lie in any shard.
+        shards.read(.all, by: identity, orRefuse: answer) {
+            [self] queries -> (record: KeyEpochRecord, hash: [UInt8])? in
+            guard try queries.isMember(user, of: conversation) else {
+                throw ServiceError.noConversation
+            }
+            let record = try Self.validRecord(of: keyEpoch, in: conversation)
+            guard record.signer.user == user else {
+                throw ServiceError(.conflict, "record: only its signer posts it")
+            }
+            guard try isOffered || queries.isEncrypted(conversation) else {
+                throw ServiceError.encryptionIsOff
+            }
+            let hash = SHA256.hash(record.signedBytes)
+            return try queries.isNew(record, hash: hash) ? (record, hash) : nil
+        } then: { [self] found in
+            guard let (record, hash) = found else { return answer(.success(nil)) }
+            let command = EncryptionCommand.beginKeyEpoch(record, hash: hash, keys: keyEpoch.keys)
+            shards.propose(.encryption(command), orRefuse: answer) { _ in
+                answer(.success(record.number))
+            }
+        }
+    }
+
+    func keyEpochs(
+        of conversation: ConversationID, after: UInt32, for identity: Identity,
+        answer: @escaping Answer<KeyEpochPage>
+    ) {
+        guard shards.level.hasEncryption else { return shards.refuse(answer, .olderNodes) }
+        shards.read(.slots([conversation.slot]), by: identity, answer) { queries in
+            let page = try queries.keyEpochs(of: conversation, asker: identity.user, after: after)
+            guard let page else { throw ServiceError.noConversation }
+            return page
+        }
+    }
+
+    func share(
+        _ shared: SharedKeys, in conversation: ConversationID, by identity: Identity,
+        answer: @escaping Answer<Void>
+    ) {
+        let user = identity.user
+        if let refusal = refusal(toWriter: user) { return shards.refuse(answer, refusal) }
+        shards.read(.slots([conversation.slot]), by: identity, orRefuse: answer) { queries in
+            guard try queries.isMember(user, of: conversation) else {
+                throw ServiceError.noConversation
+            }
+            guard (1...SharedKeys.countMax).contains(shared.keys.count),
+                Set(shared.keys.map(\.keyEpoch)).count == shared.keys.count
+            else {
+                throw ServiceError(
+                    .invalidArgument,
+                    "keys: must be 1 to \(SharedKeys.countMax), each of another key epoch")
+            }
+            try Self.check(wrapped: shared.keys.map(\.key))
+        } then: { [self] in
+            let command = EncryptionCommand.shareKeys(conversation, by: user, shared)
+            shards.propose(.encryption(command), orRefuse: answer) { _ in answer(.success(())) }
+        }
+    }
+
+    /// Each call that writes becomes an entry, so it counts as a message.
+    private func refusal(toWriter user: UserID) -> ServiceError? {
+        shards.level.hasEncryption ? quotas.messageRefusal(user) : .olderNodes
+    }
+
+    private static func validRecord(
+        of keyEpoch: KeyEpoch, in conversation: ConversationID
+    ) throws -> KeyEpochRecord {
+        func refusal(_ detail: String) -> ServiceError { ServiceError(.invalidArgument, detail) }
+        guard let record = KeyEpochRecord(keyEpoch.record) else {
+            throw refusal("record: does not have the layout of a key epoch record")
+        }
+        guard record.conversation == conversation else {
+            throw refusal("record: names another conversation")
+        }
+        guard keyEpoch.keys.count == record.members.count else {
+            throw refusal("keys: must be one for each member of the record")
+        }
+        let signingPoint = record.signer.identity.signingPoint
+        guard P256.verify(record.signature, of: record.signedBytes, by: signingPoint) else {
+            throw refusal("record: its signature does not hold")
+        }
+        guard record.members.allSatisfy(\.identity.isOnCurve) else {
+            throw refusal("record: an identity is not two points of P-256")
+        }
+        try check(wrapped: keyEpoch.keys)
+        return record
+    }
+
+    private static func check(wrapped keys: [[UInt8]]) throws {
+        for (place, bytes) in keys.enumerated() {
+            guard let key = WrappedKey(bytes), P256.isPoint(key.point) else {
+                throw ServiceError(.invalidArgument, "keys[\(place)]: is no wrapped key")
+            }
+        }
+    }
+}
