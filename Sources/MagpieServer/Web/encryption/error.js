@@ -11,7 +11,7 @@ const WORDS = {
   earlier_phrase: () => t("phraseEarlier"),
   needs_approval: () => t("encryptionNeedsApproval"),
   undone: () => t("encryptionUndone"),
-  no_identity: (names) => t("encryptionNoIdentity", { names }),
+  no_identity: (names, count) => t("encryptionNoIdentity", { names, count }),
   invalid_key_epoch: () => t("encryptionInvalidKeyEpoch"),
   too_many_members: () => t("encryptionTooManyMembers"),
   members_changed: () => t("encryptionMembersChanged"),
@@ -26,7 +26,7 @@ export class EncryptionError extends Failure {
   users; // The error is about the people with these ids.
 
   constructor(code, users = [], names = []) {
-    super(WORDS[code](listed(names)));
+    super(WORDS[code](listed(names), names.length));
     this.code = code;
     this.users = users;
   }
