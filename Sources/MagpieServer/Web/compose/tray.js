@@ -122,7 +122,7 @@ export class Tray {
 
   // What fails for now goes on with the next connection, or once it is sent.
   start(c, upload) {
-    upload.finish().catch((problem) => {
+    upload.finish(c).catch((problem) => {
       ignoreExpected(problem);
       if (isPassing(problem) || !c.tray.includes(upload)) return;
       this.remove(c, upload);
@@ -139,6 +139,8 @@ export class Tray {
   paint(isHidden) {
     const { c } = this;
     $("tray").hidden = isHidden || !c.tray.length;
+    say($("tray-note"), !isHidden && c.tray.flatMap((upload) => upload.warning ?? []).join(" "));
+    for (const upload of c.tray) if (upload.mustBeginAgain) this.start(c, upload);
     arrange($("tray"), [
       ...c.tray.map((upload) => thingPart(upload, () => this.remove(c, upload))),
       {

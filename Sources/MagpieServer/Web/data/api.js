@@ -6,6 +6,7 @@ import { Failure, ignoreExpected, markExpected } from "./failure.js";
 import { nodes, OTHERS } from "./nodes.js";
 
 const PATIENCE_MS = 10_000; // for a cluster that elects a leader
+const SLACK_MS = 5 * 60_000; // A link to a file is renewed so long before its end.
 
 // The server's words as a sentence.
 export const sentence = (text) => capital(text).replace(/[^.?!]$/, "$&.");
@@ -76,6 +77,8 @@ export function uuid() {
 // browser has is at no node.
 export const here = (path, node = nodes.current) =>
   path.startsWith("blob:") ? path : node + path.replace(/^\/+/, "");
+
+export const hasRunOut = (url) => Number(url.match(/[?&]e=(\d+)/)?.[1]) < Date.now() + SLACK_MS;
 
 // For the error of a picture or a video: whether a move to another node may have mended it.
 export async function hasMoved({ target, isTrusted }, path) {

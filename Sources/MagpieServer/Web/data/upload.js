@@ -1,5 +1,8 @@
 // A file on its way to the server. Large ones go by tus, and continue where they broke off.
-import { t } from "../parts/words.js";
+//
+// Whether it goes encrypted is decided anew at each try, because its conversation may change while
+// it waits in the tray or in the outbox.
+import { t, withWords } from "../parts/words.js";
 import { here, Problem, unreachable, uuid } from "./api.js";
 import { Failure, ignoreExpected } from "./failure.js";
 import { lookOf } from "./look.js";
@@ -8,6 +11,7 @@ import { nodes } from "./nodes.js";
 const LARGE_BYTES = 8 << 20; // also the size of a piece
 const SHELVED_BYTES = 200 << 20; // a copy of more would take too long
 const SILENCE_MS = 60_000;
+const OPAQUE = "application/octet-stream";
 
 // Browsers have six connections for a server, so files take turns: small ones in one lane, large
 // ones in the other.
@@ -15,15 +19,23 @@ const lanes = [Promise.resolve(), Promise.resolve()];
 
 export class Upload {
   store;
+  c; // It goes to this conversation.
   id;
   file;
   name;
   type;
   size;
   preview;
+  isForwarded; // It has been sent before, so no location is taken out of it.
+  encrypted; // It is {file, small?, item}, made once, so that an upload can continue.
+  locationWarning; // These words say that the encrypted file may have a location.
+  isWarned = false;
   path; // A large file is uploaded to this address.
+  pathDigest; // The encrypted file with this digest goes there. Without one, the plain file does.
   media; // Once the server has the file, this stands for it in a message.
   sent = 0;
+  total; // So many bytes are to be sent.
+  isSendingPlain = false;
   smallUrl;
   looked;
   finishing;
@@ -31,7 +43,7 @@ export class Upload {
   letGo; // It releases the lock that says that only this tab has the file.
   cancelled = new AbortController();
 
-  // `preview` is for sound. `path` and `media` tell how far an earlier attempt came.
+  // `preview` is for sound. The fields after `isForwarded` tell how far an earlier attempt came.
   constructor(
     store,
     {
@@ -41,7 +53,10 @@ export class Upload {
       type = file?.type,
       size = file?.size,
       preview,
+      isForwarded,
+      encrypted,
       path,
+      pathDigest,
       media,
     },
   ) {
@@ -51,9 +66,8 @@ export class Upload {
     this.name = name || t("file");
     this.size = size;
     this.preview = preview;
-    this.path = path;
-    this.media = media;
-    this.type = type?.split(";")[0] || "application/octet-stream";
+    Object.assign(this, { isForwarded, encrypted, path, pathDigest, media });
+    this.type = type?.split(";")[0] || OPAQUE;
     if (file && this.type.startsWith("image/")) this.look();
   }
 
@@ -64,7 +78,35 @@ export class Upload {
     return Boolean(this.file) && !this.media && !this.isShelved;
   }
   get percent() {
-    return this.media ? 100 : Math.floor((100 * this.sent) / (this.size || 1));
+    return this.media ? 100 : Math.floor((100 * this.sent) / (this.total || 1));
+  }
+
+  get outboxItem() {
+    return [...this.store.outbox.items.values()].find(({ files }) => files.includes(this.id));
+  }
+  get isToBeEncrypted() {
+    return Boolean(this.c?.isEncrypted);
+  }
+  // Whether the server has it as the conversation needs it now.
+  get isDone() {
+    return Boolean(this.media) && Boolean(this.media.key) === this.isToBeEncrypted;
+  }
+  get mustBeginAgain() {
+    return Boolean(this.media) && !this.isDone && !this.finishing;
+  }
+  // The conversation has become encrypted while plain bytes are on their way.
+  get isExposed() {
+    return this.isSendingPlain && this.isToBeEncrypted;
+  }
+
+  get warning() {
+    return this.isToBeEncrypted ? this.locationWarning : undefined;
+  }
+
+  warn(warning) {
+    this.locationWarning = warning;
+    this.isWarned = this.c.tray.includes(this);
+    this.store.changed();
   }
 
   look() {
@@ -78,19 +120,12 @@ export class Upload {
   }
 
   async shelve() {
-    const {
-      id,
-      file,
-      name,
-      type,
-      size,
-      preview,
-      path,
-      media,
-      store: { shelf },
-    } = this;
-    const record = { id, name, type, size, preview, path, media };
-    this.isShelved = size <= SHELVED_BYTES && (await shelf.put("files", { ...record, file }));
+    const { id, file, name, type, size, preview, isForwarded, encrypted } = this;
+    const { path, pathDigest, media } = this;
+    const { shelf } = this.store;
+    const record = { id, name, type, size, preview, isForwarded, path, pathDigest, media };
+    this.isShelved =
+      size <= SHELVED_BYTES && (await shelf.put("files", { ...record, file, encrypted }));
     if (!this.isShelved) {
       navigator.locks?.request(
         `magpie-file-${id}`,
@@ -102,7 +137,7 @@ export class Upload {
       );
       await shelf.put("files", record);
     }
-    await this.note({ path: this.path, media: this.media });
+    await this.note({ path: this.path, pathDigest: this.pathDigest, media: this.media });
   }
 
   note(change) {
@@ -120,13 +155,18 @@ export class Upload {
     this.cancelled.abort();
     this.letGo?.();
     URL.revokeObjectURL(this.smallUrl);
-    if (this.path && !this.media && this.store.link.isReady)
+    if (!this.media) this.abandonPath();
+  }
+
+  abandonPath() {
+    if (this.path && this.store.link.isReady)
       this.request("DELETE", this.path).catch(ignoreExpected);
   }
 
-  // Answers the item for a message's `media`. Only one tab works on a file, and the others take its
-  // result.
-  finish() {
+  // Answers the item for a message's `media`; with a `key`, for that of its encrypted content. Only
+  // one tab works on a file, and the others take its result.
+  finish(c = this.store.at(this.outboxItem.conversation)) {
+    this.c = c;
     const locked = (name, run) =>
       navigator.locks ? navigator.locks.request(`magpie-${name}-${this.id}`, run) : run();
     // A tab without the file waits for the one that has it.
@@ -134,9 +174,16 @@ export class Upload {
       this.file ? locked("upload", run) : locked("file", () => locked("upload", run));
     this.finishing ??= alone(async () => {
       const shelved = await this.store.shelf.get("files", this.id);
-      this.path ||= shelved?.path;
-      this.media ||= shelved?.media;
-      if (!this.media) await this.note({ media: await this.inTurn(() => this.run()) });
+      if (!this.path) Object.assign(this, { path: shelved?.path, pathDigest: shelved?.pathDigest });
+      this.encrypted ||= shelved?.encrypted;
+      if (!this.isDone) this.media = shelved?.media;
+      while (!this.isDone) {
+        this.media = undefined;
+        const media = await this.run().catch((problem) => {
+          if (!this.isExposed) throw problem;
+        });
+        await this.note({ media });
+      }
       return this.media;
     }).finally(() => {
       this.finishing = null;
@@ -152,16 +199,43 @@ export class Upload {
   }
 
   async run() {
+    this.isSendingPlain = false;
+    this.cancelled.signal.throwIfAborted();
     // Browsers keep a reference to the file, which may have been moved or changed since.
     const firstByte = await this.file
       ?.slice(0, 1)
       .arrayBuffer()
       .catch((error) => ignoreExpected(error, "NotFoundError"));
     if (!firstByte) throw new Failure(t("fileIsGone", { name: this.name }));
+    this.isSendingPlain = !this.isToBeEncrypted;
+    const { file, small, item } = await (this.isSendingPlain ? this.asPlain() : this.asEncrypted());
+    const type = this.isSendingPlain ? this.type : OPAQUE;
+    Object.assign(this, { sent: 0, total: file.size });
+    return this.inTurn(async () => {
+      const blob = await (file.size > LARGE_BYTES
+        ? this.inPieces(file, type, item.digest)
+        : this.whole(file, type, true));
+      return { ...item, blob, thumbnail: small && (await this.whole(small, small.type || OPAQUE)) };
+    });
+  }
+
+  async asPlain() {
     const { small, isSmallEnough, ...look } = await this.look();
-    const blob = await (this.isLarge ? this.inPieces() : this.whole(this.file, this.type, true));
-    const thumbnail = small && !isSmallEnough ? await this.whole(small, small.type) : undefined;
-    return { preview: this.preview, ...look, blob, thumbnail, name: this.name };
+    const item = { preview: this.preview, ...look, name: this.name };
+    return { file: this.file, small: isSmallEnough ? undefined : small, item };
+  }
+
+  // A message stops once for a warning that came too late for the tray.
+  async asEncrypted() {
+    if (!this.encrypted) {
+      const { encryptUpload } = await withWords(
+        () => import("../encryption/files/outgoing.js"),
+        "encryption",
+      );
+      await this.note({ encrypted: await encryptUpload(this) });
+      if (this.warning && !this.isWarned) throw new Failure(this.warning);
+    }
+    return this.encrypted;
   }
 
   async whole(file, type, counts) {
@@ -170,19 +244,24 @@ export class Upload {
     ).response.blob;
   }
 
-  async inPieces() {
+  async inPieces(file, type, digest) {
+    if (this.pathDigest !== digest) {
+      this.abandonPath();
+      this.path = undefined;
+    }
     let offset = this.path ? await this.offset() : null;
     if (offset === null) {
       const made = await this.request("POST", "v1/media/uploads", {
-        "Upload-Length": this.size,
-        "Upload-Metadata": `filetype ${btoa(this.type)}`,
+        "Upload-Length": file.size,
+        "Upload-Metadata": `filetype ${btoa(type)}`,
       });
       await this.note({
         path: `v1/media/uploads/${made.getResponseHeader("Location").split("/").at(-1)}`,
+        pathDigest: digest,
       });
       offset = 0;
     }
-    while (offset < this.size) {
+    while (offset < file.size) {
       const headers = {
         "Upload-Offset": offset,
         "Content-Type": "application/offset+octet-stream",
@@ -191,7 +270,7 @@ export class Upload {
         "PATCH",
         this.path,
         headers,
-        this.file.slice(offset, offset + LARGE_BYTES),
+        file.slice(offset, offset + LARGE_BYTES),
         offset,
       ).catch((problem) => {
         // The next attempt asks for the offset. After a move to another node it starts over.
@@ -222,6 +301,7 @@ export class Upload {
     const stay = nodes.stay.signal;
     signal.throwIfAborted();
     if (!navigator.onLine && !this.store.link.isReady) throw unreachable();
+    if (method !== "DELETE" && this.isExposed) throw unreachable();
     const answer = new Promise((resolve, reject) => {
       const abort = () => request.abort();
       let timer = setTimeout(abort, SILENCE_MS);
@@ -229,6 +309,7 @@ export class Upload {
         clearTimeout(timer);
         timer = setTimeout(abort, SILENCE_MS);
         nodes.heard();
+        if (this.isExposed) abort();
         if (offset !== null) this.sent = offset + loaded;
         this.store.changed();
       };

@@ -1,14 +1,12 @@
 // One file of a message: its kind, its addresses, and the link that downloads it.
-import { hasMoved, here } from "../data/api.js";
+import { hasMoved, hasRunOut, here } from "../data/api.js";
 import { ignoreExpected } from "../data/failure.js";
 import { nodes } from "../data/nodes.js";
+import { addressOf } from "../parts/address.js";
 import { tile } from "../parts/controls.js";
 import { attempt } from "../parts/dialog.js";
-import { el } from "../parts/dom.js";
-import { sizeOf, t } from "../parts/words.js";
-
-export const PIXELS_MAX = 64_000_000; // a browser takes 4 bytes for each
-const SLACK_MS = 5 * 60_000;
+import { el, PIXELS_MAX } from "../parts/dom.js";
+import { sizeOf, t, withWords } from "../parts/words.js";
 
 export function kindOf({ type = "", thumbnail, width, height }) {
   if (type.startsWith("audio/")) return "sound";
@@ -19,8 +17,10 @@ export function kindOf({ type = "", thumbnail, width, height }) {
   return isSafe || (type.startsWith("image/") && thumbnail) ? "picture" : "file";
 }
 
-export const hasRunOut = (url) => Number(url.match(/[?&]e=(\d+)/)?.[1]) < Date.now() + SLACK_MS;
 export const smallOf = (media) => media.thumbnailUrl || media.url;
+// A file with a `key` is encrypted, and this module shows it.
+export const decrypting = () =>
+  withWords(() => import("../encryption/files/showing.js"), "encryption");
 
 // The addresses of a file run out after an hour or two; reading the entry again brings new ones.
 export class Attachment {
@@ -44,6 +44,12 @@ export class Attachment {
     return kindOf(this.media);
   }
 
+  // Where a link to it leads.
+  get href() {
+    const { media, entry } = this;
+    return media.key ? addressOf(entry.conversation, entry.seq) : here(media.url);
+  }
+
   async renew() {
     const entry = await this.store
       .at(this.entry.conversation)
@@ -53,12 +59,19 @@ export class Attachment {
   }
 
   async address(of = (media) => media.url) {
+    if (this.media.key) return (await decrypting()).addressOf(this);
     if (hasRunOut(this.media.url)) await this.renew();
     return here(of(this.media));
   }
 
   // Has an <img> load it. `fail` is for a file that the server has, and the browser can't show.
   load(img, of = smallOf, fail = () => {}) {
+    if (this.media.key) {
+      decrypting()
+        .then(({ showPicture }) => showPicture(this, img, of === smallOf, fail))
+        .catch(ignoreExpected);
+      return img;
+    }
     const { link } = this.store;
     let isRenewed = false;
     const show = async () => {
@@ -82,6 +95,7 @@ export class Attachment {
   }
 
   async download() {
+    if (this.media.key) return (await decrypting()).saveFile(this);
     const [{ save }, node] = await Promise.all([
       import("../parts/save.js"),
       nodes.source(),
@@ -92,7 +106,7 @@ export class Attachment {
 }
 
 export function fileNode(file) {
-  const { name, size = 0, url } = file.media;
+  const { name, size = 0 } = file.media;
   const ending = name?.match(/\.([a-z\d]{1,5})$/i)?.[1].toUpperCase();
   const onclick = (event) => {
     event.preventDefault();
@@ -100,7 +114,7 @@ export function fileNode(file) {
   };
   return el(
     "a",
-    { class: "file", href: here(url), download: name || "", onclick },
+    { class: "file", href: file.href, download: name || "", onclick },
     tile("file"),
     el(
       "span",

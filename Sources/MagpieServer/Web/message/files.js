@@ -1,10 +1,10 @@
 // How a message shows its files: pictures, videos, sound, and links to all others.
-import { hasMoved, here } from "../data/api.js";
+import { hasMoved, hasRunOut, here } from "../data/api.js";
 import { ignoreExpected } from "../data/failure.js";
 import { attempt, toast } from "../parts/dialog.js";
 import { classes, el } from "../parts/dom.js";
 import { t } from "../parts/words.js";
-import { Attachment, fileNode, hasRunOut, smallOf } from "./attachment.js";
+import { Attachment, decrypting, fileNode, smallOf } from "./attachment.js";
 
 const TILES = 5;
 const PREVIEW_SIDE = 4;
@@ -36,13 +36,13 @@ function previewUrl(preview) {
 // It has its colours before it has loaded. `others` answers the pictures that the viewer offers
 // beside it.
 export function pictureNode(file, others, fail) {
-  const { name, url, preview } = file.media;
+  const { name, preview } = file.media;
   const img = el("img", {
     loading: "lazy",
     decoding: "async",
     alt: name || t("pictureCount", { count: 1 }),
   });
-  const link = el("a", { href: here(url), title: t("showLarger") }, file.load(img, smallOf, fail));
+  const link = el("a", { href: file.href, title: t("showLarger") }, file.load(img, smallOf, fail));
   link.onclick = (event) => {
     event.preventDefault();
     attempt(async () => (await import("./viewer.js")).showViewer(file, others()));
@@ -95,10 +95,17 @@ function videoNode(file) {
     preload: "none",
     ariaLabel: media.name,
     crossOrigin: "anonymous",
-    src: here(media.url),
   });
   const node = el("div", { class: "movie" }, video);
   video.style.aspectRatio = shapeOf(media);
+  const fail = () => node.replaceChildren(fileNode(file));
+  if (media.key) {
+    decrypting()
+      .then(({ offerVideo }) => offerVideo(file, video, fail))
+      .catch(ignoreExpected);
+    return node;
+  }
+  video.src = here(media.url);
   if (media.thumbnail)
     file.address(smallOf).then((poster) => {
       video.poster = poster;
@@ -106,12 +113,12 @@ function videoNode(file) {
   const goOn = async () => {
     const { currentTime } = video;
     const src = await file.address();
-    if (hasRunOut(src)) return node.replaceChildren(fileNode(file));
+    if (hasRunOut(src)) return fail();
     Object.assign(video, { src, currentTime }).play().catch(ignoreExpected);
   };
   video.onerror = async (event) => {
     if (hasRunOut(video.src) || (await hasMoved(event, file.media.url))) goOn();
-    else node.replaceChildren(fileNode(file));
+    else fail();
   };
   video.onwaiting = () => video.getAttribute("src") !== here(file.media.url) && goOn();
   return node;

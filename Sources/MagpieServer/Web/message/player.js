@@ -1,6 +1,7 @@
 // Sound in a message. There is one player for all, so a message plays on when it leaves the screen.
 import { ignoreExpected } from "../data/failure.js";
 import { button } from "../parts/controls.js";
+import { attempt } from "../parts/dialog.js";
 import { el, icon, refill, svg } from "../parts/dom.js";
 import { lengthOf } from "../parts/times.js";
 import { t } from "../parts/words.js";
@@ -49,7 +50,8 @@ export function playerNode(media, address, fail) {
     isMine() && Number.isFinite(player.duration)
       ? player.duration
       : seconds || lengths.get(media.blob);
-  if (!seconds && !lengths.has(media.blob)) measure(media.blob, address);
+  // An encrypted file has no head that could be read alone.
+  if (!seconds && !media.key && !lengths.has(media.blob)) measure(media.blob, address);
   const take = async () => {
     if (isMine() && !player.paused && !player.error) return;
     const src = await address();
@@ -68,11 +70,12 @@ export function playerNode(media, address, fail) {
         if (error.name === "NotSupportedError") fail();
       });
   });
-  const seek = async (to) => {
-    await take();
-    player.currentTime = Math.max(0, Math.min(total(), to));
-    paintAll();
-  };
+  const seek = (to) =>
+    attempt(async () => {
+      await take();
+      player.currentTime = Math.max(0, Math.min(total(), to)) || 0;
+      paintAll();
+    });
   const track = el("div", {
     role: "slider",
     tabIndex: 0,

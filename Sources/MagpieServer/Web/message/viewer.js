@@ -1,10 +1,10 @@
 // Pictures over the whole window: zoom, the next one, forward, download.
 import { avatar, caption, iconButton } from "../parts/controls.js";
 import { showModal } from "../parts/dialog.js";
-import { $, el } from "../parts/dom.js";
+import { $, el, PIXELS_MAX } from "../parts/dom.js";
 import { capital, momentOf } from "../parts/times.js";
 import { t } from "../parts/words.js";
-import { fileNode, PIXELS_MAX, smallOf } from "./attachment.js";
+import { fileNode, smallOf } from "./attachment.js";
 import { forward } from "./forward.js";
 import { textLine } from "./text.js";
 
@@ -78,7 +78,7 @@ class Viewer {
       action("smaller", t("smaller"), () => this.zoomBy(1 / STEP), "zoom"),
       action("bigger", t("larger"), () => this.zoomBy(STEP), "zoom"),
       action("forward", t("forward"), () =>
-        forward(store, [{ from: entry.from, message: { media: [media] } }]),
+        forward(store, [{ ...entry, message: { ...entry.message, text: "", media: [media] } }]),
       ),
       action("load", t("download"), () => file.download()),
       action("x", t("close"), () => $("viewer").close()),

@@ -1,5 +1,7 @@
 // Small helpers for the page.
 
+export const PIXELS_MAX = 64_000_000; // A browser takes 4 bytes for each pixel of a picture.
+
 export const $ = (id) => document.getElementById(id);
 export const hasKeyboard = !matchMedia("(pointer: coarse)").matches;
 // Whether somebody can be reading the conversation.
