@@ -1,4 +1,5 @@
 // The bar that forwards or copies the chosen messages.
+import { Failure } from "../data/failure.js";
 import { iconButton } from "../parts/controls.js";
 import { copy } from "../parts/dialog.js";
 import { $, el, refill } from "../parts/dom.js";
@@ -9,10 +10,12 @@ export function paintBar(selection) {
   const { store } = selection;
   const entries = () =>
     [...selection.chosen.values()]
-      .filter(({ message }) => !message.erased)
+      .filter(({ message }) => message.text || message.media?.length)
       .sort((a, b) => a.seq - b.seq);
-  const forwardAll = async () =>
+  const forwardAll = async () => {
+    if (!entries().length) throw new Failure(t("nothingToForward"));
     (await import("../message/forward.js")).forward(store, entries(), () => selection.clear());
+  };
   const copyAll = async () => {
     await copy(
       entries()

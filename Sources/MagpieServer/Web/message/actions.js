@@ -156,6 +156,7 @@ export class Actions {
       run: async () => (await import("../chat/members.js")).bar(store, c, author),
     };
     if (erased) return [barring];
+    const isReadable = !message.encrypted || message.state === "open";
     const root = rootOf(c, entry);
     const files = Attachment.all(store, entry);
     const hasReplies =
@@ -172,7 +173,7 @@ export class Actions {
         label: t("allReplies"),
         run: () => store.emit("replies", root),
       },
-      {
+      isReadable && {
         icon: "forward",
         label: t("forward"),
         key: "F",
@@ -195,6 +196,8 @@ export class Actions {
         },
       LINE,
       isMine &&
+        isReadable &&
+        (message.encrypted || !c.encryption) &&
         mayWrite && {
           icon: "edit",
           label: t("edit"),

@@ -1,15 +1,18 @@
 // Passing messages on to other conversations.
+import { uuid } from "../data/api.js";
 import { bytesOf } from "../data/draft.js";
 import { Failure, ignoreExpected } from "../data/failure.js";
 import { handleOf } from "../parts/controls.js";
 import { ask, toast } from "../parts/dialog.js";
-import { plain } from "../parts/dom.js";
+import { $, plain } from "../parts/dom.js";
 import { Ticks } from "../parts/ticks.js";
-import { listed, t } from "../parts/words.js";
+import { listed, t, withWords } from "../parts/words.js";
 import { acquaintances } from "../people/picker.js";
 import { quoted } from "./summary.js";
 
 const OFFERED = 30;
+
+const forwarding = () => withWords(() => import("../encryption/forwarding.js"), "encryption");
 
 // Code blocks stay as they are.
 const asQuote = (text) =>
@@ -23,9 +26,18 @@ const asQuote = (text) =>
     .join("```");
 
 // The messages to send for one. Other people's words go as a quote under their name; if that is too
-// long, after it. The files are not uploaded again: a message may name those that its sender can
-// read.
-function bodiesOf(store, { from, message: { text = "", media: files = [] } }) {
+// long, after it. The last one takes the files.
+function textsOf(store, { from, message: { text = "" } }) {
+  if (from === store.me.id) return [text];
+  const source = t("forwardedFrom", { name: store.name(from) });
+  const whole = text ? `${source}:\n${asQuote(text)}` : source;
+  return bytesOf(whole) <= store.link.limits.textBytes ? [whole] : [source, text];
+}
+
+// Plain files are not uploaded again: a message may name those that its sender can read. The item
+// notes their `source`, in case its conversation turns out to be encrypted.
+function addNaming(store, c, text, { conversation, seq, message: { media: files = [] } }) {
+  const id = uuid();
   const media = files.map(({ blob, name, width, height, thumbnail, preview }) => ({
     blob,
     name,
@@ -34,12 +46,29 @@ function bodiesOf(store, { from, message: { text = "", media: files = [] } }) {
     thumbnail,
     preview,
   }));
-  if (from === store.me.id) return [{ text, media }];
-  const source = t("forwardedFrom", { name: store.name(from) });
-  const whole = text ? `${source}:\n${asQuote(text)}` : source;
-  return bytesOf(whole) <= store.link.limits.textBytes
-    ? [{ text: whole, media }]
-    : [{ text: source }, { text, media }];
+  store.outbox.add(c, { text, media }, [], id);
+  if (media.length) store.outbox.amend(id, { source: { conversation, seq } });
+}
+
+// Nothing is sent unless all files could be fetched, and the dialog is still open then.
+async function send(store, entries, chosen, done) {
+  const dialog = $("dialog").firstChild;
+  const needsCopies = (c, { message }) => c.isEncrypted || message.encrypted;
+  const copies = new Map();
+  for (const entry of entries)
+    if (entry.message.media?.length && chosen.some((c) => needsCopies(c, entry)))
+      copies.set(entry, await (await forwarding()).copiesOf(store, entry));
+  if (!dialog.isConnected) return;
+  for (const c of chosen)
+    for (const entry of entries) {
+      const [last, first] = textsOf(store, entry).reverse();
+      const uploads = needsCopies(c, entry) && copies.get(entry)?.();
+      if (first) store.outbox.add(c, { text: first });
+      if (uploads) store.outbox.add(c, { text: last }, uploads);
+      else addNaming(store, c, last, entry);
+    }
+  done?.();
+  return () => toast(t("forwardedTo", { name: listed(chosen.map((c) => store.titleOf(c))) }));
 }
 
 // Conversations, then people with whom there is none yet. The user stands for their own notes.
@@ -98,12 +127,15 @@ export function forward(store, entries, done) {
       const chosen = await Promise.all(
         [...ticks.chosen.keys()].map((id) => conversationOf(store, id)),
       );
+      // A new direct conversation may be encrypted by default.
+      await Promise.all(chosen.map((c) => c.isEncrypted || store.encryption?.review(c)));
+      const exposing = entries.some(({ message }) => message.encrypted)
+        ? chosen.filter((c) => !c.isEncrypted)
+        : [];
+      const { askBeforePlain } = exposing.length ? await forwarding() : {};
       if (!ticks.node.isConnected) return; // cancelled meanwhile
-      for (const c of chosen)
-        for (const body of entries.flatMap((entry) => bodiesOf(store, entry)))
-          store.outbox.add(c, body);
-      done?.();
-      return () => toast(t("forwardedTo", { name: listed(chosen.map((c) => store.titleOf(c))) }));
+      const sendAll = () => send(store, entries, chosen, done);
+      return askBeforePlain ? () => askBeforePlain(store, exposing, sendAll) : sendAll();
     },
     t("forward"),
   );
