@@ -12,6 +12,11 @@ const QUIET_MS = 2000; // between sounds
 export const mayNotify = () =>
   globalThis.Notification?.permission === "granted" && preferences.notifies;
 
+// A notification has no room for the mark "Sent with other keys".
+const isVouchedFor = ({ encryption }, entry) =>
+  !entry.message.encrypted ||
+  (entry.message.state === "open" && !encryption.marksOf(entry).includes("otherKeys"));
+
 export class Notifier {
   constructor(store) {
     Object.assign(this, { store, due: new Map(), soundedAt: -Infinity });
@@ -40,7 +45,7 @@ export class Notifier {
       const isInFront = isLookedAt() && place().conversation === c.id && $("entries").offsetParent;
       await store.users.learnFrom([entry]);
       if (isInFront || !c.isUnread(entry) || !this.isWanted(entry)) continue;
-      const text = messageLine(store, entry.message);
+      const text = isVouchedFor(store, entry) ? messageLine(store, entry.message) : "🔒";
       const hasSounded = this.sound();
       await show(
         store.titleOf(c),

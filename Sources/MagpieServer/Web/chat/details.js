@@ -13,7 +13,7 @@ import {
 } from "../parts/controls.js";
 import { arrange, el, icon, refill } from "../parts/dom.js";
 import { capital, momentOf } from "../parts/times.js";
-import { t } from "../parts/words.js";
+import { t, withWords } from "../parts/words.js";
 import { download } from "../people/data.js";
 import { personActions, standingOf } from "../people/person.js";
 import { linkCard } from "../people/invitations.js";
@@ -77,10 +77,19 @@ function does(store, pane, c) {
   ]);
 }
 
+// The server's export has nothing of encrypted messages.
+async function exportConversation(store, c) {
+  if (!c.isEncrypted) return download(store.api, c.id);
+  (await withWords(() => import("../encryption/export.js"), "encryption")).exportDecrypted(
+    store,
+    c,
+  );
+}
+
 function own(store, c) {
   const actions = [
     ...(c.left ? [] : ownActions(store, c).slice(1)),
-    { icon: "load", label: t("export"), run: () => download(store.api, c.id) },
+    { icon: "load", label: t("export"), run: () => exportConversation(store, c) },
   ];
   return section(
     "own",

@@ -1,6 +1,7 @@
-// Messages of one conversation that the server finds for the panel, and the pictures and files in
+// Messages of one conversation that are found for the panel, and the pictures and files in
 // them.
 import { messageOf } from "../data/failure.js";
+import { searchMessages } from "../find/search.js";
 import { Attachment, fileNode } from "../message/attachment.js";
 import { pictureNode } from "../message/files.js";
 import { textButton } from "../parts/controls.js";
@@ -23,7 +24,10 @@ export class Found {
 
   async load() {
     try {
-      const { hits, cursor } = await this.store.search({ ...this.fields, cursor: this.cursor });
+      const { hits, cursor } = await searchMessages(this.store, {
+        ...this.fields,
+        cursor: this.cursor,
+      });
       Object.assign(this, {
         hits: [...this.hits, ...hits.map((hit) => hit.entry)],
         cursor,

@@ -49,7 +49,7 @@ export class Box {
     $("query").oninput = () => this.changed(PAUSE_MS);
     $("query").onkeydown = (event) => this.key(event);
     $("search-in").onclick = () => {
-      this.where = null;
+      this.moveTo(null);
       this.changed();
     };
     for (const choice of $("order").children)
@@ -61,7 +61,8 @@ export class Box {
     $("found").onscroll = ({ target: box }) => {
       if (box.scrollHeight - box.scrollTop - box.clientHeight < 300) this.query.more();
     };
-    $("search-more").onclick = () => this.query.more();
+    $("search-more").onclick = () => (this.query.isReading ? this.query.stop() : this.query.more());
+    $("search").addEventListener("close", () => $("search").open || this.query.stop());
     $("search-again").onclick = () => this.query.again();
     $("search-help").append(t("also"), ...OPERATORS.map((operator) => this.operator(...operator)));
   }
@@ -70,8 +71,14 @@ export class Box {
   open(where) {
     if (where !== this.where || (where && this.kind === "people") || !$("query").value)
       this.kind = "all";
-    this.where = where;
+    this.moveTo(where);
     this.changed(); // what was found before may have been changed or erased
+  }
+
+  // Words that were meant for an encrypted conversation must not reach the server's search.
+  moveTo(where) {
+    if (this.where?.isEncrypted && !where?.isEncrypted) $("query").value = "";
+    this.where = where;
   }
 
   get text() {
@@ -209,11 +216,12 @@ export class Box {
     );
     for (const choice of $("order").children)
       choice.ariaPressed = String(choice.dataset.sort === this.sort);
-    $("order").hidden = query.hits.length < 2;
+    $("order").hidden = query.hits.length < 2 || query.isOnDevice;
     say($("search-state"), query.state);
     say($("search-notes"), !query.isStale && query.notes.join("\n"));
     say($("search-error"), query.error);
     $("search-failed").hidden = !query.error;
+    say($("search-more"), query.isReading ? t("stopSearching") : t("showMore"));
     $("search-more").hidden = !query.cursor || Boolean(query.error) || query.isStale;
     $("search-help").hidden = Boolean(query.fields) || this.kind === "people";
   }

@@ -3,6 +3,7 @@
 import { messageOf } from "../data/failure.js";
 import { t } from "../parts/words.js";
 import { withKnownNames } from "./names.js";
+import { searchMessages } from "./search.js";
 
 const PART = 20;
 const DAYS = t("hintDays");
@@ -35,6 +36,7 @@ export class Query {
 
   forget() {
     Object.assign(this, { hits: [], cursor: null, atLeast: 0, notes: [], error: "" });
+    Object.assign(this, { isOnDevice: false, progress: "" });
   }
 
   // What is shown answers an older question.
@@ -42,9 +44,26 @@ export class Query {
     return this.answered !== this.fields;
   }
 
+  // The device reads page after page by itself, until it has the hits that are `wanted`.
+  get isReading() {
+    return (
+      this.isOnDevice &&
+      Boolean(this.cursor) &&
+      !this.error &&
+      !this.isStale &&
+      this.hits.length < this.wanted
+    );
+  }
+
+  stop() {
+    this.wanted = 0;
+    this.store.changed();
+  }
+
   get state() {
     if (!this.fields || this.error) return "";
     if (this.isStale) return t("searching");
+    if (this.isReading) return this.progress;
     if (!this.hits.length) return this.cursor ? t("nothingFoundYet") : t("noMessageFound");
     return this.cursor
       ? t("manyMessages", { count: this.atLeast })
@@ -54,6 +73,7 @@ export class Query {
   // Without fields, nothing is asked.
   ask(fields, afterMs) {
     this.fields = fields || null;
+    this.wanted = PART;
     clearTimeout(this.timer);
     this.timer =
       fields &&
@@ -67,7 +87,10 @@ export class Query {
   }
 
   more() {
-    if (this.cursor && !this.error && !this.isStale) this.run(this.cursor);
+    if (!this.cursor || this.error || this.isStale) return;
+    this.wanted = this.hits.length + PART;
+    this.run(this.cursor);
+    this.store.changed();
   }
   again() {
     this.run(this.cursor);
@@ -87,13 +110,14 @@ export class Query {
     if (!cursor) this.forget();
     this.error = results.error || "";
     if (!this.error) this.take(results);
+    if (this.isReading) this.run(this.cursor);
     this.store.changed();
   }
 
   // `fields` keeps the query that was answered, which its cursor needs.
   async search(fields, cursor) {
     const ask = () =>
-      this.store.search({
+      searchMessages(this.store, {
         ...fields,
         cursor,
         limit: PART,
@@ -110,11 +134,15 @@ export class Query {
     const known = new Set(this.hits.map((hit) => hit.key));
     this.hits = [...this.hits, ...results.hits.filter((hit) => !known.has(hit.key))];
     this.cursor = results.cursor;
+    this.isOnDevice = Boolean(results.isOnDevice);
+    this.progress = results.progress;
     this.atLeast = Math.max(results.atLeast, this.hits.length);
     this.notes = [
       ...misunderstood(results.notUnderstood || []),
       results.indexing && t("searchIndexing"),
       results.partial && t("searchPartial"),
+      results.sealedNotSearched && t("encryptedNotSearched"),
+      ...(results.notes || []),
     ].filter(Boolean);
   }
 }

@@ -5,7 +5,7 @@ import { go } from "../parts/address.js";
 import { actionList, field, handleOf } from "../parts/controls.js";
 import { ask, toast, warn } from "../parts/dialog.js";
 import { $ } from "../parts/dom.js";
-import { t } from "../parts/words.js";
+import { t, withWords } from "../parts/words.js";
 
 const STANDINGS = {
   FRIENDS: t("friend"),
@@ -98,16 +98,20 @@ export function showPerson(store, user, more = []) {
 }
 
 // Reports a person, or with `entry` one of their messages.
-export function report(store, user, entry) {
+export async function report(store, user, entry) {
+  const quote =
+    entry?.message.encrypted &&
+    (await withWords(() => import("../encryption/report.js"), "encryption")).quoting(store, entry);
   const reason = field(t("whatIsWrong"), { required: true, maxLength: 4000, rows: 3 }, "textarea");
-  const effect = entry ? t("reportMessageEffect") : t("reportEffect");
+  const effect = quote?.effect ?? (entry ? t("reportMessageEffect") : t("reportEffect"));
   ask(
     entry ? t("reportThisMessage") : t("reportQuestion", { name: user.displayName }),
-    [effect, entry && quoted(store, entry), reason],
+    [effect, entry && quoted(store, entry), quote?.question, reason],
     async () => {
+      const text = reason.control.value.trim();
       await store.api.call("POST", "v1/reports", {
         user: user.id,
-        reason: reason.control.value.trim(),
+        reason: quote?.reasonOf(text) ?? text,
         conversation: entry?.conversation,
         seq: entry?.seq,
       });
