@@ -12,10 +12,11 @@ import { ignoreExpected } from "./data/failure.js";
 import { isCluster, isReady, nodes, OTHERS } from "./data/nodes.js";
 import { invitationCode, keep, saved, takeInvitation } from "./data/session.js";
 import { Store } from "./data/store.js";
+import { loadScreens } from "./encryption/screens/load.js";
 import { listenToKeys } from "./keys.js";
-import { follow, place } from "./parts/address.js";
+import { follow, leaveMessage, place } from "./parts/address.js";
 import { avatar } from "./parts/controls.js";
-import { closeDialogs, openDialogs, tell } from "./parts/dialog.js";
+import { attempt, closeDialogs, openDialogs, tell } from "./parts/dialog.js";
 import { $, el, hasKeyboard, refill } from "./parts/dom.js";
 import { HOUR_MS, MINUTE_MS } from "./parts/times.js";
 import { t } from "./parts/words.js";
@@ -53,6 +54,7 @@ class App {
     if (isCluster)
       import("./data/homing.js").then(({ Homing }) => new Homing(link)).catch(ignoreExpected);
     store.addEventListener("change", () => this.repaint());
+    store.addEventListener("encryption", () => this.showEncryption());
     store.addEventListener("people", () => this.watchPeople());
     link.addEventListener("ready", () => this.connected());
     link.addEventListener("offline", ({ detail }) => this.disconnected(detail));
@@ -103,7 +105,7 @@ class App {
 
   // ---- what the address names ----
 
-  async show({ conversation: id, seq }) {
+  async show({ conversation: id, seq, isSetup }) {
     const { store, pane } = this;
     const wasOpen = pane.current;
     if (id || wasOpen) closeDialogs();
@@ -115,7 +117,16 @@ class App {
       if (wasOpen && hasKeyboard) $("list").focus();
       if (id && store.at(id).left) tell(t("cannotOpen"), t("cannotOpenWhy"));
     }
+    if (isSetup && pane.current) {
+      leaveMessage();
+      attempt(() => this.commands.setUpEncryption());
+    }
     this.repaint();
+  }
+
+  // Also after each new connection, since the screens may have been wanted without one.
+  showEncryption() {
+    if (this.store.encryption) loadScreens(this.store).catch(ignoreExpected);
   }
 
   // ---- the connection ----
@@ -126,6 +137,7 @@ class App {
     this.banner("");
     if (!this.store.link.isHolder) nodes.check(); // The tab with the socket may have moved.
     this.renewToken();
+    this.showEncryption();
     if (place().conversation && !this.pane.current) await this.show(place());
     await this.offerInvitation();
   }
@@ -228,9 +240,10 @@ class App {
     refill($("me"), me, () => [avatar(me)]);
     $("me").ariaLabel = t("ownMenu", { name: me.displayName });
     this.list.paint(pane.current?.id ?? null);
-    paintOffer(store, this.push, () => commands.settings("notifications"));
+    paintOffer(store, this.push, commands);
     paintBadge(store);
     commands.paintBlank();
+    store.screens?.paint(pane.current);
     pane.paint();
     commands.box?.paint();
   }

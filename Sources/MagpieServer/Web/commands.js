@@ -1,6 +1,7 @@
 // What can be done apart from a conversation: from the user's own menu, the box and the list. Their
 // code is loaded when it is first wanted.
 import { ignoreExpected } from "./data/failure.js";
+import { loadScreens } from "./encryption/screens/load.js";
 import { cover } from "./parts/address.js";
 import { attempt, closeDialogs } from "./parts/dialog.js";
 import { $ } from "./parts/dom.js";
@@ -58,6 +59,9 @@ export class Commands {
   }
   async settings(page) {
     await (await withWords(() => import("./people/settings.js"))).showSettings(this.app, page);
+  }
+  async setUpEncryption() {
+    await (await loadScreens(this.store)).setUp();
   }
   async keys() {
     (await withWords(() => import("./people/shortcuts.js"))).showShortcuts();

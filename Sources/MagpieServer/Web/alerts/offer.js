@@ -1,5 +1,5 @@
-// Below the list: the offer to turn notifications on, and a line for as long as this device can't
-// be notified.
+// Below the list: the offers to turn notifications on and to set up encryption, and a line for as
+// long as this device can't be notified.
 import { prefer, preferences } from "../data/preferences.js";
 import { button, textButton } from "../parts/controls.js";
 import { $, el, hasKeyboard, icon, refill } from "../parts/dom.js";
@@ -11,6 +11,7 @@ export const isApple =
 export const isInstalled =
   matchMedia("(display-mode: standalone)").matches || Boolean(navigator.standalone);
 let wasWrittenTo = false;
+let wasOffered = false; // This visit has offered notifications, so encryption waits for the next.
 
 // What keeps notifications from this device: "http", "home", "unable", "denied", "off", or null.
 export function obstacle() {
@@ -30,34 +31,66 @@ export async function turnOn(push) {
   await push.renew();
 }
 
-export function paintOffer(store, push, showSettings) {
+const card = (name, label, question, effect, yesText, yes, no) =>
+  el(
+    "section",
+    { class: "ask-call", ariaLabel: label },
+    icon(name),
+    el("b", {}, question),
+    el("span", { class: "soft" }, effect),
+    el("div", {}, textButton(yesText, yes, "go"), textButton(t("notNow"), no)),
+  );
+
+// Safari erases the keys of a page that is not on the Home Screen after a week without a visit.
+const mayOfferEncryption = ({ mayEncrypt, encryption, me }) =>
+  Boolean(mayEncrypt) &&
+  (encryption?.state ?? "none") === "none" &&
+  !me.guest &&
+  isSecureContext &&
+  (!isApple || isInstalled) &&
+  !preferences.offeredEncryption.includes(me.id);
+
+export function paintOffer(store, push, commands) {
   const why = obstacle();
   const mayOffer = (why === "off" || why === "home") && !preferences.wasAsked;
+  const mayEncrypt = !wasOffered && mayOfferEncryption(store);
   wasWrittenTo ||=
-    mayOffer && store.sorted().some(({ last }) => last?.message && last.from !== store.me.id);
+    (mayOffer || mayEncrypt) &&
+    store.sorted().some(({ last }) => last?.message && last.from !== store.me.id);
   const isOffered = mayOffer && wasWrittenTo;
+  const offersEncryption = mayEncrypt && !mayOffer && wasWrittenTo;
+  wasOffered ||= isOffered;
   // Phones stop a page that is out of sight, so they need push.
   const lacksPush = !why && !["on", "off", "unknown"].includes(push.state);
   const line =
     why || (lacksPush && !hasKeyboard) ? t("cannotNotify") : lacksPush && t("onlyWhileOpen");
-  const decline = () => {
-    prefer({ wasAsked: true });
+  const showSettings = () => commands.settings("notifications");
+  const decline = (change) => {
+    prefer(change);
     store.changed();
   };
-  refill($("offer"), [isOffered, line, store.isListed], () => [
+  const endOffer = () =>
+    decline({ offeredEncryption: [...preferences.offeredEncryption, store.me.id] });
+  refill($("offer"), [isOffered, offersEncryption, line, store.isListed], () => [
     isOffered &&
-      el(
-        "section",
-        { class: "ask-call", ariaLabel: t("notifications") },
-        icon("bell"),
-        el("b", {}, t("hearAboutNewMessages")),
-        el("span", { class: "soft" }, t("offerEffect")),
-        el(
-          "div",
-          {},
-          textButton(t("turnOn"), why === "home" ? showSettings : () => turnOn(push), "go"),
-          textButton(t("notNow"), decline),
-        ),
+      card(
+        "bell",
+        t("notifications"),
+        t("hearAboutNewMessages"),
+        t("offerEffect"),
+        t("turnOn"),
+        why === "home" ? showSettings : () => turnOn(push),
+        () => decline({ wasAsked: true }),
+      ),
+    offersEncryption &&
+      card(
+        "lock",
+        t("encryption"),
+        t("setUpQuestion"),
+        t("setUpEffect"),
+        t("setUp"),
+        () => commands.setUpEncryption().then(endOffer),
+        endOffer,
       ),
     !isOffered &&
       line &&

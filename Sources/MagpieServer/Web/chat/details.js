@@ -1,5 +1,6 @@
 // The details of a conversation: own settings, what was shared, and the other person or the group.
 import { ignoreExpected } from "../data/failure.js";
+import { loadScreens } from "../encryption/screens/load.js";
 import { textNodes } from "../message/text.js";
 import { go } from "../parts/address.js";
 import {
@@ -10,6 +11,8 @@ import {
   handleOf,
   head,
   row,
+  rows,
+  switchRow,
 } from "../parts/controls.js";
 import { arrange, el, icon, refill } from "../parts/dom.js";
 import { capital, momentOf } from "../parts/times.js";
@@ -86,6 +89,23 @@ async function exportConversation(store, c) {
   );
 }
 
+// A plain conversation has only the switch, which loads nothing until it is used.
+function encryption(store, c) {
+  const mayTurnOn =
+    store.mayEncrypt && !store.me.guest && !store.whyReadOnly(c) && (c.isAdmin || !c.isGroup);
+  const turnOn = async () => {
+    await (await loadScreens(store)).askToTurnOn(c);
+    return false;
+  };
+  const offer = () => [rows(switchRow(t("encryptThis"), t("encryptThisNote"), false, turnOn))];
+  const shown =
+    store.screens?.detailsOf(c) || (mayTurnOn && !c.isEncrypted && { look: 0, make: offer });
+  return (
+    shown &&
+    section("encryption", shown.look, () => [el("section", { class: "group" }, ...shown.make())])
+  );
+}
+
 function own(store, c) {
   const actions = [
     ...(c.left ? [] : ownActions(store, c).slice(1)),
@@ -157,6 +177,7 @@ function group(store, c, invited) {
     c.open,
     c.openHistory,
     c.adminsOnly,
+    c.isEncrypted,
     c.memberCount,
     store.account.mayInvite,
     store.mayInviteNewcomers,
@@ -187,7 +208,9 @@ export function details({ store, pane, c }) {
       arrange(node, [
         face(store, c),
         does(store, pane, c),
+        encryption(store, c),
         c.isAdmin &&
+          !c.isEncrypted &&
           invitation && { key: "link", look: invitation.url, make: () => linkCard(invitation) },
         shared(pane, found),
         c.isGroup && !c.left && group(store, c, invited),

@@ -11,9 +11,10 @@ import { inOrder, memberRow, showMembers } from "./members.js";
 export function groupSections(store, c, made) {
   const isMember = !store.me.guest;
   const section = (...parts) => el("section", { class: "group" }, ...parts);
+  // The server knows every link, so none may lead into an encrypted group.
+  const hasLinks = c.isAdmin && isMember && !c.isEncrypted;
   return [
-    c.isAdmin &&
-      isMember &&
+    hasLinks &&
       actionList(
         [
           store.account.mayInvite && {
@@ -29,8 +30,7 @@ export function groupSections(store, c, made) {
         ],
         "group",
       ),
-    c.isAdmin &&
-      isMember &&
+    hasLinks &&
       !store.account.mayInvite &&
       section(
         el("p", { class: "note" }, t("onlyOperatorsInvite")),
@@ -85,8 +85,11 @@ function switches(store, c) {
       return false;
     });
   return rows(
-    setting("open", t("openGroup"), t("openGroupNote"), t("openTheGroup")),
-    !c.open && setting("openHistory", t("openHistory"), t("openHistoryNote"), t("openTheHistory")),
+    (c.open || !c.isEncrypted) &&
+      setting("open", t("openGroup"), t("openGroupNote"), t("openTheGroup")),
+    !c.open &&
+      (c.openHistory || !c.isEncrypted) &&
+      setting("openHistory", t("openHistory"), t("openHistoryNote"), t("openTheHistory")),
     setting("adminsOnly", t("onlyAdminsWrite"), t("adminsOnlyNote")),
   );
 }

@@ -160,6 +160,7 @@ export class List {
       face,
       state,
       when,
+      c.isEncrypted,
       kind,
       label,
       text,
@@ -188,18 +189,19 @@ export class List {
         { key: "face", look: [face, state], make: () => avatar(face, state) },
         {
           key: "top",
-          look: [face.displayName, when],
+          look: [face.displayName, when, c.isEncrypted],
           make: () =>
             el(
               "span",
               {},
+              c.isEncrypted && icon("lock", t("encrypted")),
               el("b", { class: "name cut", dir: "auto" }, store.titleOf(c)),
               el("time", {}, when),
             ),
         },
         {
           key: "bottom",
-          look: look.slice(3, -2),
+          look: look.slice(4, -2),
           make: () =>
             el(
               "span",

@@ -28,24 +28,32 @@ export function memberRow(store, c, { user: id, role }) {
     warn(
       t("removeQuestion", { name: user.displayName }),
       [t("removeEffect")],
-      () => store.api.removeMember(c.id, id),
+      async () =>
+        c.encryption
+          ? (await store.loadEncryption()).removeMember(c, id)
+          : store.api.removeMember(c.id, id),
       t("remove"),
     );
   const show = () =>
-    showPerson(store, user, [
-      isOwner &&
-        !user.guest && {
-          icon: "key",
-          label: isPlain ? t("makeAdmin") : t("makeOrdinaryMember"),
-          run: () => store.api.putMember(c.id, id, isPlain ? "ADMIN" : "MEMBER"),
+    showPerson(
+      store,
+      user,
+      [
+        isOwner &&
+          !user.guest && {
+            icon: "key",
+            label: isPlain ? t("makeAdmin") : t("makeOrdinaryMember"),
+            run: () => store.api.putMember(c.id, id, isPlain ? "ADMIN" : "MEMBER"),
+          },
+        (isOwner || (c.isAdmin && isPlain)) && {
+          icon: "leave",
+          label: t("removeFromTheGroup"),
+          isBad: true,
+          run: remove,
         },
-      (isOwner || (c.isAdmin && isPlain)) && {
-        icon: "leave",
-        label: t("removeFromTheGroup"),
-        isBad: true,
-        run: remove,
-      },
-    ]);
+      ],
+      c.encryption && store.screens?.safetyParts(c, id),
+    );
   const note = isMe ? t("you") : !user.guest && capital(presenceText(store, id));
   return row(
     note
@@ -129,11 +137,15 @@ export function addPeople(store, c) {
   );
   ask(
     t("addPeople"),
-    [picker.node],
+    [c.encryption && t("addToEncrypted"), picker.node],
     async () => {
-      for (const id of await picker.ids()) {
-        // The page knows only the first members, and adding an admin again would demote them.
-        if (await isMember(store, c, id)) continue;
+      const ids = await picker.ids();
+      // The page knows only the first members, and adding an admin again would demote them.
+      const areIn = await Promise.all(ids.map((id) => isMember(store, c, id)));
+      const newcomers = ids.filter((_, index) => !areIn[index]);
+      if (c.encryption && newcomers.length)
+        return (await store.loadEncryption()).addMembers(c, newcomers);
+      for (const id of newcomers) {
         await store.api.putMember(c.id, id).catch((problem) => {
           throw new Failure(`${t("wasNotAdded", { name: store.name(id) })} ${messageOf(problem)}`);
         });

@@ -6,7 +6,7 @@ import { isShown, messageLine } from "../message/summary.js";
 import { goToList } from "../parts/address.js";
 import { avatar } from "../parts/controls.js";
 import { attempt, tell } from "../parts/dialog.js";
-import { $, hasKeyboard, refill, say, showColumn } from "../parts/dom.js";
+import { $, hasKeyboard, icon, refill, say, showColumn } from "../parts/dom.js";
 import { listed, t, withWords } from "../parts/words.js";
 import { Log } from "./log.js";
 import { Panel } from "./panel.js";
@@ -177,6 +177,7 @@ export class Pane {
       hidden: !crowd.length,
       title: listed(crowd.map((user) => user.displayName)),
     });
+    refill($("open-lock"), [c.isEncrypted], () => [c.isEncrypted && icon("lock", t("encrypted"))]);
     say($("open-title"), store.titleOf(c));
     say($("open-state"), isTyping ? typingText(store, c) : about.filter(Boolean).join(", "));
     $("open-state").classList.toggle("typing", isTyping);

@@ -3,7 +3,7 @@ import { bytesOf } from "../data/draft.js";
 import { ignoreExpected, messageOf } from "../data/failure.js";
 import { mentionsIn } from "../message/mentions.js";
 import { who } from "../message/message.js";
-import { messageLine } from "../message/summary.js";
+import { isEditable, messageLine } from "../message/summary.js";
 import { button, iconButton, textButton } from "../parts/controls.js";
 import { attempt, tell } from "../parts/dialog.js";
 import { $, el, hasKeyboard, icon, refill } from "../parts/dom.js";
@@ -271,7 +271,7 @@ export class Composer {
     const mine = this.c.history.view.entries.findLast(
       ({ message, from }) => message && !message.erased && from === this.store.me.id,
     );
-    if (mine) this.startEditing(mine);
+    if (mine && isEditable(this.c, mine.message)) this.startEditing(mine);
     else $("entries").focus();
   }
 

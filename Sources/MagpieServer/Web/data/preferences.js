@@ -10,6 +10,7 @@ export const preferences = {
   sounds: true,
   onlyMentions: false,
   wasAsked: false,
+  offeredEncryption: [], // The list has offered the setup to the users with these ids.
   emoji: [],
   ...read(),
 };

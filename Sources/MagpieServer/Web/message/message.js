@@ -33,10 +33,21 @@ export const who = (user) =>
     user.guest && el("small", {}, ` ${t("guestTag")}`),
   );
 
+// An encrypted message gets its content without a new revision.
+const contentLook = ({ revision, state, text, replyTo, media } = {}) => [
+  revision,
+  media?.length,
+  state && [state, text, replyTo],
+];
+
 const quoteLook = (store, original) =>
-  original
-    ? [original.message?.revision, original.message?.media?.length, store.name(original.from)]
-    : String(original);
+  original ? [contentLook(original.message), store.name(original.from)] : String(original);
+
+// What stands in place of a message that is erased or cannot be read.
+const placeholderOf = (store, entry) =>
+  entry.message.erased
+    ? erasedText(store, entry)
+    : entry.message.encrypted && store.screens?.placeholderOf(entry.message);
 
 // A part for `arrange`. All of `how` is optional:
 //   author, isNamed, isFirst (of a run), hidesTime, isPinned, isSelected
@@ -48,16 +59,18 @@ const quoteLook = (store, original) =>
 export function messagePart(store, entry, how = {}) {
   const { message } = entry;
   const { author = store.user(entry.from), original, readers = [], ...rest } = how;
+  const placeholder = placeholderOf(store, entry);
+  const marks = (entry.seq && !message.erased && store.screens?.marksOf(entry)) || [];
   const look = [
     entry.seq,
     entry.atMs,
-    message.revision,
-    message.media?.length,
+    contentLook(message),
     author.displayName,
     author.avatarUrl,
     rest,
     readers.map((id) => store.user(id)),
-    message.erased && erasedText(store, entry),
+    placeholder,
+    marks,
     message.mentions?.map((id) => store.name(id)),
     quoteLook(store, original),
     store.roomPrefix,
@@ -68,7 +81,7 @@ export function messagePart(store, entry, how = {}) {
     key,
     look,
     make: () => el("article", { tabIndex: -1 }),
-    fill: (node) => fill(node, store, entry, { ...how, author, readers }),
+    fill: (node) => fill(node, store, entry, { ...how, author, readers, placeholder, marks }),
   };
 }
 
@@ -89,7 +102,7 @@ function fill(node, store, entry, how) {
     "msg",
     isMine && "mine",
     how.isFirst && "first",
-    erased && "gone",
+    how.placeholder && "gone",
     isLarge && "large",
     store.callsMe(entry) && "calls",
     { waiting: "wait", failed: "fail" }[sign],
@@ -151,12 +164,12 @@ function fillBubble(
   bubble,
   store,
   entry,
-  { author, isNamed, original, sign, isPinned, hidesTime, inside = [] },
+  { author, isNamed, original, sign, isPinned, hidesTime, placeholder, marks, inside = [] },
 ) {
   const { message } = entry;
-  const { text, replyTo, media = [] } = message;
-  const erased = message.erased && erasedText(store, entry);
-  const isEdited = message.editedAtMs && !erased;
+  const { replyTo, media = [] } = message;
+  const text = message.text || (message.encrypted && !media.length ? "…" : "");
+  const isEdited = message.editedAtMs && !placeholder;
   const shown = media.filter((file) => ["picture", "video"].includes(kindOf(file)));
   bubble.className = classes("bubble", shown.length && "pictures");
   // A small picture is not enlarged.
@@ -174,10 +187,15 @@ function fillBubble(
     },
     media.length > 0 && { key: "files", make: () => group(filesNodes(store, entry)) },
     ...inside,
-    (text || erased) && {
+    (text || placeholder) && {
       key: "text",
-      look: [text, erased, store.roomPrefix, message.mentions?.map((id) => store.name(id))],
-      make: () => group(erased ? [el("p", { class: "text" }, erased)] : textNodes(store, message)),
+      look: [text, placeholder, store.roomPrefix, message.mentions?.map((id) => store.name(id))],
+      make: () =>
+        group(
+          placeholder
+            ? [el("p", { class: "text" }, placeholder)]
+            : textNodes(store, { ...message, text }),
+        ),
     },
     { key: "foot", make: () => el("div", { class: "foot" }) },
   ]);
@@ -190,8 +208,9 @@ function fillBubble(
     (last?.matches?.(".file, .voice") && last.querySelector(".foot")) ||
     bubble.lastChild;
   if (time.parentNode !== home) home.append(time);
-  time.hidden = Boolean(hidesTime && !isEdited && !sign && !isPinned);
-  refill(time, [entry.seq, entry.atMs, isEdited, sign, isPinned], () => [
+  time.hidden = Boolean(hidesTime && !isEdited && !sign && !isPinned && !marks.length);
+  refill(time, [entry.seq, entry.atMs, isEdited, sign, isPinned, marks], () => [
+    ...marks.map((mark) => el("i", { class: "mark" }, mark)),
     isPinned && icon("pin", t("pinnedTag")),
     isEdited && el("i", {}, t("edited")),
     entry.seq && timeOf(entry.atMs),

@@ -20,12 +20,14 @@ export function pendingPart(store, item, isFirst) {
   const things = outbox
     .uploadsOf(item)
     .map((upload) => thingPart(upload, () => outbox.cancel(cid, upload.id)));
+  const waits = !error && store.screens?.whyWaiting(store.at(conversation));
   // Otherwise it leaves before anybody could press a button.
-  const isStuck = !store.link.isReady || things.length > 0;
+  const isStuck = !store.link.isReady || things.length > 0 || waits;
   const after = () =>
     el(
       "div",
       { class: "after" },
+      waits && el("span", {}, waits),
       error && el("span", {}, `${t("notSent")}. ${sentence(error)}`),
       error &&
         (item.code !== "permission_denied"
@@ -52,7 +54,7 @@ export function pendingPart(store, item, isFirst) {
           make: () => el("p", { class: "text" }, `📎 ${media.map(({ name }) => name).join(", ")}`),
         },
       ],
-      below: [(error || isStuck) && { key: "after", look: error, make: after }],
+      below: [(error || isStuck) && { key: "after", look: error || waits, make: after }],
     },
   );
 }

@@ -21,10 +21,16 @@ function filesLine(media, text) {
 
 export function messageLine(store, message) {
   if (message.erased) return t("thisMessageWasErased");
+  if (message.encrypted && !message.text && !message.media?.length)
+    return `🔒 ${t("encryptedMessage")}`;
   return message.media?.length
     ? filesLine(message.media, textLine(store, message))
     : textLine(store, message);
 }
+
+// An edit keeps a message plain or encrypted, so it must be as the conversation is now.
+export const isEditable = (c, message) =>
+  c.isEncrypted ? message.state === "open" : !message.encrypted;
 
 export const quoted = (store, { message }) =>
   el("blockquote", { dir: "auto" }, messageLine(store, message));
@@ -100,6 +106,7 @@ export function eventText(store, entry, c) {
     return [
       ...changesOf(settings, by),
       settings.retention && retentionText(settings.retention, entry.from, by),
+      settings.encryption && store.screens?.eventText(settings.encryption, by),
     ]
       .filter(Boolean)
       .join(". ");

@@ -1,10 +1,13 @@
 // Addresses and the browser's history: #CONVERSATION, #CONVERSATION/SEQ, or none for the list.
+// #CONVERSATION/encryption also opens the setup of encryption.
 //
 // A menu, a dialog or a panel is a cover, which "back" closes. Covers get one entry of their own in
 // the history. It stays when they are closed in another way, since going back takes time and would
 // race with what follows. The next address replaces it, and "back" passes over it.
 
 const DEPTH_MAX = 20; // browsers forget the oldest entries
+
+export const SETUP = "encryption";
 
 let shown = location.hash;
 let isCovered = Boolean(history.state?.isCover);
@@ -17,7 +20,7 @@ export const linkTo = (conversation, seq) =>
 
 function placeOf(hash) {
   const [, conversation, seq] = hash.toLowerCase().match(/^#([\da-f-]{36})(?:\/(\d{1,15}))?/) || [];
-  return { conversation, seq: Number(seq || 0) };
+  return { conversation, seq: Number(seq || 0), isSetup: hash.endsWith(`/${SETUP}`) };
 }
 
 export const place = () => placeOf(shown);
@@ -48,9 +51,9 @@ export function go(conversation, seq) {
   page.show(place());
 }
 
-// The reader has left the message that the address names.
+// The reader has left the message or the setup that the address names.
 export function leaveMessage() {
-  if (!place().seq || way) return;
+  if (!(place().seq || place().isSetup) || way) return;
   shown = addressOf(place().conversation);
   history.replaceState(history.state, "", location.pathname + shown);
 }
@@ -71,10 +74,10 @@ export function goToList() {
 // Follows a link if it leads to a conversation of this page.
 export function goByLink(href) {
   const url = new URL(href, location.href);
-  const { conversation, seq } = placeOf(url.hash);
+  const { conversation, seq, isSetup } = placeOf(url.hash);
   const isOwn =
     Boolean(conversation) && url.origin + url.pathname === location.origin + location.pathname;
-  if (isOwn) go(conversation, seq);
+  if (isOwn) go(conversation, isSetup ? SETUP : seq);
   return isOwn;
 }
 

@@ -1,4 +1,5 @@
 // The devices on which the user is signed in.
+import { loadScreens } from "../encryption/screens/load.js";
 import { actionList, caption, row, rows, textButton, tile } from "../parts/controls.js";
 import { el } from "../parts/dom.js";
 import { capital, DAY_MS, midnightOf, momentOf } from "../parts/times.js";
@@ -31,16 +32,20 @@ function noteOf(device) {
   return t("usedAndSince", { used: capital(relative.format(-count, unit)), since });
 }
 
-export async function devicesPage(api, again) {
+export async function devicesPage(store, again) {
+  const { api } = store;
   const [{ devices: all }, me] = await Promise.all([api.get("v1/devices"), api.get("v1/me")]);
   const others = all.filter(({ id }) => id !== me.device).sort((a, b) => usedAt(b) - usedAt(a));
-  const signOut = (some) =>
+  const end = (some) =>
     Promise.all(some.map(({ id }) => api.call("DELETE", `v1/devices/${id}`))).finally(again);
-  const deviceRow = ({ name }, note, end) =>
+  const hasKeys = store.encryption?.isSupported && store.encryption.state !== "none";
+  const signOut = async (some) =>
+    hasKeys ? (await loadScreens(store)).askWhetherLost(some.length, () => end(some)) : end(some);
+  const deviceRow = ({ name }, note, action) =>
     row(
       tile(/phone|android/i.test(name) ? "phone" : "laptop"),
       caption(name || t("unnamedDevice"), note),
-      end,
+      action,
     );
   return [
     t("devicesNote"),

@@ -78,6 +78,7 @@ export class Exit {
       [
         count > 0 && el("p", { class: "notice" }, t("unsentAreLost", { count })),
         me.guest && t("guestsHaveNoPassword"),
+        ...(this.store.screens?.signOutParts() || []),
         actionList([
           { icon: "person", label: t("useAnotherAccount"), run: () => this.switchAccount() },
         ]),

@@ -77,13 +77,14 @@ export function personActions(store, user) {
 }
 
 // A person with a choice of actions, each of which closes the card.
-export function showCard(user, notes, actions) {
+export function showCard(user, notes, actions, part) {
   const list = actionList(actions);
   if (list) list.addEventListener("click", () => $("dialog").close(), { capture: true });
-  ask(user.displayName, [[handleOf(user), ...notes].filter(Boolean).join(" · "), list]);
+  ask(user.displayName, [[handleOf(user), ...notes].filter(Boolean).join(" · "), part, list]);
 }
 
-export function showPerson(store, user, more = []) {
+// `more` are further actions, and `part` stands above them all.
+export function showPerson(store, user, more = [], part) {
   const write = isReachable(store, user) && {
     icon: "new",
     label: t("write"),
@@ -94,6 +95,7 @@ export function showPerson(store, user, more = []) {
     user,
     [standingOf(store, user.id)],
     actions.sort((a, b) => Boolean(a.isBad) - Boolean(b.isBad)),
+    part,
   );
 }
 

@@ -2,6 +2,7 @@
 import { notificationsPage } from "../alerts/page.js";
 import { nodes } from "../data/nodes.js";
 import { prefer, preferences } from "../data/preferences.js";
+import { loadScreens } from "../encryption/screens/load.js";
 import { avatar, choice, field, form, handleOf, rows, switchRow } from "../parts/controls.js";
 import { attempt, tell, toast } from "../parts/dialog.js";
 import { el } from "../parts/dom.js";
@@ -39,14 +40,20 @@ export async function showSettings({ store, push, exit }, first) {
       icon: "laptop",
       label: t("devices"),
       isFirst: first === "devices",
-      make: (again) => devicesPage(store.api, again),
+      make: (again) => devicesPage(store, again),
     },
     hasPassword(store) && {
       icon: "key",
       label: t("password"),
       make: (again) => password(store, again),
     },
-    { icon: "lock", label: t("privacy"), make: () => privacy(store) },
+    !store.me.guest &&
+      (store.mayEncrypt || store.encryption) && {
+        icon: "lock",
+        label: t("encryption"),
+        make: async (again) => (await loadScreens(store)).settingsPage(again),
+      },
+    { icon: "block", label: t("privacy"), make: () => privacy(store) },
     store.account.mayInvite && {
       icon: "link",
       label: t("invitations"),

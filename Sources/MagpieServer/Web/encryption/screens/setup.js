@@ -1,0 +1,82 @@
+// Setting up and replacing keys. Both show a new phrase, and change nothing until the user has
+// typed two of its words.
+import { Failure } from "../../data/failure.js";
+import { saved } from "../../data/session.js";
+import { button, field } from "../../parts/controls.js";
+import { ask, toast, warn } from "../../parts/dialog.js";
+import { el } from "../../parts/dom.js";
+import { t } from "../../parts/words.js";
+import { WORDS_ONLY } from "./field.js";
+import { phraseCard } from "./phrase.js";
+import { wordsIn } from "./typed.js";
+
+// One word of each half, so that somebody who stopped writing half way finds out now.
+function placesIn({ length }) {
+  const half = length / 2;
+  return [0, half].map((first) => first + Math.floor(Math.random() * half));
+}
+
+// `finish` takes the words, and answers what follows the dialog.
+function teach(title, words, okText, finish) {
+  const show = () =>
+    ask(
+      title,
+      [t("phraseEffect"), phraseCard(words), !saved()?.stays && t("keysStayInTab")],
+      () => check,
+      t("iWroteThemDown"),
+    );
+
+  function check() {
+    const asked = placesIn(words).map((place) => ({
+      word: words[place],
+      number: place + 1,
+      node: field(t("wordNumber", { number: place + 1 }), { ...WORDS_ONLY, required: true }),
+    }));
+    ask(
+      t("typeTwoWords"),
+      [
+        t("typeTwoWordsEffect"),
+        el("div", { class: "two-words" }, ...asked.map(({ node }) => node)),
+        button({ class: "plain" }, show, t("showWordsAgain")),
+      ],
+      () => {
+        const wrong = asked.find(({ word, node }) => String(wordsIn(node.control.value)) !== word);
+        if (!wrong) return finish(words);
+        wrong.node.control.focus();
+        throw new Failure(t("wordDiffers", { number: wrong.number }));
+      },
+      okText,
+    );
+  }
+  show();
+}
+
+const ending = (words, then) => () => {
+  toast(words);
+  then?.();
+};
+
+// `then` runs once the device is unlocked.
+export async function setUp({ encryption }, then) {
+  teach(t("yourPhrase"), await encryption.newPhrase(), t("setUp"), async (words) => {
+    await encryption.setUp(words);
+    return ending(t("encryptionIsSetUp"), then);
+  });
+}
+
+export async function replaceKeys({ encryption }, then) {
+  teach(t("yourNewPhrase"), await encryption.newPhrase(), t("replaceKeys"), async (words) => {
+    await encryption.replaceKeys(words);
+    return ending(t("keysAreReplaced"), then);
+  });
+}
+
+export function askToReplaceKeys(store, then) {
+  const isLost = store.encryption.state === "locked";
+  warn(
+    isLost ? t("phraseLostQuestion") : t("replaceKeysQuestion"),
+    [isLost && t("phraseLost"), t("replaceKeysEffect")],
+    () => replaceKeys(store, then),
+    t("replaceKeys"),
+  );
+}

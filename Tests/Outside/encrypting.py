@@ -1,0 +1,163 @@
+"""What people do on the web client's screens of encryption.
+
+phrase = set_up(ann)
+set_up(bob)
+open_conversation(ann, "Bob")
+turn_on(ann)
+write(ann, "Hello")
+unlock(tabs.sign_in(bob_again), phrase_of_bob)
+"""
+
+from playwright.sync_api import Locator, Page, expect
+from servers import wait_until
+from tabs import confirm, go_to, press, row
+
+SWITCH = "Encrypt this conversation"
+
+
+def close_dialogs(page: Page) -> None:
+    """Leaves all dialogs and pages."""
+    while page.locator("dialog[open]").count():
+        page.keyboard.press("Escape")
+
+
+def open_conversation(page: Page, title: str) -> None:
+    """From wherever a tab is to a conversation of its list."""
+    close_dialogs(page)
+    while not page.locator("#list").is_visible():  # A phone shows one column at a time.
+        page.keyboard.press("Escape")
+    row(page, title).click()
+    expect(page.locator("#open-title")).to_contain_text(title)
+
+
+def open_details(page: Page) -> Locator:
+    """The details of the open conversation."""
+    if not page.locator("#details").is_visible():
+        page.click("#open-head")
+    expect(page.locator("#details")).to_be_visible()
+    return page.locator("#details")
+
+
+def close_details(page: Page) -> None:
+    """Back to the open conversation."""
+    page.locator("#details-close, #details-back").filter(visible=True).first.click()
+
+
+def open_settings(page: Page) -> None:
+    """The page "Encryption", which the settings have once the server has said that it encrypts."""
+
+    def is_there() -> bool:
+        go_to(page, "Settings")
+        expect(page.locator("#pages nav")).to_be_visible()
+        return page.locator("#pages nav a", has_text="Encryption").count() > 0
+
+    wait_until(is_there, "the page of encryption")
+    page.locator("#pages nav a", has_text="Encryption").click()
+
+
+def shown_phrase(page: Page) -> str:
+    """The twelve words in front."""
+    words = page.locator("dialog[open]").last.locator(".phrase li")
+    expect(words).to_have_count(12)
+    return " ".join(words.all_inner_texts())
+
+
+def type_two_words(page: Page, phrase: str) -> None:
+    """Fills in the words that the dialog asks for."""
+    labels = page.locator(".two-words label")
+    expect(labels).to_have_count(2)
+    for label in labels.all():
+        label.locator("input").fill(phrase.split()[int(label.inner_text().split()[-1]) - 1])
+
+
+def learn_phrase(page: Page) -> str:
+    """From the dialog with a new phrase to the end of the setup; returns the phrase."""
+    expect(page.locator("#dialog .phrase")).to_be_visible()
+    phrase = shown_phrase(page)
+    confirm(page)
+    type_two_words(page, phrase)
+    confirm(page)
+    return phrase
+
+
+def set_up(page: Page) -> str:
+    """Sets up encryption in the settings; returns the recovery phrase."""
+    open_settings(page)
+    press(page, "Set up encryption")
+    phrase = learn_phrase(page)
+    close_dialogs(page)
+    return phrase
+
+
+def replace_keys(page: Page, *, lost: bool = False) -> str:
+    """Replaces the keys in the settings, with `lost` on a locked device; returns the new phrase."""
+    open_settings(page)
+    press(page, "I lost it" if lost else "Replace keys")
+    confirm(page)
+    phrase = learn_phrase(page)
+    close_dialogs(page)
+    return phrase
+
+
+def phrase_field(page: Page) -> Locator:
+    """Where the open dialog takes a recovery phrase."""
+    return page.locator("#dialog").get_by_label("Recovery phrase")
+
+
+def unlock(page: Page, phrase: str) -> None:
+    """Unlocks a device in the settings."""
+    open_settings(page)
+    press(page, "Unlock")
+    phrase_field(page).fill(phrase)
+    confirm(page)
+    close_dialogs(page)
+
+
+def turn_on(page: Page) -> None:
+    """Encrypts the open conversation, all of whose members have set up.
+
+    A direct conversation without messages needs none of this: its first message encrypts it.
+    """
+    open_details(page).get_by_role("switch", name=SWITCH).click()
+    expect(page.locator("#dialog-ok")).to_have_text("Encrypt")
+    confirm(page)
+    is_encrypted(page)
+    close_details(page)
+
+
+def is_encrypted(page: Page) -> None:
+    """Waits until the open conversation has its lock."""
+    expect(page.locator("#open").get_by_role("img", name="encrypted")).to_be_attached()
+
+
+def bar(page: Page) -> Locator:
+    """What stands above the composer: a question, a notice, or the switch of a new conversation."""
+    return page.locator("#guard")
+
+
+def default_switch(page: Page) -> Locator:
+    """The switch of a new direct conversation."""
+    return bar(page).get_by_role("switch", name=SWITCH)
+
+
+def answer(page: Page, question: str, button: str = "Continue") -> None:
+    """Waits for words above the composer, and presses one of the buttons beside them."""
+    expect(bar(page)).to_contain_text(question)
+    bar(page).get_by_role("button", name=button, exact=True).click()
+
+
+def safety_number(page: Page) -> str:
+    """The 60 digits of the open dialog."""
+    return "".join(page.inner_text("#dialog .safety").split())
+
+
+def add_member(page: Page, name: str) -> None:
+    """Submits a user name in the open group's dialog for adding people."""
+    open_details(page).get_by_label("Add people").click()
+    page.get_by_label("Name or user name").fill(name)
+    page.click("#dialog-ok")
+
+
+def message(page: Page, text: str) -> Locator:
+    """A message of the open conversation that the server has, by its words or its placeholder."""
+    return page.locator("#entries .msg[data-seq]", has=page.locator(".text", has_text=text))
