@@ -9,7 +9,7 @@ import { timeOf } from "../parts/times.js";
 import { listed, t } from "../parts/words.js";
 import { Attachment } from "./attachment.js";
 import { messageNode } from "./message.js";
-import { quoted } from "./summary.js";
+import { isEditable, quoted } from "./summary.js";
 
 const QUICK = ["❤️", "👍", "😂", "😮", "😢", "🙏"];
 const NAMES = 12;
@@ -196,8 +196,7 @@ export class Actions {
         },
       LINE,
       isMine &&
-        isReadable &&
-        (message.encrypted || !c.encryption) &&
+        isEditable(c, message) &&
         mayWrite && {
           icon: "edit",
           label: t("edit"),

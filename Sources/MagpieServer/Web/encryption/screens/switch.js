@@ -37,7 +37,7 @@ function offerToAsk(store, c, users) {
     t("cannotEncryptYet"),
     [el("p", {}, t("encryptionNoIdentity", names)), t("askEffect")],
     () => store.outbox.add(c, { text, mentions }),
-    t("askName", names),
+    users.length > 1 ? t("askThem") : t("askName", names),
   );
 }
 
