@@ -1,8 +1,9 @@
 // The service worker. It keeps the page's files, so that it opens without a connection, and shows
 // what pushes bring.
 
-// It sets FILES, the server's tag of each file. Browsers renew a worker when that changes.
-importScripts("files.js");
+// It sets FILES, the server's tag of each file. Browsers renew a worker when that changes. As a
+// part of decrypting-worker.js, this file finds it set.
+if (!self.FILES) importScripts("files.js");
 
 const SCOPE = registration.scope;
 const VERSION =
@@ -81,18 +82,19 @@ function shelve({ user, entry }, title) {
 }
 
 // Every push shows a notification: iPhones end the subscription otherwise. It is quiet if the page
-// has told of it.
+// has told of it, and then keeps the page's text in place of one that it cannot decrypt.
 async function takePush({ title, body, tag, navigate, data }) {
   const seq = Number(navigate.match(/#.*\/(\d+)$/)?.[1]);
   const pages = await clients.matchAll({ type: "window" });
-  const isTold = (await registration.getNotifications({ tag })).some(
+  const decrypted = await self.decryptedBody?.({ body, tag, data });
+  const told = (await registration.getNotifications({ tag })).find(
     (shown) => shown.data?.seq >= seq,
   );
   const shown = registration.showNotification(title, {
-    body,
+    body: decrypted ?? (told && body.endsWith("🔒") ? told.body : body),
     tag,
     navigate,
-    renotify: !isTold,
+    renotify: !told,
     icon: "icon-192.png",
     data: { seq, address: navigate },
   });

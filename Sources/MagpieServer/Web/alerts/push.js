@@ -20,6 +20,7 @@ export class Push {
     store.link.addEventListener("ready", () => this.connected());
     const workers = navigator.serviceWorker;
     if (!workers) return;
+    store.addEventListener("encryption", () => this.registered && this.register());
     workers.onmessage = ({ data: { address, isPushed } }) => {
       if (address) goByLink(address);
       if (isPushed)
@@ -28,8 +29,9 @@ export class Push {
           store.emit("pushed");
         });
     };
-    // A new version has arrived. It takes over when that disturbs nobody.
-    let isKnown = Boolean(workers.controller);
+    // A new version has arrived. It takes over when that disturbs nobody. A change to the other
+    // script is no new version.
+    let script = workers.controller?.scriptURL;
     let isOld = false;
     const reload = () =>
       isOld &&
@@ -37,8 +39,8 @@ export class Push {
       mayReload() &&
       location.reload();
     workers.oncontrollerchange = () => {
-      isOld = isKnown;
-      isKnown = true;
+      isOld ||= script === workers.controller?.scriptURL;
+      script = workers.controller?.scriptURL;
       reload();
     };
     document.addEventListener("visibilitychange", reload);
@@ -49,15 +51,26 @@ export class Push {
     // Both calls fetch the worker's script, and fail as fetch does.
     if (this.registered)
       (await this.registered)?.update().catch(markExpected).catch(ignoreExpected);
-    else
-      this.registered = navigator.serviceWorker
-        ?.register(scriptAt("worker.js"))
-        .catch(markExpected)
-        .catch((error) => {
-          ignoreExpected(error);
-          this.registered = null;
-        });
+    else if (navigator.serviceWorker) this.register();
     if (this.state !== "on" && this.state !== "off") this.renew();
+  }
+
+  // Both scripts have one scope, so the subscription outlives a change from one to the other.
+  register() {
+    const use = (path, type) =>
+      navigator.serviceWorker
+        .register(scriptAt(path), { type })
+        .catch(markExpected)
+        .catch(ignoreExpected);
+    const before = this.registered;
+    this.registered = (async () => {
+      await before;
+      const registration =
+        (this.store.encryption && (await use("decrypting-worker.js", "module"))) ||
+        (await use("worker.js"));
+      if (!registration) this.registered = null;
+      return registration;
+    })();
   }
 
   // Makes the subscription what the preferences say. Browsers end subscriptions without a word, so

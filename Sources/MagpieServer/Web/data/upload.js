@@ -207,6 +207,7 @@ export class Upload {
       .arrayBuffer()
       .catch((error) => ignoreExpected(error, "NotFoundError"));
     if (!firstByte) throw new Failure(t("fileIsGone", { name: this.name }));
+    await this.confirmPlain();
     this.isSendingPlain = !this.isToBeEncrypted;
     const { file, small, item } = await (this.isSendingPlain ? this.asPlain() : this.asEncrypted());
     const type = this.isSendingPlain ? this.type : OPAQUE;
@@ -217,6 +218,14 @@ export class Upload {
         : this.whole(file, type, true));
       return { ...item, blob, thumbnail: small && (await this.whole(small, small.type || OPAQUE)) };
     });
+  }
+
+  // The server refuses a plain message in an encrypted conversation, but by then it has the file.
+  // After a time offline the page may not know yet, so it asks if the account has keys at all.
+  async confirmPlain() {
+    const { store, c } = this;
+    if (store.encryption && !this.isToBeEncrypted)
+      await store.describe([await store.api.conversation(c.id)]);
   }
 
   async asPlain() {

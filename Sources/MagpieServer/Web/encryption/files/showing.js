@@ -6,7 +6,7 @@ import { button } from "../../parts/controls.js";
 import { el, icon, PIXELS_MAX } from "../../parts/dom.js";
 import { saveBlob } from "../../parts/save.js";
 import { t } from "../../parts/words.js";
-import { OPAQUE } from "../media.js";
+import { inlineTypeOf, OPAQUE } from "../media.js";
 import { Addresses } from "./addresses.js";
 import { fetchFile, fetchThumbnail } from "./incoming.js";
 
@@ -30,8 +30,9 @@ function addressIn(addresses, { store, entry, media }, digest, load) {
   return addresses.of(name, entry, load);
 }
 
+// A lying server could put a `key` and any type into a plain message.
 const typed = async ({ store, entry, media }) =>
-  new Blob([await fetchFile(store, entry, media)], { type: media.type });
+  new Blob([await fetchFile(store, entry, media)], { type: inlineTypeOf(media.type) });
 
 // The server measures plain pictures. The sender of an encrypted one may understate its size, but
 // a browser reads the true one before it takes memory for the pixels.

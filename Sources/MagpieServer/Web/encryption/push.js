@@ -1,0 +1,58 @@
+// Decrypts the message of a push in the service worker, with what the page has put into the vault
+// (vault.js). It uses no network, no page and no words.
+import { ignoreExpected } from "../data/failure.js";
+import { shownMedia } from "./media.js";
+import { hashOf, openMessage } from "./message.js";
+import { fromBase64 } from "./primitives.js";
+
+const LOCK = "🔒";
+const BODY_CHARACTERS = 1000;
+
+const resultOf = (request) =>
+  new Promise((resolve, reject) => {
+    request.onsuccess = () => resolve(request.result);
+    request.onerror = () => reject(request.error);
+  });
+
+// Answers the records of the conversation's key epochs and of the sender's pin. A vault that does
+// not exist is not made.
+async function remembered(user, { conversation, from }) {
+  const request = indexedDB.open(`magpie-encryption-${user}`);
+  request.onupgradeneeded = () => request.transaction.abort();
+  const database = await resultOf(request);
+  try {
+    const transaction = database.transaction(["keyEpochs", "pins"]);
+    const get = (name, id) => resultOf(transaction.objectStore(name).get(id));
+    return await Promise.all([get("keyEpochs", conversation), get("pins", from)]);
+  } finally {
+    database.close();
+  }
+}
+
+// The server sums up a plain message in the same way.
+function summaryOf(text, [file]) {
+  if (text || !file) return [...(text ?? "")].slice(0, BODY_CHARACTERS).join("");
+  if (file.type.startsWith("image/")) return "📷";
+  return file.type.startsWith("audio/") ? "🎤" : `📎 ${file.name}`.trim();
+}
+
+async function textOf(user, entry) {
+  const bytes = fromBase64(entry.message.encrypted);
+  const hash = hashOf(bytes);
+  const [held, pin] = await remembered(user, entry);
+  const keyEpoch = held?.keyEpochs.find((one) => one.hash === hash);
+  // A notification has no room for the mark "Sent with other keys".
+  const isPinned = pin && keyEpoch?.members[entry.from] === pin.identity;
+  if (!isPinned || !keyEpoch.key) return "";
+  const key = fromBase64(keyEpoch.key);
+  const content = await openMessage(bytes, { ...keyEpoch, key }, entry.from, entry.cid);
+  return summaryOf(content.text, shownMedia(content.media, entry.message.media));
+}
+
+// Answers the notification's body with the text in place of the lock, or nothing. In a group the
+// sender's name stands before the lock. A long message does not fit into a push.
+export async function decryptedBody({ body, tag, data: { user, entry } }) {
+  if (!entry?.message?.encrypted || entry.conversation !== tag || !body.endsWith(LOCK)) return;
+  const text = await textOf(user, entry).catch(ignoreExpected);
+  return text ? body.slice(0, -LOCK.length) + text : undefined;
+}
