@@ -8,11 +8,25 @@ write(ann, "Hello")
 unlock(tabs.sign_in(bob_again), phrase_of_bob)
 """
 
+from encryption_formats import phrase_positions, phrase_secret
 from playwright.sync_api import Locator, Page, expect
-from servers import wait_until
+from servers import ROOT, wait_until
 from tabs import confirm, go_to, press, row
 
 SWITCH = "Encrypt this conversation"
+WORDS = (
+    (ROOT / "Sources/MagpieServer/Web/encryption/wordlist.js").read_text().split("`")[-2].split()
+)
+
+
+def phrase_of(secret: bytes) -> str:
+    """A recovery secret as people see it."""
+    return " ".join(WORDS[position] for position in phrase_positions(secret))
+
+
+def secret_of(phrase: str) -> bytes:
+    """The recovery secret that a page has shown."""
+    return phrase_secret([WORDS.index(word) for word in phrase.split()])
 
 
 def close_dialogs(page: Page) -> None:
