@@ -48,8 +48,9 @@ export const uint32 = (value) => Uint8Array.of(value >>> 24, value >>> 16, value
 // The big-endian number in up to six bytes.
 export const numberOf = (bytes) => bytes.reduce((sum, byte) => sum * 256 + byte, 0);
 
+// An id has one spelling, or a server could repeat a message under a cid in capitals.
 export const isId = (value) =>
-  typeof value === "string" && /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i.test(value);
+  typeof value === "string" && /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/.test(value);
 
 export function idBytes(id) {
   demand(isId(id), "malformed");

@@ -1,0 +1,209 @@
+// The user's own identities on this device, and how they compare with the account's.
+//
+// `own` holds them, the newest first, as {identity, scalars, earlier, secret, backup}. One that the
+// server has not confirmed yet also has `follows`: the identity that it is to replace, or "".
+import { ignoreExpected } from "../data/failure.js";
+import { EncryptionError } from "./error.js";
+import { EARLIER_MAX, keysOf, makeBackup, newIdentity, openBackup } from "./identity.js";
+import { areEqual, fromBase64, toBase64 } from "./primitives.js";
+import { Secrets } from "./secrets.js";
+
+const PATH = "v1/me/identities";
+const OWN_MAX = 40;
+
+export const isSupported = Boolean(globalThis.crypto.subtle);
+
+// After any other failure, the server may have done what was asked.
+const isRefusal = ({ status }) => status >= 400 && status < 500;
+
+export class Device {
+  api;
+  user;
+  vault;
+  secrets;
+  changed;
+
+  // These three are stored.
+  own = [];
+  state = "none"; // It is "none", "locked", "replaced" or "unlocked".
+  owesRenewals = false; // Some key epochs may still list an earlier identity of the user's.
+
+  keys = []; // These are the keys of `own`, as identity.js describes them.
+  isErased = false;
+
+  constructor({ api, me }, vault, stays, changed) {
+    Object.assign(this, { api, user: me.id, vault, changed, secrets: new Secrets(vault, stays) });
+    vault.addEventListener("device", () => this.load());
+  }
+
+  get isUnlocked() {
+    return this.state === "unlocked";
+  }
+
+  // The keys to sign with, and their recovery secret.
+  get current() {
+    if (!this.isUnlocked) throw new EncryptionError("locked");
+    const index = this.own.findIndex(({ follows }) => follows === undefined);
+    return { ...this.keys[index], secret: this.own[index].secret };
+  }
+
+  load() {
+    return this.change(() => {});
+  }
+
+  // Runs `work` on what is stored, while no other tab does.
+  change(work) {
+    return this.vault.alone("device", async () => {
+      const stored = await this.secrets.read();
+      const { own, state, owesRenewals } = stored ?? this;
+      await this.become({ own, state, owesRenewals });
+      return work();
+    });
+  }
+
+  // `keys` and `state` change in one step, since a message may be written at any moment.
+  async become(change) {
+    const known = (one) => this.keys.find(({ identity }) => identity === one.identity);
+    const own = (change.own ?? this.own).slice(0, OWN_MAX);
+    const keys = await Promise.all(own.map((one) => known(one) ?? keysOf(this.user, one)));
+    Object.assign(this, change, { own, keys });
+    this.changed();
+  }
+
+  async save(change) {
+    const look = () => JSON.stringify([this.own, this.state, this.owesRenewals]);
+    const before = look();
+    await this.become(change);
+    if (this.isErased || look() === before) return;
+    const { own, state, owesRenewals } = this;
+    await this.secrets.write({ own, state, owesRenewals });
+    this.vault.tellTabs("device");
+  }
+
+  async erase() {
+    this.isErased = true;
+    await this.secrets.erase();
+  }
+
+  // ---- the account's identities ----
+
+  async fetch() {
+    return (await this.api.get(PATH)).identities || [];
+  }
+
+  // Answers an element for `own`, if one of the secrets opens that key backup.
+  async open(secrets, { identity, backup }) {
+    for (const secret of secrets) {
+      try {
+        const opened = await openBackup(secret, this.user, identity, fromBase64(backup));
+        return { ...opened, secret, backup };
+      } catch (error) {
+        ignoreExpected(error);
+      }
+    }
+  }
+
+  holds(identity) {
+    return this.own.some((one) => one.identity === identity);
+  }
+
+  get allSecrets() {
+    const all = this.own.flatMap(({ secret, earlier }) => [secret, ...earlier]);
+    return all.filter((secret, index) => all.findIndex((one) => areEqual(one, secret)) === index);
+  }
+
+  // What an earlier secret opens goes last, whatever its version: a server must not be able to
+  // make an identity that was replaced the newest again.
+  async learnEarlier(listed) {
+    const { allSecrets } = this;
+    const unknown = listed.filter(({ identity }) => !this.holds(identity));
+    const opened = await Promise.all(unknown.map((one) => this.open(allSecrets, one)));
+    await this.save({ own: [...this.own, ...opened.filter(Boolean)] });
+  }
+
+  refresh() {
+    return this.change(async () => this.compare(await this.fetch()));
+  }
+
+  async compare(listed) {
+    await this.learnEarlier(listed);
+    const [newest] = listed;
+    const [mine] = this.own;
+    if (!mine) return this.save({ state: newest ? "locked" : "none" });
+    const opensNewest = newest && (await this.open([mine.secret], newest));
+    if (opensNewest) return this.confirm();
+    const isEarlier = newest?.identity !== mine.identity && this.holds(newest?.identity);
+    if (!newest || isEarlier || newest.identity === mine.follows) return this.post(newest);
+    if (mine.follows === undefined) return this.save({ state: "replaced" });
+    // Another device was faster.
+    await this.save({ own: this.own.slice(1) });
+    return this.compare(listed);
+  }
+
+  confirm() {
+    const [{ follows, ...mine }, ...others] = this.own;
+    return this.save({ own: [mine, ...others], state: "unlocked" });
+  }
+
+  // Posts the device's newest identity: a new one, or one that a restore has taken from the server.
+  async post(newest) {
+    const [{ identity, backup, follows }, ...others] = this.own;
+    const version = Number(newest?.version ?? 0) + 1;
+    await this.save({ owesRenewals: true });
+    try {
+      await this.api.call("POST", PATH, { version, identity, backup });
+    } catch (error) {
+      if (isRefusal(error) && follows !== undefined) await this.save({ own: others });
+      throw error;
+    }
+    await this.confirm();
+  }
+
+  // ---- what the user does ----
+
+  // Makes an identity for a new recovery secret. A repeat with the same secret goes on with it.
+  create(secret, { replaces }) {
+    return this.change(async () => {
+      const listed = await this.fetch();
+      const isRepeat = this.own.length > 0 && areEqual(this.own[0].secret, secret);
+      if (!isRepeat) {
+        if (listed.length && !replaces) {
+          await this.compare(listed);
+          throw new EncryptionError("already_set_up");
+        }
+        await this.learnEarlier(listed);
+        const made = { ...(await newIdentity()), earlier: this.allSecrets.slice(0, EARLIER_MAX) };
+        const backup = toBase64(await makeBackup(secret, this.user, made));
+        const follows = listed[0]?.identity ?? "";
+        await this.save({ own: [{ ...made, secret, backup, follows }, ...this.own] });
+      }
+      try {
+        await this.compare(listed);
+      } catch (error) {
+        // After a refusal the earlier keys, or those of another device, are the newest.
+        if (isRefusal(error)) await this.compare(await this.fetch());
+        throw error;
+      }
+      if (!this.isUnlocked) throw new EncryptionError(replaces ? "locked" : "already_set_up");
+    });
+  }
+
+  unlock(secret) {
+    return this.change(async () => {
+      const listed = await this.fetch();
+      const opened = await Promise.all(listed.map((one) => this.open([secret], one)));
+      const found = opened.find(Boolean);
+      if (!found) throw new EncryptionError("wrong_phrase");
+      if (!this.holds(found.identity))
+        await this.save({ own: found === opened[0] ? [found, ...this.own] : [...this.own, found] });
+      await this.compare(listed);
+      if (!this.isUnlocked) throw new EncryptionError("earlier_phrase");
+    });
+  }
+
+  noteRenewed(identity) {
+    return this.change(
+      () => this.own[0]?.identity === identity && this.save({ owesRenewals: false }),
+    );
+  }
+}

@@ -1,0 +1,92 @@
+// Who comes into an encrypted conversation, who goes, and who may read what was before.
+import { ignoreExpected } from "../data/failure.js";
+import { EncryptionError } from "./error.js";
+import { toBase64 } from "./primitives.js";
+import { MEMBERS_MAX, wrapKey } from "./record.js";
+import { identitiesOf } from "./steps.js";
+
+const SHARED_AT_ONCE = 200;
+
+export class Members {
+  store;
+  device;
+  memory;
+  keyring;
+  steps;
+
+  constructor(store, { device, memory, keyring, steps }) {
+    Object.assign(this, { store, device, memory, keyring, steps });
+  }
+
+  async withoutIdentity(users) {
+    const identities = await identitiesOf(this.store.api, users);
+    return users.filter((user) => !identities[user]);
+  }
+
+  // The agreement is stored before the call, so that a lost answer leads to no question.
+  async add(c, wanted) {
+    const { store, steps } = this;
+    const without = await this.withoutIdentity(wanted);
+    if (without.length) throw await EncryptionError.about(store, "no_identity", without);
+    try {
+      await steps.alone(c, async () => {
+        const { members } = await steps.check(c);
+        // Adding an admin again would demote them.
+        const users = wanted.filter((user) => !members[user]);
+        if (Object.keys(members).length + users.length > MEMBERS_MAX)
+          throw new EncryptionError("too_many_members");
+        await steps.agreeTo(c, wanted);
+        for (const user of users) await store.api.putMember(c.id, user);
+      });
+    } finally {
+      await steps.renewIfPossible(c);
+    }
+  }
+
+  // The key epochs so far are climbed first, since one of them may list that person and would bring
+  // them back among the people. A locked device removes people too.
+  async remove(c, user) {
+    const { store, steps } = this;
+    await steps.alone(c, async () => {
+      await steps.check(c).catch(ignoreExpected);
+      await steps.drop(c, user);
+      await store.api.removeMember(c.id, user);
+    });
+    await steps.renewIfPossible(c);
+  }
+
+  // An entry has told that somebody went while the key epoch with that number was the newest. The
+  // server must not be able to take that back by listing them among the members.
+  noteDeparture(c, user, number) {
+    const { steps, memory } = this;
+    const trusted = () => memory.trustIn(c.id).number ?? 0;
+    return steps.alone(c, async () => {
+      if (trusted() < number) await steps.check(c).catch(ignoreExpected);
+      if (trusted() <= number) await steps.drop(c, user);
+    });
+  }
+
+  // Answers for how many key epochs.
+  async share(c, user) {
+    const { store } = this;
+    const { [user]: identity } = await identitiesOf(store.api, [user]);
+    await this.memory.load();
+    const pin = this.memory.pinOf(user);
+    const isVerifiedPin = pin?.isVerified && pin.identity === identity;
+    if (!isVerifiedPin) throw await EncryptionError.about(store, "not_verified", [user]);
+    if (!this.device.isUnlocked) throw new EncryptionError("locked");
+    const keyEpochs = this.keyring.of(c.id);
+    await keyEpochs.load();
+    const keys = [];
+    for (const keyEpoch of keyEpochs.list.filter(({ members }) => members[user])) {
+      if (!(await keyEpochs.withKey(keyEpoch)).key) continue;
+      const key = toBase64(await wrapKey(keyEpoch, { user, identity }));
+      keys.push({ keyEpoch: keyEpoch.number, key });
+    }
+    for (let i = 0; i < keys.length; i += SHARED_AT_ONCE) {
+      const body = { user, keys: keys.slice(i, i + SHARED_AT_ONCE) };
+      await store.api.call("POST", `v1/conversations/${c.id}/shared-keys`, body);
+    }
+    return keys.length;
+  }
+}

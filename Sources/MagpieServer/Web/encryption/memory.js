@@ -1,0 +1,68 @@
+// What a device remembers of others: a pin for each person, and its trust in each conversation
+// that it has seen encrypted. It outlives sign-outs and restores, so a server cannot make the
+// device forget.
+//
+// A conversation's record has the fields that trust.js describes, the `notices` of step 3, and
+// `isPlain` if the user has chosen to write there without encryption.
+
+const NO_TRUST = { people: [], agreed: [], notices: [] };
+
+export class Memory {
+  vault;
+  changed;
+  records = { pins: new Map(), trust: new Map() }; // Each has the records of the vault by id.
+
+  constructor(vault, changed) {
+    this.vault = vault;
+    this.changed = changed;
+    vault.addEventListener("memory", () => this.load());
+  }
+
+  // It is {identity, isVerified}, or undefined.
+  pinOf(user) {
+    return this.records.pins.get(user);
+  }
+  get pins() {
+    return Object.fromEntries([...this.records.pins].map(([id, pin]) => [id, pin.identity]));
+  }
+  has(conversation) {
+    return this.records.trust.has(conversation);
+  }
+  trustIn(conversation) {
+    return this.records.trust.get(conversation) || NO_TRUST;
+  }
+
+  load() {
+    return this.change(() => {});
+  }
+
+  // Reads what other tabs have written, and lets `work` call `pin` and `trust` without waiting.
+  // Answers what `work` answers. If the browser refuses to store, the memory lasts as long as the
+  // tab.
+  change(work) {
+    return this.vault.alone("memory", async () => {
+      const { vault, records } = this;
+      const added = { pins: [], trust: [] };
+      for (const name of Object.keys(records))
+        for (const record of (await vault.all(name)) || []) records[name].set(record.id, record);
+      const add = (name, record) => {
+        if (JSON.stringify(record) !== JSON.stringify(records[name].get(record.id)))
+          added[name].push(record);
+        records[name].set(record.id, record);
+      };
+      const result = work({
+        // A pin that changes is no longer verified.
+        pin: (id, identity, isVerified = false) => {
+          if (isVerified || this.pinOf(id)?.identity !== identity)
+            add("pins", { id, identity, isVerified });
+        },
+        trust: (id, change) => add("trust", { ...this.trustIn(id), ...change, id }),
+      });
+      const names = Object.keys(added).filter((name) => added[name].length);
+      for (const name of names) await vault.put(name, ...added[name]);
+      if (names.length) vault.tellTabs("memory");
+      this.changed();
+      return result;
+    });
+  }
+}

@@ -1,0 +1,39 @@
+// Where a device keeps its secrets: in the vault, or without "Stay signed in" in the tab.
+import { fromBase64, toBase64 } from "./primitives.js";
+
+const ID = "own";
+
+const toJson = (_, value) => (value instanceof Uint8Array ? { bytes: toBase64(value) } : value);
+const fromJson = (_, value) => (value?.bytes === undefined ? value : fromBase64(value.bytes));
+
+export class Secrets {
+  vault;
+  stays;
+
+  constructor(vault, stays) {
+    this.vault = vault;
+    this.stays = stays;
+  }
+
+  // A session that was ended from outside has left its secrets, perhaps in the other place.
+  async read() {
+    const inTab = JSON.parse(sessionStorage.getItem(this.vault.name), fromJson);
+    return inTab ?? (await this.vault.get("secrets", ID));
+  }
+
+  // If the browser refuses to store, the tab must do.
+  async write(record) {
+    const isInVault = this.stays && (await this.vault.put("secrets", { ...record, id: ID }));
+    if (isInVault) this.eraseInTab();
+    else sessionStorage.setItem(this.vault.name, JSON.stringify(record, toJson));
+  }
+
+  eraseInTab() {
+    sessionStorage.removeItem(this.vault.name);
+  }
+
+  async erase() {
+    this.eraseInTab();
+    await this.vault.delete("secrets", ID);
+  }
+}

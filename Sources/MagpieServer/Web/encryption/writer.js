@@ -1,0 +1,74 @@
+// Sends and edits in an encrypted conversation. Each try encrypts anew, under the key epoch that
+// the steps allow at that moment.
+import { contentFile } from "./content.js";
+import { EncryptionError } from "./error.js";
+import { MESSAGE_BYTES_MAX, makeMessage } from "./message.js";
+import { toBase64 } from "./primitives.js";
+import { isOpen } from "./reader.js";
+import { isStale, untilFresh } from "./steps.js";
+
+export class Writer {
+  store;
+  device;
+  steps;
+  reader;
+
+  constructor(store, { device, steps, reader }) {
+    Object.assign(this, { store, device, steps, reader });
+  }
+
+  async entryAt({ history }, seq) {
+    const entry = history.find(seq) ?? (await history.fetch(seq));
+    if (entry) await this.reader.open([entry]);
+    return entry;
+  }
+
+  // `body` has the fields of a plain send.
+  async send(c, { text, mentions = [], replyTo, media = [] }, cid) {
+    if (media.some(({ key }) => !key)) throw new EncryptionError("plain_file");
+    const original = replyTo && (await this.entryAt(c, replyTo));
+    const reply = original?.cid && { replyTo: String(replyTo), replyToCid: original.cid };
+    // The server cannot see a reply, and notifies its author only as somebody who is mentioned.
+    const isOfOther = reply && original.from !== this.store.me.id;
+    const outer = {
+      mentions: [...new Set(isOfOther ? [original.from, ...mentions] : mentions)],
+      media: media.map(({ blob, thumbnail }) => ({ blob, thumbnail })),
+    };
+    const content = { text, mentions, ...reply, media };
+    await this.write(c, content, cid, (encrypted) =>
+      this.store.request(c, "send", { ...outer, encrypted }, cid),
+    );
+  }
+
+  // An edit has the whole new content, so it repeats the files and the reply.
+  async edit(c, { target, text, mentions = [] }, cid) {
+    const entry = await this.entryAt(c, target);
+    if (!isOpen(entry)) throw new EncryptionError("plain_message");
+    const { replyTo, replyToCid, media } = entry.message;
+    const reply = replyTo > 0 && { replyTo: String(replyTo), replyToCid };
+    await this.write(c, { text, mentions, ...reply, media }, entry.cid, (encrypted) =>
+      this.store.request(c, "edit", { target, mentions, encrypted }, cid),
+    );
+  }
+
+  write(c, { text, mentions, media, ...reply }, cid, request) {
+    const content = {
+      ...(text && { text }),
+      ...(mentions.length > 0 && { mentions }),
+      ...reply,
+      ...(media.length > 0 && { media: media.map(contentFile) }),
+      writtenMs: String(Date.now()),
+    };
+    return untilFresh(async () => {
+      const keyEpoch = await this.steps.prepare(c);
+      const bytes = await makeMessage(content, keyEpoch, this.device.current, cid);
+      if (bytes.length > MESSAGE_BYTES_MAX) throw new EncryptionError("too_large");
+      try {
+        await request(toBase64(bytes));
+      } catch (error) {
+        if (isStale(error)) this.steps.markStale(c, keyEpoch);
+        throw error;
+      }
+    });
+  }
+}
