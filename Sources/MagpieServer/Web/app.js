@@ -236,6 +236,7 @@ class App {
 
   paint() {
     const { store, pane, commands } = this;
+    if (store.encryption?.delaysPaint) return;
     const me = store.user(store.me.id);
     refill($("me"), me, () => [avatar(me)]);
     $("me").ariaLabel = t("ownMenu", { name: me.displayName });

@@ -27,6 +27,7 @@ export class Conversation {
   activeAtMs = 0;
   retention = {};
   retentionMax = {};
+  encryption; // It is {keyEpoch}, the newest number, if the server calls it encrypted.
 
   // These count by seq, so `reset` sets them.
   head; // The newest entry has this seq.
@@ -92,6 +93,14 @@ export class Conversation {
   get isAdmin() {
     return this.isGroup && !this.left && this.role !== "MEMBER";
   }
+
+  // Whether nothing plain may leave for it. A device that has known encryption takes no chances
+  // while that code is missing.
+  get isEncrypted() {
+    const { encryption, hadEncryption } = this.store;
+    return encryption ? encryption.stateOf(this) !== "plain" : hadEncryption;
+  }
+
   get isMuted() {
     return number(this.mine.mutedUntilMs) > Date.now();
   }
@@ -156,7 +165,11 @@ export class Conversation {
       retention: view.retention || {},
       retentionMax: view.retentionMax || {},
     });
-    if (number(view.head) >= this.head) this.pins = (view.pins || []).map(number);
+    if (number(view.head) >= this.head) {
+      this.pins = (view.pins || []).map(number);
+      this.encryption = view.encryption;
+    }
+    if (view.encryption) this.store.wantEncryption();
     this.apply(view);
     this.activeAtMs = number(view.lastAtMs);
     if (this.formerDraft) this.keepFormerDraft();
@@ -168,7 +181,7 @@ export class Conversation {
   get view() {
     const fields = [
       ...Object.keys(SETTINGS),
-      ..."id kind role members memberCount left head m unread delivered read last lastAtMs pins mine retention retentionMax expiredSeq".split(
+      ..."id kind role members memberCount left head m unread delivered read last lastAtMs pins mine retention retentionMax expiredSeq encryption".split(
         " ",
       ),
     ];
@@ -189,6 +202,7 @@ export class Conversation {
     this.m = Math.max(this.m, entry.m);
     this.setLast(entry, true);
     for (const key of Object.keys(SETTINGS)) this[key] = entry.settings?.[key] ?? this[key];
+    this.encryption = entry.settings?.encryption || this.encryption;
     const target = number((entry.pin || entry.erase)?.target);
     if (target) this.pins = this.pins.filter((seq) => seq !== target);
     if (entry.pin && !entry.pin.remove) this.pins = [...this.pins, target].sort((a, b) => a - b);

@@ -1,6 +1,6 @@
 // The unsent text of a conversation. Each key puts it on the shelf; after a pause it follows the
 // user to other devices. Of two devices' texts the later one wins, and the other can be brought
-// back.
+// back. That of an encrypted conversation stays on the device.
 //
 // On the shelf, `before` is `mine` as it was when the text left for the server, as long as no
 // answer has come.
@@ -180,10 +180,14 @@ export class Draft {
   async save() {
     const { store, conversation } = this;
     if (this.isSaving || !this.isUnsaved || !store.link.isReady || conversation.left) return;
+    // The server forgets what it has from before the conversation was encrypted.
+    if (conversation.isEncrypted)
+      return this.stored && store.setMine(conversation, { draft: "" }).catch(ignoreExpected);
     this.isSaving = true;
     try {
       if (this.before || Date.now() - this.editedAt > WRITING_MS) await this.compare();
-      while (this.isUnsaved && bytesOf(this.text) <= store.link.limits.textBytes) {
+      const { textBytes } = store.link.limits;
+      while (this.isUnsaved && !conversation.isEncrypted && bytesOf(this.text) <= textBytes) {
         const { text } = this;
         const draftAtMs = Math.max(0, Math.round(this.editedAt + store.clockAheadMs));
         this.know(text);

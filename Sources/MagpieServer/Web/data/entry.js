@@ -5,6 +5,18 @@ export const SERVER = "00000000-0000-0000-0000-000000000000";
 
 export const number = (value) => Number(value || 0);
 
+// The server's words beside `encrypted` count for nothing. encryption/reader.js fills in the real
+// ones.
+const unopened = (message) => ({
+  ...message,
+  text: "",
+  mentions: [],
+  replyTo: 0,
+  media: [],
+  outerMedia: message.outerMedia || message.media,
+  state: "opening",
+});
+
 // An entry with numbers for its 64-bit fields.
 export function entryOf(raw) {
   const entry = { ...raw, seq: number(raw.seq), m: number(raw.m), atMs: number(raw.atMs) };
@@ -17,6 +29,8 @@ export function entryOf(raw) {
       replyTo: number(message.replyTo),
     };
   }
+  for (const kind of ["message", "edit"])
+    if (entry[kind]?.encrypted) entry[kind] = unopened(entry[kind]);
   return entry;
 }
 
@@ -40,7 +54,15 @@ export function changed(message, entry, me) {
   const { seq: revision, reaction, edit } = entry;
   if (message.revision >= revision) return message;
   if (entry.erase) return { erased: true, revision };
+  if (edit?.encrypted && !reaction) {
+    // The earlier text stays in sight until the new one is open.
+    const { encrypted, state, outerMedia = message.outerMedia } = edit;
+    const before = message.encrypted ? message : unopened(message);
+    const editedAtMs = entry.atMs;
+    return { ...before, erased: false, encrypted, state, outerMedia, editedAtMs, revision };
+  }
   if (!reaction) {
+    if (message.encrypted) return message; // Anybody could have written a plain edit.
     const { text, mentions, media = message.media } = edit;
     return { ...message, erased: false, text, mentions, media, editedAtMs: entry.atMs, revision };
   }

@@ -118,11 +118,14 @@ export class History {
       if (
         !message ||
         seq > upTo ||
-        (filesOnly && (!message.media?.length || message.revision > revision))
+        (filesOnly &&
+          (!(message.outerMedia || message.media)?.length || message.revision > revision))
       )
         continue;
       entry.message =
-        filesOnly && message.text ? { ...message, media: [] } : { erased: true, revision };
+        filesOnly && (message.text || message.encrypted)
+          ? { ...message, media: [], outerMedia: [] }
+          : { erased: true, revision };
       if (entry.message.erased) this.replies.get(message.replyTo)?.delete(seq);
     }
     for (const stretch of context ? [this, context] : [this])
@@ -144,9 +147,12 @@ export class History {
   }
 
   note(entry) {
-    const { replyTo } = entry.message || {};
-    if (replyTo) this.replies.set(replyTo, (this.replies.get(replyTo) || new Set()).add(entry.seq));
+    this.noteReply(entry);
     this.store.noteEntry(this.conversation, entry);
+  }
+
+  noteReply({ seq, message: { replyTo } = {} }) {
+    if (replyTo) this.replies.set(replyTo, (this.replies.get(replyTo) || new Set()).add(seq));
   }
 
   replace(stretch) {
@@ -204,7 +210,9 @@ export class History {
 
   async restore() {
     this.restored ??= this.store.shelf.get("histories", this.conversation.id).then((copy) => {
-      if (copy && copy.epoch === this.store.epoch && !this.isLoaded) this.replace(copy);
+      // A release that knows no encryption has missed the edits of encrypted messages.
+      const isSound = copy?.entries.every(({ message }) => !message?.encrypted || message.state);
+      if (isSound && copy.epoch === this.store.epoch && !this.isLoaded) this.replace(copy);
     });
     await this.restored;
   }
@@ -295,10 +303,12 @@ export class History {
     return this.once(seq, async () => {
       const entry =
         (await this.pull({ around: seq, limit: 1 })).entries.find((one) => one.seq === seq) || null;
-      for (const { message } of this.copies(seq))
-        if (message?.media && entry?.message?.media) message.media = entry.message.media;
       if (this.loose.size >= LOOSE) this.loose.delete(this.loose.keys().next().value);
       this.loose.set(seq, entry);
+      await this.store.encryption?.open([entry]);
+      const { media, encrypted } = entry?.message || {};
+      for (const { message } of this.copies(seq))
+        if (message?.media && media && message.encrypted === encrypted) message.media = media;
       return entry;
     });
   }

@@ -17,6 +17,7 @@ export class Marks {
   // The conversation was on the screen up to `seq`.
   read(c, seq) {
     if (seq <= c.read || c.left) return;
+    if (c.encryption && !this.store.encryption?.mayMarkRead(c)) return;
     this.store.link.echo({ mark: { conversation: c.id, user: this.store.me.id, read: seq } });
     this.tellSoon(c);
   }

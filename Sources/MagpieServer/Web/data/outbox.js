@@ -4,6 +4,7 @@
 // The tab that holds the socket sends the items (see store.js) in the order in which they were
 // written. A retry repeats the item's id as its cid. An item that was cancelled after a try stays
 // for a day, without its content: it may still arrive.
+import { withWords } from "../parts/words.js";
 import { isPassing, uuid } from "./api.js";
 import { number } from "./entry.js";
 import { ignoreExpected } from "./failure.js";
@@ -181,8 +182,10 @@ export class Outbox {
   async flush(conversation) {
     const { link } = this.store;
     // What is too large for the shelf can be uploaded only by the tab that has it.
-    for (const upload of link.isReady && !link.isHolder ? this.uploads.values() : [])
-      if (upload.isAtRisk) upload.finish().catch(ignoreExpected);
+    const c = this.store.at(conversation);
+    for (const item of link.isReady && !link.isHolder ? this.of(c) : [])
+      for (const upload of this.uploadsOf(item))
+        if (upload.isAtRisk) upload.finish(c).catch(ignoreExpected);
     if (this.flushing.has(conversation)) return;
     this.flushing.add(conversation);
     while (link.isReady && link.isHolder) {
@@ -210,7 +213,7 @@ export class Outbox {
     if (large && !large.isAwaited) {
       large.isAwaited = true;
       this.attempt(item, () =>
-        large.finish().finally(() => {
+        large.finish(this.store.at(item.conversation)).finally(() => {
           large.isAwaited = false;
         }),
       ).then((goesOn) => goesOn && this.flush(item.conversation));
@@ -227,7 +230,7 @@ export class Outbox {
     } catch (error) {
       ignoreExpected(error);
       this.watched.delete(item.id);
-      if (isPassing(error) || (isTakingBack && error.code === "internal")) {
+      if (isPassing(error) || error.needsUser || (isTakingBack && error.code === "internal")) {
         this.flushLater(item.conversation, error.retryAfterMs);
         return false;
       }
@@ -260,21 +263,30 @@ export class Outbox {
     return Boolean(epoch) && epoch !== this.store.epoch;
   }
 
+  // If the conversation turns out to be encrypted meanwhile, or plain, the item stays for the next
+  // try, and its files are uploaded anew.
   async send(item) {
+    const { store } = this;
+    const c = store.at(item.conversation);
+    const { isEncrypted } = c;
+    if (isEncrypted && item.body.media?.length) {
+      const code = await withWords(() => import("../encryption/forwarding.js"), "encryption");
+      await code.uploadAnew(store, item);
+    }
     const media = [
       ...(item.body.media || []),
-      ...(await Promise.all(item.files.map((id) => this.uploads.get(id).finish()))),
+      ...(await Promise.all(item.files.map((id) => this.uploads.get(id).finish(c)))),
     ];
-    if (item.triedAt === undefined)
-      await this.amend(item.id, { triedAt: this.store.at(item.conversation).head });
-    if (!this.isWanted(item)) return;
-    await this.store.write(
-      this.store.at(item.conversation),
-      "send",
-      { ...item.body, media, ...(this.isOfLostEpoch(item) && { replyTo: undefined }) },
-      item.id,
-    );
-    this.settle({ cid: item.id });
+    if (item.triedAt === undefined) await this.amend(item.id, { triedAt: c.head });
+    if (!this.isWanted(item) || c.isEncrypted !== isEncrypted) return;
+    const body = { ...item.body, media, ...(this.isOfLostEpoch(item) && { replyTo: undefined }) };
+    try {
+      await store.write(c, "send", body, item.id);
+      this.settle({ cid: item.id });
+    } catch (error) {
+      if (error.code === "permission_denied") await store.learn(c.id);
+      if (c.isEncrypted === isEncrypted) throw error;
+    }
   }
 
   // A send that was tried may have arrived although its answer has not. Then the message is erased.

@@ -7,6 +7,7 @@ const COPIED = ["conversations", "histories", "extents", "users", "pushed"];
 
 export class Shelf extends EventTarget {
   name;
+  names = [...WRITTEN, ...COPIED];
   channel;
   database = null; // This is a promise of the connection.
   isClosed = false;
@@ -27,8 +28,7 @@ export class Shelf extends EventTarget {
     return new Promise((resolve, reject) => {
       const request = indexedDB.open(this.name, 1);
       request.onupgradeneeded = () => {
-        for (const name of [...WRITTEN, ...COPIED])
-          request.result.createObjectStore(name, { keyPath: "id" });
+        for (const name of this.names) request.result.createObjectStore(name, { keyPath: "id" });
       };
       request.onerror = () => reject(request.error);
       request.onsuccess = () => {
@@ -102,7 +102,7 @@ export class Shelf extends EventTarget {
 
   // At the end of a session. What was written and not sent may stay for the next one.
   async close({ keepsWritten }) {
-    const cleared = this.clear(keepsWritten ? COPIED : [...WRITTEN, ...COPIED]);
+    const cleared = this.clear(keepsWritten ? COPIED : this.names);
     this.isClosed = true;
     await cleared;
   }

@@ -8,6 +8,7 @@
 //           message, edit, erase, reaction, pin, membership, settings and expiry. `m` counts the
 //           messages so far. `entryOf` turns the protocol's 64-bit strings into numbers. A message
 //           is {text?, media?, mentions?, replyTo, reactions?, revision, editedAtMs, erased?}.
+//           If it has `encrypted`, encryption/reader.js describes its `state`.
 //   item    A message in the outbox: {id, conversation, epoch, order, body, files, error?, code?,
 //           triedAt?, isCancelled?, cancelledAtMs?}. `body` has the fields of a send, `files` the
 //           ids of uploads, and `triedAt` the conversation's head at the first try.
@@ -21,11 +22,13 @@
 //   erased     Entries are gone; the detail is a test for them.
 //   presence   Somebody has come or gone.
 //   people     There may be new people to watch.
+//   encryption The code for encryption has loaded.
 //   restored   The server has gone back to a backup.
-import { t } from "../parts/words.js";
+import { t, withWords } from "../parts/words.js";
 import { uuid } from "./api.js";
 import { Conversation } from "./conversation.js";
 import { entryOf, number } from "./entry.js";
+import { ignoreExpected } from "./failure.js";
 import { Keeper } from "./keeper.js";
 import { Link } from "./link.js";
 import { Marks } from "./marks.js";
@@ -51,6 +54,12 @@ export class Store extends EventTarget {
   marks;
   outbox;
   keeper;
+  stays; // The session outlasts the tab.
+
+  encryption; // encryption/encryption.js is here once it has loaded.
+  loadingEncryption;
+  hadEncryption; // The user has met encryption on this device.
+  mayEncrypt; // The server lets people begin with encryption.
 
   conversations = new Map(); // id → Conversation
   isListed = false; // The server's list of conversations has been read.
@@ -75,6 +84,8 @@ export class Store extends EventTarget {
     super();
     this.api = api;
     this.me = session.user;
+    this.stays = session.stays;
+    this.hadEncryption = `magpie.encryption.${this.me.id}` in localStorage;
     this.shelf = new Shelf(this.me.id);
     this.link = new Link(api, session, (nowMs) => this.resumeMark(nowMs));
     this.retries = new Retries(this.link);
@@ -89,6 +100,7 @@ export class Store extends EventTarget {
   }
 
   async start() {
+    if (this.hadEncryption) await this.wantEncryption();
     await this.keeper.restore();
     await this.outbox.adoptFormer();
     await this.outbox.restore();
@@ -155,6 +167,23 @@ export class Store extends EventTarget {
     return this.account.mayInvite && (this.account.operator || this.registration.mode !== "closed");
   }
 
+  // ---- encryption, whose code only those load who meet it ----
+
+  loadEncryption() {
+    this.loadingEncryption ??= withWords(() => import("../encryption/encryption.js"), "encryption")
+      .then(({ Encryption }) => new Encryption(this).start())
+      .catch((error) => {
+        this.loadingEncryption = null;
+        throw error;
+      });
+    return this.loadingEncryption;
+  }
+
+  wantEncryption() {
+    this.hadEncryption = true;
+    return this.loadEncryption().catch(ignoreExpected);
+  }
+
   // ---- asking the server ----
 
   // No frame tells of new rights, so they are read again where they count. Offline, the known ones
@@ -184,9 +213,15 @@ export class Store extends EventTarget {
     for (const c of this.conversations.values()) c.draft.save();
   }
 
-  // A send, edit, erase, react or pin. Its entry need not come back on this socket, so it is put in
-  // place here.
+  // A send, edit, erase, react or pin.
   async write(c, verb, body, cid = uuid()) {
+    const hasWords = verb === "send" || verb === "edit";
+    if (hasWords && c.isEncrypted) await (await this.loadEncryption()).write(c, verb, body, cid);
+    else await this.request(c, verb, body, cid);
+  }
+
+  // The entry need not come back on this socket, so it is put in place here.
+  async request(c, verb, body, cid) {
     const { sent } = await this.link.request({ [verb]: { ...body, conversation: c.id, cid } });
     const seq = number(sent.seq);
     const isKnown = !sent.duplicate && !body.media?.length;
@@ -358,7 +393,17 @@ export class Store extends EventTarget {
     this.users.renewOld();
     this.loadAccount();
     this.retries.run("calls", async () => {
-      this.roomPrefix = (await this.api.get("v1/me")).jitsiUrl?.replace(/\/*$/, "/magpie-");
+      const { jitsiUrl, encryption = false } = await this.api.get("v1/me");
+      this.roomPrefix = jitsiUrl?.replace(/\/*$/, "/magpie-");
+      this.changed();
+      // Before all nodes are upgraded the answer is 503, and not worth repeating.
+      const own =
+        encryption &&
+        !this.me.guest &&
+        !this.hadEncryption &&
+        (await this.api.callOnce("GET", "v1/me/identities").catch(ignoreExpected));
+      if (this.hadEncryption || own?.identities?.length) await this.wantEncryption();
+      this.mayEncrypt = encryption;
       this.changed();
     });
     if (!this.me.guest) {
@@ -463,9 +508,13 @@ export class Store extends EventTarget {
   // For every entry, whether it was pushed, pulled or on the shelf.
   noteEntry(c, entry) {
     if (entry.from === this.me.id) this.outbox.settle(entry);
+    const loading =
+      (entry.message?.encrypted || entry.settings?.encryption) && this.wantEncryption();
     if (!this.isListed || entry.seq <= c.announced || !c.isUnread(entry)) return;
     c.announced = entry.seq;
-    this.emit("news", entry);
+    const announce = () => c.isUnread(entry) && this.emit("news", entry);
+    if (loading) loading.then((encryption) => encryption?.open([entry])).then(announce);
+    else announce();
   }
 
   // Somebody's first message may make their presence visible, which only a new watch brings.

@@ -31,9 +31,11 @@ export class Exit {
     navigator.setAppBadge?.(0).catch(ignoreExpected);
     this.store.link.close();
     await Promise.all(
-      [this.store.shelf.close({ keepsWritten }), this.push.end()].map((step) =>
-        step.catch(ignoreExpected),
-      ),
+      [
+        this.store.shelf.close({ keepsWritten }),
+        this.store.encryption?.close({ erasesSecrets: !keepsWritten }),
+        this.push.end(),
+      ].map((step) => step?.catch(ignoreExpected)),
     );
     if (words) sessionStorage.setItem(KEY, words);
     this.reload();
