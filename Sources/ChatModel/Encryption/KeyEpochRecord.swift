@@ -73,7 +73,8 @@ package struct KeyEpochRecord: Equatable, Sendable {
         for _ in 0..<count {
             let (start, user) = (reader.offset, try reader.readID(UserID.self))
             let points = Array(try reader.readRaw(PublicIdentity.byteCount))
-            guard let identity = PublicIdentity(points), members.last.map({ $0.user < user }) ?? true
+            guard let identity = PublicIdentity(points),
+                members.last.map({ $0.user < user }) ?? true
             else { throw .invalid(offset: start, what: "member") }
             members.append(Member(user: user, identity: identity))
         }

@@ -81,7 +81,9 @@ extension Routes {
         let identity = try await identity(request)
         let id: ConversationID = try context.identifier("conversation")
         let new = try HTTPBodyDecoder.keyEpoch(try await body(request), try bodyEncoding(request))
-        let number = try await answer { node.keyEpochs.begin(new, in: id, by: identity, answer: $0) }
+        let number = try await answer {
+            node.keyEpochs.begin(new, in: id, by: identity, answer: $0)
+        }
         if number == 1 {
             audit.note(
                 "encryption turned on", by: "\(identity.user)", from: context.caller.address,

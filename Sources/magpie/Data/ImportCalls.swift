@@ -38,7 +38,7 @@ extension OperatorAccess {
         do {
             _ = try ask(import: .messages(id, []))
             return false
-        } catch let error as ServiceError where error == .onlyEncrypted {
+        } catch let error as ServiceError where error.code == .permissionDenied {
             return true
         }
     }
