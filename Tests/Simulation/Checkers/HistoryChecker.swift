@@ -222,7 +222,7 @@ package final class HistoryChecker: @unchecked Sendable {
     private func isFromClient(_ entry: Entry) -> Bool {
         switch entry.body {
         case .message, .edit, .erase, .annotation: true
-        case .membership, .settings, .groupProfile, .retention, .expiry: false
+        case .membership, .settings, .groupProfile, .retention, .expiry, .encryption: false
         }
     }
 

@@ -30,7 +30,7 @@ struct Ledger {
                 case .erase(let target): .erase(target)
                 case .membership(let user, let change, let role): .membership(user, change, role)
                 case .settings(let title, let rule): .settings(title, rule)
-                case .groupProfile, .retention, .expiry: .settings(nil, nil)
+                case .groupProfile, .retention, .expiry, .encryption: .settings(nil, nil)
                 case .annotation(let target, _): .annotation(target)
                 }
         }

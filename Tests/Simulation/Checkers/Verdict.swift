@@ -35,6 +35,7 @@ package enum Invariant: String, Sendable, Codable, CaseIterable {
     case traps = "I14 no input traps the process"
     case bounds = "I15 bounded memory"
     case retention = "retention: what is due expires, and nothing else"
+    case encryption = "an encrypted message is there once, under a key epoch of exactly the members"
     case backups = "a backup has what was acknowledged, and nothing that was erased"
     case liveness = "liveness: a majority finishes everything"
     case start = "a node starts on what a crash left"

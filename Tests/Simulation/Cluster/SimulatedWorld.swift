@@ -23,6 +23,7 @@ final class SimulatedWorld: @unchecked Sendable {
     private(set) lazy var files = FileChecker(world: self)
     private(set) lazy var album = Album(world: self)
     private(set) lazy var diary = Diary(world: self)
+    private(set) lazy var huddle = Huddle(world: self)
     private(set) lazy var backups = Backups(world: self)
     /// The lane of clients, of the operator, and of fate.
     let lane: any Lane

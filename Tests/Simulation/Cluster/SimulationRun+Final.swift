@@ -56,7 +56,7 @@ extension SimulationRun {
     }
 
     func entries(of room: Town.Room, as person: UserID, on member: SimulatedMember) -> [Entry]? {
-        read("a conversation", as: person, on: member) { $0.entries(of: room, done: $1) }
+        read("a conversation", as: person, on: member) { $0.entries(of: room.id, done: $1) }
     }
 
     /// All nodes come to the same rows, and those of different partitions agree.

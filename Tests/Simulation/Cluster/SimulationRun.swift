@@ -94,6 +94,7 @@ package final class SimulationRun {
         episodes.start()
         world.album.start()
         world.diary.start()
+        world.huddle.start()
         world.backups.start()
         let least = world.nowMs + world.options.seconds * 1_000
         pass(ms: 4 * world.options.seconds * 1_000) { [world] in
@@ -173,6 +174,7 @@ package final class SimulationRun {
         }
         // Not earlier: a restriction may have to wait until all nodes run the newest program.
         finishEpisodes()
+        checkHuddle()
         checkRows()
         guard speakLast() else { return }
         // Lists follow their conversations in time of their own. Now that they have, a ping must
@@ -268,6 +270,7 @@ package final class SimulationRun {
         episodes.script.abandon()
         world.album.abandon()
         world.diary.abandon()
+        world.huddle.abandon()
         world.backups.abandon()
         world.dropSomeClient = {}
         return outcome

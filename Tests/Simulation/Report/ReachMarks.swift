@@ -75,6 +75,7 @@ package enum ReachMark: String, Sendable, CaseIterable {
     case expired = "a message expired"
     case filesExpired = "a message's file expired, and its text stayed"
     case expiredAfterLeap = "a message expired after its shard's clock had leapt"
+    case staleKeyEpoch = "an encrypted message came too late for its key epoch"
     case backupComplete = "a backup was completed"
     case backupBeganAgain = "a backup began again and was completed"
     case backupOutlivedNode = "a backup was completed although its node had died"

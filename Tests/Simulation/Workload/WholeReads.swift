@@ -26,15 +26,28 @@ struct WholeReads {
     let member: SimulatedMember
     let identity: Identity
 
-    func entries(of room: Town.Room, after known: [Entry] = [], done: @escaping Done<[Entry]>) {
+    func entries(
+        of room: ConversationID, after known: [Entry] = [], done: @escaping Done<[Entry]>
+    ) {
         let anchor = PageAnchor.after(known.last?.seq ?? 0)
         retry { node, answer in
-            node.conversations.page(
-                room.id, anchor, limit: 200, for: identity, answer: answer)
+            node.conversations.page(room, anchor, limit: 200, for: identity, answer: answer)
         } done: { (page: PageView) in
             let all = known + page.entries
             guard page.hasMoreAfter, !page.entries.isEmpty else { return done(all) }
             entries(of: room, after: all, done: done)
+        }
+    }
+
+    func keyEpochs(
+        of room: ConversationID, after known: [KeyEpoch] = [], done: @escaping Done<[KeyEpoch]>
+    ) {
+        let after = known.last.flatMap { KeyEpochRecord($0.record)?.number } ?? 0
+        retry { node, answer in
+            node.keyEpochs.keyEpochs(of: room, after: after, for: identity, answer: answer)
+        } done: { (page: KeyEpochPage) in
+            let all = known + page.keyEpochs
+            if page.hasMore { keyEpochs(of: room, after: all, done: done) } else { done(all) }
         }
     }
 
