@@ -333,7 +333,7 @@ let package = Package(
             "ChatEngine",
             [
                 "Bytes", "Platform", "ChatModel", "LSMTree", "Simulation", "CAllocationCount",
-                "TestSupport",
+                "TestSupport", "Fuzz",
             ],
             copies: ["Golden"]),
         tests("Session", ["Bytes", "ChatModel", "FanOut"]),

@@ -136,6 +136,22 @@ import Testing
         ]
     }
 
+    private static var encryptionSamples: [(name: String, row: any StoredRow)] {
+        let hash = [UInt8](repeating: 0xBB, count: 32)
+        var head = HeadRow(kind: .group, createdBy: id(1), lastAtMs: stamp, title: "")
+        (head.turn, head.keyEpoch) = (9, NewestKeyEpoch(number: 300, hash: hash, isStale: true))
+        let identity = OwnIdentity(version: 300, identity: [4, 5], backup: [6])
+        return [
+            ("head encrypted", head),
+            ("identities", IdentitiesRow(items: [.init(identity: identity, addedAtMs: stamp)])),
+            ("key epoch", KeyEpochRow(hash: hash, record: [1, 2])),
+            (
+                "wrapped keys",
+                WrappedKeysRow(first: [4], shared: [.init(giver: id(2), key: [4, 7])])
+            ),
+        ]
+    }
+
     /// Their end says what did not exist at first.
     private static let withOptionalEnd: Set = [
         "head open", "head healed", "member back", "marks own", "profile changed", "device used",
@@ -163,7 +179,7 @@ import Testing
     @Test("Rows are the bytes of the golden file, and other bytes throw or are another row")
     func golden() throws {
         let lines = try Golden.samples("rows.hex")
-        let samples = Self.samples + Self.peopleSamples
+        let samples = Self.samples + Self.peopleSamples + Self.encryptionSamples
         #expect(lines.count == samples.count)
         for (line, sample) in zip(lines, samples) {
             #expect(line.name == sample.name)

@@ -64,6 +64,8 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
     case export
     /// A call of a backup or an import, its answer, a manifest or a list of erasures.
     case operatorCall
+    /// An identity, a key epoch record, a wrapped key or an encrypted message.
+    case encryptedLayout
 
     /// What became of an input.
     package enum Outcome: Sendable {
@@ -104,6 +106,7 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .archive: FuzzImports.archive(input)
         case .export: FuzzImports.export(input)
         case .operatorCall: FuzzTransfer.run(input)
+        case .encryptedLayout: FuzzEncryptedLayouts.run(input)
         }
     }
 
@@ -137,6 +140,7 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .archive: FuzzImports.archiveSeeds
         case .export: FuzzImports.exportSeeds
         case .operatorCall: FuzzTransfer.seeds
+        case .encryptedLayout: FuzzEncryptedLayouts.seeds
         }
     }
 

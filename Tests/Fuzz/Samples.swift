@@ -21,6 +21,7 @@ package enum Samples {
     package static var commands: [Command] {
         chatCommands + peopleCommands + mediaCommands + pushCommands
             + [.setGroupProfile(conversation: id(5), by: id(1), profile)] + keepingCommands
+            + encryptionCommands
     }
 
     /// Texts for 90 days, files until they are received.
@@ -138,6 +139,8 @@ package enum Samples {
         bodies += [
             .groupProfile(profile), .retention(retention),
             .expiry(Expiry(upTo: 12, isOfFiles: false)),
+            .encryption(EncryptionChange(keyEpoch: 300, sharedWith: id(2))),
+            .message(Message(content: encryptedContent, revision: 12)),
         ]
         return bodies.enumerated().map { index, body in
             let entry = Entry(

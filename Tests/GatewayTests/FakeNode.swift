@@ -38,7 +38,8 @@ final class FakeNode: SocketPort, RegistrationPort, SignInPort, ProfilePort, Peo
         NodePorts(
             sockets: self, registrations: self, signIns: self, profiles: self, people: self,
             operators: self, changes: self, conversations: self, searches: self, presence: self,
-            uploads: self, downloads: self, backups: self, imports: self, exports: self)
+            uploads: self, downloads: self, backups: self, imports: self, exports: self,
+            identities: FakeKeys(), keyEpochs: FakeKeys())
     }
 
     func seen<Value: Sendable>(_ what: (State) -> Value) -> Value {

@@ -12,6 +12,7 @@ import Testing
     private let disk = SimulatedFileSystem()
     private let anna = UserID(high: 1, low: 1)
     private let group = ConversationID(high: 1 << 60, low: 2)
+    private let notes = ConversationID(high: 1 << 61, low: 3)
 
     /// Each command goes into tables of its own, so that old versions of rows remain.
     init() throws {
@@ -38,7 +39,7 @@ import Testing
                 return .message(in: group, peer: nil, by: author, change)
             }
         var engine = ChatEngine(shard: 2)
-        for command in commands {
+        for command in commands + (try encryptionCommands()) {
             let batch = CommandBatch(stampMs: 1_760_000_000_000, level: .newest, [command])
             tree.apply(try engine.apply(batch, view: tree.snapshot()).batch)
             tree.cut(state: []) { _ in }
@@ -47,7 +48,27 @@ import Testing
         tree.close()
     }
 
-    @Test func rowsShowTheirTextAndNames() throws {
+    /// Anna's notes to herself are encrypted.
+    private func encryptionCommands() throws -> [Command] {
+        let own = KnownKeys.identity(version: 1)
+        let first = KnownKeys.keyEpoch(
+            after: nil, in: notes, by: anna, for: [UserIdentity(user: anna, identity: own.identity)]
+        )
+        let record = try #require(KeyEpochRecord(first.record))
+        let hash = [UInt8](repeating: 0xAB, count: KeyEpochRecord.hashBytes)
+        let author = Author(user: anna, cid: ClientMessageID(high: 2, low: 1))
+        let shared = SharedKeys(user: anna, keys: [.init(keyEpoch: 1, key: [4])])
+        let content = KnownKeys.content(under: hash, cid: author.cid)
+        return [
+            .encryption(.addIdentity(anna, own)),
+            .createDirect(conversation: notes, by: anna, peer: anna),
+            .encryption(.beginKeyEpoch(record, hash: hash, keys: first.keys)),
+            .message(in: notes, peer: nil, by: author, .send(content)),
+            .encryption(.shareKeys(notes, by: anna, shared)),
+        ]
+    }
+
+    private func scan() throws -> [String] {
         var lines: [String] = []
         let places = Places(disk)
         let keys = KeyText(text: ChatText(around: "/data/tree", places: places))
@@ -55,10 +76,31 @@ import Testing
             places: places, report: Report(isJSON: false) { lines.append($0) }, keys: keys
         )
         .scan("/data")
+        return lines
+    }
+
+    @Test func identitiesKeyEpochsAndEncryptedEntriesShowAsWhatTheyAre() throws {
+        let lines = try scan()
+        let expected = [
+            ("identities \(anna)", "identity 1 046b17d1f2e12c42… with a key backup"),
+            ("head \(notes)", "encrypted under key epoch 1"),
+            ("key epoch \(notes)", "key epoch 1 with hash abababababababab…, signed by \(anna)"),
+            ("wrapped keys \(notes)", "a wrapped key, shared by \(anna)"),
+            ("entry \(notes)", "key epoch 1 begins"),
+            ("entry \(notes)", "encrypted, 189 bytes under hash abababababababab…"),
+            ("entry \(notes)", "keys shared with \(anna) (@anna)"),
+        ]
+        for (key, words) in expected {
+            #expect(lines.contains { $0.hasPrefix("  " + key) && $0.contains(words) }, "\(words)")
+        }
+    }
+
+    @Test func rowsShowTheirTextAndNames() throws {
+        let lines = try scan()
         let line = try #require(lines.first { $0.contains("lantern") })
         #expect(line.hasPrefix("  entry \(group) (\"Hut\") seq 2"))
         #expect(line.hasSuffix("2025-10-09 08:53:20 UTC \(anna) (@anna): \"lantern\\u001b[2J\""))
-        #expect(try TableRows(around: "/data", places: places).user(named: "Anna") == anna)
+        #expect(try TableRows(around: "/data", places: Places(disk)).user(named: "Anna") == anna)
     }
 
     @Test func anExportHasMessagesAsTheyAreNow() throws {
@@ -69,9 +111,8 @@ import Testing
             text += $0
         }
         let lines = text.split(separator: "\n")
-        #expect(lines.count == 3 && !text.contains("oops"))
-        #expect(
-            lines.last?.hasPrefix(#"{"type":"message","seq":2,"at":"2025-10-09T08:53:20Z""#) == true
-        )
+        try #require(lines.count == 6 && !text.contains("oops"))
+        #expect(lines[2].hasPrefix(#"{"type":"message","seq":2,"at":"2025-10-09T08:53:20Z""#))
+        #expect(lines[5].hasSuffix(#""encrypted":true}"#))
     }
 }

@@ -145,7 +145,8 @@ struct RoundTripTests {
             let error = ServiceError(code, "why", retryAfterMs: code == .rateLimited ? 5 : nil)
             let bytes = HTTPAnswerEncoder.problem(error)
             #expect(HTTPAnswerDecoder.problem(status: code.status, bytes) == error)
-            #expect(HTTPAnswerDecoder.problem(status: code.status, []).code == code)
+            let general = code == .staleKeyEpoch ? .conflict : code
+            #expect(HTTPAnswerDecoder.problem(status: code.status, []).code == general)
         }
         #expect(HTTPAnswerDecoder.problem(status: 502, [0x3C]).code == .unavailable)
     }

@@ -93,6 +93,7 @@ extension ChatEngineModelTests {
         #expect(view.mayInvite == (person.isActive && person.account.isOperator), hint)
         #expect(view.devices == (person.isActive ? person.devices.count : 0), hint)
         #expect(try world.ask.devices(user).map(\.id) == person.devices.sorted(), hint)
+        #expect(try world.ask.identities(of: user) == person.identities, hint)
         #expect(try world.ask.credential(user) == person.credential, hint)
         #expect(try world.ask.showsPresence(user) == (person.isActive && person.isVisible), hint)
     }

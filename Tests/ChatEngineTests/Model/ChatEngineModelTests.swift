@@ -15,11 +15,20 @@ import Testing
         "Any commands leave what a dumb model leaves",
         arguments: Array(stride(from: 1, through: seedCount, by: 6)))
     func random(firstSeed: UInt64) throws {
-        let reached = try (firstSeed..<firstSeed + 6).flatMap(run(seed:))
-        #expect(Situation.allCases.filter { !reached.contains($0) } == [])
+        let reached = try (firstSeed..<firstSeed + 6).flatMap { try run(seed: $0) }
+        #expect(Set(Situation.allCases).subtracting(reached + Situation.ofEncryption) == [])
     }
 
-    private func run(seed: UInt64) throws -> Set<Situation> {
+    /// Encryption cannot be turned off and ends much else, so it has runs of its own.
+    @Test(
+        "So do they where conversations become encrypted",
+        arguments: Array(stride(from: 1, through: seedCount, by: 6)))
+    func encrypted(firstSeed: UInt64) throws {
+        let reached = try (firstSeed..<firstSeed + 3).flatMap { try run(seed: $0, encrypts: true) }
+        #expect(Set(Situation.ofEncryption).subtracting(reached) == [])
+    }
+
+    private func run(seed: UInt64, encrypts: Bool = false) throws -> Set<Situation> {
         var world = World { limits in
             limits.smallGroupMembers = 4
             limits.members = 6
@@ -33,11 +42,13 @@ import Testing
         }
         var model = DumbChat(limits: world.limits)
         var source = CommandSource(random: SplitMix64(seed: seed))
+        var encryption = EncryptionSource(seed: seed)
         for round in 0..<300 {
             world.nowMs += source.number(0...9) == 0 ? 500 : source.number(0...20)
             model.stampMs = world.nowMs
             let hint: Comment = "seed \(seed), round \(round)"
-            let commands = (0...source.number(0...11)).map { _ in source.command(model) }
+            var commands = (0...source.number(0...11)).map { _ in source.command(model) }
+            if encrypts { commands = commands.map { encryption.vary($0, model) } }
             try step(commands, &world, &model, hint)
             guard round % 10 == 9 else { continue }
             try world.workOff()
@@ -45,6 +56,7 @@ import Testing
             try compare(world, model, hint)
             try world.workOff()
             try compareUsers(world, model, hint)
+            try compareKeyEpochs(world, model, hint)
             try comparePeople(world, model, hint)
         }
         let entries = model.conversations.values.map(\.entries.count).reduce(0, +)
@@ -112,6 +124,20 @@ import Testing
             #expect(present.keys.allSatisfy(audience.contains), comment)
             guard let target = entry.body.target else { continue }
             #expect(audience.split(at: target).readers == readers(of: target), comment)
+        }
+    }
+
+    private func compareKeyEpochs(_ world: World, _ model: DumbChat, _ comment: Comment) throws {
+        for (id, room) in model.conversations {
+            for user in Make.users(7) {
+                let all = room.members[user].map { _ in room.keyEpochs(for: user) }
+                let expected = all.map {
+                    KeyEpochPage(keyEpochs: Array($0.prefix(25)), hasMore: $0.count > 25)
+                }
+                #expect(try world.ask.keyEpochs(of: id, asker: user, after: 0) == expected, comment)
+                let newest = all?.last.flatMap { KeyEpochRecord($0.record)?.number }
+                #expect(try world.ask.conversation(id, asker: user)?.keyEpoch == newest, comment)
+            }
         }
     }
 

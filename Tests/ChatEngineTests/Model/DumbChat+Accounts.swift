@@ -10,6 +10,7 @@ extension DumbChat {
         /// Without the time of its chores.
         var account: Account
         var isVisible = true
+        var identities: [OwnIdentity] = []
 
         var isActive: Bool { account.status == .active }
     }
@@ -108,6 +109,7 @@ extension DumbChat {
         close(user, status)
         people[user]?.name = ""
         people[user]?.credential = nil
+        people[user]?.identities = []
         people[user]?.isVisible = false
         people[user]?.account.isOperator = false
         people[user]?.account.admissions = []

@@ -3,7 +3,8 @@ import ChatModel
 /// Members, rules, and what each member keeps for themselves.
 extension DumbChat {
     mutating func add(
-        _ id: ConversationID, _ by: UserID, _ users: [UserID], _ role: Role
+        _ id: ConversationID, _ by: UserID, _ users: [UserID], _ role: Role,
+        haveIdentities: Bool = false
     ) -> Answer {
         guard var conversation = conversations[id], let actor = conversation.present[by] else {
             return .refused(.notFound)
@@ -24,6 +25,9 @@ extension DumbChat {
         if joining.isEmpty && changing.isEmpty { return .done }
         if !joining.isEmpty && (actor.role == .member || role > actor.role) {
             return .refused(.permissionDenied)
+        }
+        if !conversation.epochs.isEmpty, !joining.isEmpty, !haveIdentities {
+            return refuse(.conflict, .withoutIdentity)
         }
         if present.count + joining.count > limits.members { return .refused(.tooLarge) }
         let hasOtherOwner = present.contains {
@@ -149,6 +153,9 @@ extension DumbChat {
             return .refused(.notFound)
         }
         if actor.role != .owner || actor.isGuest { return .refused(.permissionDenied) }
+        if !conversation.epochs.isEmpty, [.open(true), .openHistory(true)].contains(rule) {
+            return .refused(.conflict)
+        }
         if rule == .openHistory(false), conversation.isOpen {
             return refuse(.conflict, .historyOfOpenGroup)
         }
@@ -177,6 +184,7 @@ extension DumbChat {
             guard let role = group.present[maker]?.role else { return .refused(.notFound) }
             if role == .member { return refuse(.permissionDenied, .invitationOfMember) }
         }
+        if !group.epochs.isEmpty { return .refused(.conflict) }
         if group.members[user]?.wasRemoved == true { return refuse(.permissionDenied, .removed) }
         if group.present.count == limits.members { return .refused(.tooLarge) }
         seat([user], .member, in: &group, id, by: user)
@@ -193,6 +201,9 @@ extension DumbChat {
             return .done
         }
         guard conversations[id]?.present[user] != nil else { return .refused(.notFound) }
+        if conversations[id]?.epochs.isEmpty == false, new.draft ?? "" != "" {
+            return .refused(.permissionDenied)
+        }
         if new.draft?.utf8.count ?? 0 > limits.textBytes { return .refused(.tooLarge) }
         let old = conversations[id]?.own[user] ?? OwnSettings()
         func keep<Value>(_ field: WritableKeyPath<OwnSettings, Value?>) {

@@ -23,7 +23,7 @@ struct DumbChat {
 
     struct Known {
         var seq: UInt64
-        /// Nil once the text is erased: anything counts as a repeat then.
+        /// Nil if the text is erased or encrypted: anything counts as a repeat then.
         var change: MessageChange?
         var expiryMs: UInt64
     }
@@ -41,6 +41,8 @@ struct DumbChat {
         var isOpen = false
         var isAdminsOnly = false
         var own: [UserID: OwnSettings] = [:]
+        /// Empty unless it is encrypted.
+        var epochs: [Epoch] = []
 
         var rules: [GroupRule] {
             [.openHistory(openSince != nil), .open(isOpen), .adminsOnly(isAdminsOnly)]
@@ -189,6 +191,7 @@ struct DumbChat {
         case .people(.relate(_, let user, let peer, let change)):
             return relate(Arrow(user, peer), change)
         case .retention(let id, .choose(let user, let choice)): return choose(id, user, choice)
+        case .encryption(let command): return apply(command)
         default: return applyToAccount(command)
         }
     }
@@ -271,7 +274,7 @@ struct DumbChat {
         _ id: ConversationID, _ by: Author, _ change: MessageChange
     ) -> Answer? {
         guard let known = conversations[id]?.known[by], known.expiryMs > stampMs else { return nil }
-        return known.change ?? change == change
+        return known.change ?? change == change || change.content?.encrypted != nil
             ? .sent(known.seq, isDuplicate: true) : .refused(.conflict)
     }
 
@@ -280,7 +283,8 @@ struct DumbChat {
     ) -> Answer {
         let seq = conversations[id]?.head ?? 0
         conversations[id]?.known[by] = Known(
-            seq: seq, change: change, expiryMs: stampMs + limits.dedupMs)
+            seq: seq, change: change.content?.encrypted == nil ? change : nil,
+            expiryMs: stampMs + limits.dedupMs)
         return .sent(seq, isDuplicate: false)
     }
 
@@ -339,7 +343,8 @@ struct DumbChat {
         guard var target = conversations[id] ?? peer.map({ direct(by.user, $0) }),
             target.present[by.user] != nil
         else { return .refused(.notFound) }
-        if content.text.isEmpty { return .refused(.invalidArgument) }
+        if let refusal = refusal(of: content, in: target) { return refusal }
+        if content.text.isEmpty, content.encrypted == nil { return .refused(.invalidArgument) }
         if content.text.utf8.count > limits.textBytes { return .refused(.tooLarge) }
         target.members[by.user]?.hasTakenPart = true
         let read = target.members[by.user]?.read ?? 0
@@ -372,9 +377,13 @@ struct DumbChat {
         let isOwn = conversation.entries[place].from == by.user
         let isModerator = isErase && conversation.kind == .group && member.role >= .admin
         guard isOwn || isModerator else { return .refused(.permissionDenied) }
+        if !isErase, let refusal = refusal(of: content, in: conversation) { return refusal }
+        if content.encrypted != nil, message.content.encrypted == nil {
+            return .refused(.permissionDenied)
+        }
         var content = content
         if !isErase { content.media = message.content.media }
-        if !isErase, content.text.isEmpty, content.media.isEmpty {
+        if !isErase, content.text.isEmpty, content.encrypted == nil, content.media.isEmpty {
             return .refused(.invalidArgument)
         }
         if content.text.utf8.count > limits.textBytes { return .refused(.tooLarge) }

@@ -9,4 +9,10 @@ enum Situation: CaseIterable {
     case enabled, guestEnded, messagesErased, messagesKept, ownSettingsForgotten
     case limitLiftedWithoutWriting
     case heirNamed, erasedAfterLeaving, ownerNamed, reportedErased
+    // Only where conversations are encrypted
+    case encryptedContent, staleKeyEpoch, plainRefused, keysShared, withoutIdentity
+
+    static let ofEncryption: [Situation] = [
+        .encryptedContent, .staleKeyEpoch, .plainRefused, .keysShared, .withoutIdentity,
+    ]
 }

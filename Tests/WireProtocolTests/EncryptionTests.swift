@@ -1,0 +1,124 @@
+import ChatModel
+import Testing
+
+@testable import WireProtocol
+
+@Suite("Encrypted content and the calls about keys")
+struct EncryptionTests {
+    /// The shortest message. In Base64 it is `AQEB` again and again.
+    private let message = [UInt8](repeating: 1, count: 189)
+    private let base64 = String(repeating: "AQEB", count: 63)
+
+    private func text(_ bytes: [UInt8]) -> String { String(decoding: bytes, as: UTF8.self) }
+
+    @Test("a send and an edit read back as they were", arguments: WireEncoding.allCases)
+    func frames(encoding: WireEncoding) throws {
+        let content = MessageContent(text: "", mentions: [WireSamples.peer], encrypted: message)
+        for change in [MessageChange.send(content), .edit(5, content)] {
+            let request = MessageRequest(
+                .conversation(WireSamples.conversation), cid: WireSamples.cid, change)
+            let frame = ClientFrame(id: "1", body: .message(request))
+            let bytes = ClientFrameEncoder.encode(frame, encoding)
+            #expect(try ClientFrameDecoder.decode(bytes, encoding, Limits()) == frame)
+        }
+    }
+
+    @Test("entries show a lock to clients that know no encryption")
+    func entries() throws {
+        let content = MessageContent(text: "", encrypted: message)
+        let peer = WireSamples.peer
+        let lines: [(EntryBody, String)] = [
+            (
+                .message(Message(content: content, revision: 2)),
+                #""message":{"text":"🔒","encrypted":"\#(base64)","revision":"2"}}"#
+            ),
+            (
+                .edit(target: 2, content: content),
+                #""edit":{"target":"2","text":"🔒","encrypted":"\#(base64)"}}"#
+            ),
+            (.encryption(.init(keyEpoch: 3)), #""settings":{"encryption":{"keyEpoch":3}}}"#),
+            (
+                .encryption(.init(keyEpoch: 3, sharedWith: peer)),
+                #""settings":{"encryption":{"keyEpoch":3,"sharedWith":"\#(peer)"}}}"#
+            ),
+        ]
+        let encoder = HTTPAnswerEncoder(.json, links: SampleLinks())
+        for (body, end) in lines {
+            let line = text(encoder.entry(WireSamples.entry(2, body)))
+            #expect(line.hasSuffix(end), "\(line)")
+        }
+    }
+
+    @Test("entries and conversations read back", arguments: WireEncoding.allCases)
+    func views(encoding: WireEncoding) throws {
+        let encoder = HTTPAnswerEncoder(encoding, links: SampleLinks())
+        let content = MessageContent(text: "🔒", encrypted: message)
+        let bodies: [EntryBody] = [
+            .message(Message(content: content, revision: 2)), .edit(target: 2, content: content),
+            .encryption(.init(keyEpoch: 3)),
+            .encryption(.init(keyEpoch: .max, sharedWith: WireSamples.peer)),
+        ]
+        var (page, view) = (WireSamples.page, WireSamples.conversationView)
+        (page.entries, view.keyEpoch) = (bodies.map { WireSamples.entry(2, $0) }, 3)
+        #expect(try HTTPAnswerDecoder.page(encoder.page(page), encoding) == page)
+        #expect(try HTTPAnswerDecoder.conversation(encoder.conversation(view), encoding) == view)
+    }
+
+    @Test("a send with a wrong length or version, or with plain fields, names the field")
+    func refusals() {
+        let fields = [
+            #""encrypted":"AQEB""#: "encrypted",
+            #""encrypted":"AgEB\#(base64)""#: "encrypted",
+            #""encrypted":"\#(String(repeating: base64, count: 217))""#: "encrypted",
+            #""encrypted":"\#(base64)","text":"hi""#: "text",
+            #""encrypted":"\#(base64)","replyTo":"1""#: "replyTo",
+        ]
+        for (members, field) in fields {
+            let body = Array(#"{"cid":"\#(WireSamples.cid)",\#(members)}"#.utf8)
+            let error = #expect(throws: ServiceError.self) {
+                try HTTPBodyDecoder.send(
+                    body, .json, to: WireSamples.conversation, idempotencyKey: nil, Limits())
+            }
+            #expect(error?.code == .invalidArgument && error?.detail.hasPrefix(field) == true)
+        }
+    }
+
+    @Test("bodies and answers read back as they were", arguments: WireEncoding.allCases)
+    func calls(encoding: WireEncoding) throws {
+        let encoder = HTTPAnswerEncoder(encoding, links: SampleLinks())
+        let own = OwnIdentity(version: .max, identity: [4, 5], backup: [6])
+        let epoch = KeyEpoch(record: [1, 2], keys: [[4], [], [4, 4]])
+        let shared = SharedKeys(user: WireSamples.peer, keys: [.init(keyEpoch: 7, key: [4])])
+        let others = [UserIdentity(user: WireSamples.peer, identity: [4, 5])]
+        let page = KeyEpochPage(keyEpochs: [epoch], hasMore: true)
+        typealias Body = HTTPBodyEncoder
+        #expect(try HTTPBodyDecoder.identity(Body.identity(own, encoding), encoding) == own)
+        #expect(try HTTPBodyDecoder.keyEpoch(Body.keyEpoch(epoch, encoding), encoding) == epoch)
+        #expect(
+            try HTTPBodyDecoder.sharedKeys(Body.sharedKeys(shared, encoding), encoding) == shared)
+        #expect(
+            try HTTPAnswerDecoder.ownIdentities(encoder.ownIdentities([own]), encoding) == [own])
+        #expect(try HTTPAnswerDecoder.identities(encoder.identities(others), encoding) == others)
+        #expect(try HTTPAnswerDecoder.keyEpochs(encoder.keyEpochs(page), encoding) == page)
+    }
+
+    @Test("the calls have the names of the format page")
+    func names() {
+        let (encoder, peer) = (HTTPAnswerEncoder(.json, links: SampleLinks()), WireSamples.peer)
+        let own = OwnIdentity(version: 1, identity: [4], backup: [6])
+        let page = KeyEpochPage(keyEpochs: [KeyEpoch(record: [1], keys: [[4]])], hasMore: false)
+        let shared = SharedKeys(user: peer, keys: [.init(keyEpoch: 7, key: [4])])
+        #expect(
+            text(encoder.ownIdentities([own]))
+                == #"{"identities":[{"version":1,"identity":"BA==","backup":"Bg=="}]}"#)
+        #expect(
+            text(encoder.identities([UserIdentity(user: peer, identity: [4])]))
+                == #"{"identities":[{"user":"\#(peer)","identity":"BA=="}]}"#)
+        #expect(
+            text(encoder.keyEpochs(page))
+                == #"{"keyEpochs":[{"record":"AQ==","keys":["BA=="]}],"more":false}"#)
+        #expect(
+            text(HTTPBodyEncoder.sharedKeys(shared, .json))
+                == #"{"user":"\#(peer)","keys":[{"keyEpoch":7,"key":"BA=="}]}"#)
+    }
+}
