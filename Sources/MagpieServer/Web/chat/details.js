@@ -99,7 +99,7 @@ function encryption(store, c) {
   };
   const offer = () => [rows(switchRow(t("encryptThis"), t("encryptThisNote"), false, turnOn))];
   const shown =
-    store.screens?.detailsOf(c) || (mayTurnOn && !c.isEncrypted && { look: 0, make: offer });
+    store.screens?.detailsOf(c) || (mayTurnOn && !c.encryption && { look: 0, make: offer });
   return (
     shown &&
     section("encryption", shown.look, () => [el("section", { class: "group" }, ...shown.make())])

@@ -152,6 +152,7 @@ export class List {
     const state = store.stateOf(face.id);
     const when = whenOf(c.lastAtMs);
     const [kind, label, text] = this.preview(c);
+    const isEncrypted = Boolean(c.encryption);
     const isSelected = c.id === this.selected;
     const isActive = c.id === this.active;
     const isNew = c.unread || c.mine.markedUnread;
@@ -160,7 +161,7 @@ export class List {
       face,
       state,
       when,
-      c.isEncrypted,
+      isEncrypted,
       kind,
       label,
       text,
@@ -189,12 +190,12 @@ export class List {
         { key: "face", look: [face, state], make: () => avatar(face, state) },
         {
           key: "top",
-          look: [face.displayName, when, c.isEncrypted],
+          look: [face.displayName, when, isEncrypted],
           make: () =>
             el(
               "span",
               {},
-              c.isEncrypted && icon("lock", t("encrypted")),
+              isEncrypted && icon("lock", t("encrypted")),
               el("b", { class: "name cut", dir: "auto" }, store.titleOf(c)),
               el("time", {}, when),
             ),

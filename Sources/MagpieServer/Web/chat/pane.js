@@ -177,7 +177,7 @@ export class Pane {
       hidden: !crowd.length,
       title: listed(crowd.map((user) => user.displayName)),
     });
-    refill($("open-lock"), [c.isEncrypted], () => [c.isEncrypted && icon("lock", t("encrypted"))]);
+    refill($("open-lock"), !c.encryption, () => [c.encryption && icon("lock", t("encrypted"))]);
     say($("open-title"), store.titleOf(c));
     say($("open-state"), isTyping ? typingText(store, c) : about.filter(Boolean).join(", "));
     $("open-state").classList.toggle("typing", isTyping);

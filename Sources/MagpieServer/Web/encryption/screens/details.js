@@ -9,7 +9,7 @@ export function detailsOf(store, c) {
   const { encryption } = store;
   const state = encryption.stateOf(c);
   const isNew = encryption.offersDefault(c);
-  if (state === "plain" && !isNew) return null;
+  if (!isNew && (state === "plain" || state === "pending")) return null;
   const peer = c.peer && !store.user(c.peer).deleted && c.peer;
   const note = state === "undone" ? t("encryptionUndone") : t("isEncryptedNote");
   return {

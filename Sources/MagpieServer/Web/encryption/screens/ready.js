@@ -18,7 +18,7 @@ export async function whenReady(store, next) {
   const obstacle = obstacleOf(store);
   const then = next && (() => attempt(next));
   if (obstacle) tell(t("encryption"), obstacle);
-  else if (encryption.state === "none") setUp(store, then);
+  else if (encryption.state === "none") await setUp(store, then);
   else if (encryption.state !== "unlocked") askToUnlock(store, then);
   else if (next) await next();
   else tell(t("encryption"), t("encryptionAlreadySetUp"));

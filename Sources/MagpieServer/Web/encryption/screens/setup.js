@@ -1,7 +1,6 @@
 // Setting up and replacing keys. Both show a new phrase, and change nothing until the user has
 // typed two of its words.
 import { Failure } from "../../data/failure.js";
-import { saved } from "../../data/session.js";
 import { button, field } from "../../parts/controls.js";
 import { ask, toast, warn } from "../../parts/dialog.js";
 import { el } from "../../parts/dom.js";
@@ -17,11 +16,12 @@ function placesIn({ length }) {
 }
 
 // `finish` takes the words, and answers what follows the dialog.
-function teach(title, words, okText, finish) {
+async function teach({ encryption, stays }, title, okText, finish) {
+  const words = await encryption.newPhrase();
   const show = () =>
     ask(
       title,
-      [t("phraseEffect"), phraseCard(words), !saved()?.stays && t("keysStayInTab")],
+      [t("phraseEffect"), phraseCard(words), !stays && t("keysStayInTab")],
       () => check,
       t("iWroteThemDown"),
     );
@@ -57,16 +57,16 @@ const ending = (words, then) => () => {
 };
 
 // `then` runs once the device is unlocked.
-export async function setUp({ encryption }, then) {
-  teach(t("yourPhrase"), await encryption.newPhrase(), t("setUp"), async (words) => {
-    await encryption.setUp(words);
+export function setUp(store, then) {
+  return teach(store, t("yourPhrase"), t("setUp"), async (words) => {
+    await store.encryption.setUp(words);
     return ending(t("encryptionIsSetUp"), then);
   });
 }
 
-export async function replaceKeys({ encryption }, then) {
-  teach(t("yourNewPhrase"), await encryption.newPhrase(), t("replaceKeys"), async (words) => {
-    await encryption.replaceKeys(words);
+export function replaceKeys(store, then) {
+  return teach(store, t("yourNewPhrase"), t("replaceKeys"), async (words) => {
+    await store.encryption.replaceKeys(words);
     return ending(t("keysAreReplaced"), then);
   });
 }

@@ -27,7 +27,8 @@ function offerToAsk(store, c, users) {
   if (guests.length)
     return tell(t("cannotEncryptYet"), t("removeGuestsFirst", namesOf(store, guests)));
   // After a restore, the message would wait for the very encryption that it asks for.
-  if (c.isEncrypted) return tell(t("cannotEncryptYet"), t("encryptionNoIdentity", names));
+  if (store.encryption.stateOf(c) === "undone")
+    return tell(t("cannotEncryptYet"), t("encryptionNoIdentity", names));
   const mentions = c.isGroup ? users : [];
   const text = [
     ...mentions.map((user) => `@${store.user(user).username}`),
@@ -64,7 +65,15 @@ export async function askToTurnOn(store, c) {
 export function defaultSwitch(store, c) {
   const { encryption } = store;
   const isOn = encryption.stateOf(c) === "pending";
-  const note = isOn ? t("defaultIsOn", namesOf(store, [store.me.id, c.peer])) : t("defaultIsOff");
+  const note = isOn
+    ? t(
+        "defaultIsOn",
+        namesOf(
+          store,
+          c.members.map(({ user }) => user),
+        ),
+      )
+    : t("defaultIsOff");
   return rows(
     switchRow(t("encryptThis"), note, isOn, (wanted) => encryption.setDefault(c, wanted)),
   );
