@@ -38,14 +38,14 @@ export class Bar {
 
   paint(c) {
     this.#review(c);
-    const shown = (c && this.#mostPressing(c)) || null;
+    const shown = c
+      ? [this.#restore(c) || this.#lock(c) || this.#steps(c), this.#default(c)].filter(Boolean)
+      : [];
     const hadFocus = this.#node.contains(document.activeElement);
-    refill(this.#node, [c?.id, shown?.look], () => [shown?.make()]);
+    refill(this.#node, [c?.id, shown.map(({ look }) => look)], () =>
+      shown.map(({ make }) => make()),
+    );
     if (hadFocus && hasKeyboard && document.activeElement === document.body) $("text").focus();
-  }
-
-  #mostPressing(c) {
-    return this.#restore(c) || this.#lock(c) || this.#steps(c) || this.#default(c);
   }
 
   #review(c) {
@@ -88,8 +88,10 @@ export class Bar {
 
   #lock(c) {
     const store = this.#store;
-    const { state } = store.encryption;
-    if (!c.isEncrypted || state === "unlocked") return null;
+    const { encryption } = store;
+    const { state } = encryption;
+    const needsKeys = c.encryption || (c.isEncrypted && encryption.offersDefault(c));
+    if (!needsKeys || state === "unlocked") return null;
     const obstacle = obstacleOf(store);
     const make = () => {
       if (obstacle) return card("stops", icon("lock"), [obstacle]);
@@ -115,13 +117,8 @@ export class Bar {
     const mayWrite = !store.whyReadOnly(c);
     const problem = encryption.problemOf(c);
     const questions = encryption.questionsOf(c);
-    if (mayWrite && problem) {
-      const again = () => textButton(t("tryAgain"), () => encryption.review(c));
-      return {
-        look: problem.message,
-        make: () => card("fails", icon("alert"), [problem.message], again()),
-      };
-    }
+    if (mayWrite && problem)
+      return { look: problem.message, make: () => card("fails", icon("alert"), [problem.message]) };
     return mayWrite && questions.length ? this.#question(c, questions) : this.#notices(c);
   }
 
@@ -184,6 +181,6 @@ export class Bar {
     if (!encryption.offersDefault(c) || store.whyReadOnly(c)) return null;
     const make = () =>
       el("section", { class: "guard new", ariaLabel: t("encryption") }, defaultSwitch(store, c));
-    return { look: [encryption.stateOf(c), store.name(c.peer)], make };
+    return { look: [encryption.stateOf(c), store.titleOf(c)], make };
   }
 }
