@@ -22,10 +22,7 @@ export const trusting = (trust, keyEpoch) => ({
 
 // Step 2. Later objects win.
 const withNewPins = (pins, keyEpochs, members) =>
-  keyEpochs.reduceRight((all, keyEpoch) => ({ ...keyEpoch.members, ...all }), {
-    ...members,
-    ...pins,
-  });
+  Object.assign({}, ...keyEpochs.map((keyEpoch) => keyEpoch.members), members, pins);
 
 // Step 3. Answers the trust, and a notice for each new one among the people.
 function climb(start, keyEpochs, pins) {
