@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Self
 
 from released_client import request
-from released_versions import CLUSTER_URLS, FIRST_PORT, ROOT
+from released_versions import CLUSTER_URLS, FIRST_PORT, HERE, ROOT
 
 BINARIES = Path(os.environ.get("MAGPIE_BIN", ROOT / ".build" / "release"))
 
@@ -98,3 +98,18 @@ def serve(data: Path, *options: str, port: int | None = None) -> Process:
     address = f"127.0.0.1:{port or free_port()}"
     arguments = ["--data", str(data), "--listen", address, "--rate-limits", "off", *options]
     return Process(f"http://{address}", data.with_suffix(".log"), "serve", *arguments)
+
+
+def unpack(version: str, name: str, folder: Path) -> None:
+    """Copies data that a released version stored into a folder."""
+    archive = HERE / version / f"{name}.tar.xz"
+    subprocess.run(["tar", "--no-same-owner", "-xf", archive, "-C", folder], check=True)
+
+
+def stored_node(folder: Path, number: int) -> Process:
+    """Starts a node of the cluster that was unpacked there. It may not be ready yet."""
+    settings = folder / "three" / f"node-{number}.json"
+    text = settings.read_text().replace("@DATA@", str(folder / "three"))
+    settings.write_text(text.replace("\\/", "/"))
+    log = folder / f"node-{number}.log"
+    return Process(CLUSTER_URLS[number - 1], log, "serve", "--config", settings)

@@ -2,7 +2,6 @@
 
 import json
 import lzma
-import subprocess
 import tempfile
 import time
 from collections.abc import Iterator
@@ -14,8 +13,8 @@ import pytest
 import released_people
 import released_story
 from released_client import Session, User, new_cid
-from released_processes import Process, require_free_cluster_ports, run, serve
-from released_versions import CLUSTER_URLS, HERE, PASSPHRASE, VERSIONS
+from released_processes import Process, require_free_cluster_ports, run, serve, stored_node, unpack
+from released_versions import HERE, PASSPHRASE, VERSIONS
 
 STORED = [(version, name) for version, names in VERSIONS.items() for name in names]
 # JSON frames may leave out a field that has such a value.
@@ -47,8 +46,7 @@ def nodes(version: str, name: str) -> Iterator[list[Process]]:
     """Today's program on a copy of the stored data. The last node is ready."""
     with ExitStack() as stack:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="magpie-released-")))
-        archive = HERE / version / f"{name}.tar.xz"
-        subprocess.run(["tar", "--no-same-owner", "-xf", archive, "-C", folder], check=True)
+        unpack(version, name, folder)
         if name == "backup":
             secret = folder / "passphrase"
             secret.write_text(PASSPHRASE + "\n")
@@ -59,12 +57,7 @@ def nodes(version: str, name: str) -> Iterator[list[Process]]:
             started.append(stack.enter_context(serve(folder / "one", "--memory", "64")))
         else:
             require_free_cluster_ports()
-            for number, url in enumerate(CLUSTER_URLS, 1):
-                settings = folder / "three" / f"node-{number}.json"
-                text = settings.read_text().replace("@DATA@", str(folder / "three"))
-                settings.write_text(text.replace("\\/", "/"))
-                node = Process(url, folder / f"node-{number}.log", "serve", "--config", settings)
-                started.append(stack.enter_context(node))
+            started += [stack.enter_context(stored_node(folder, number)) for number in (1, 2, 3)]
         started[-1].await_ready(90)
         yield started
 
