@@ -18,8 +18,9 @@ package struct RowText {
 
     /// A key epoch in words.
     package static func describe(_ record: KeyEpochRecord, hash: [UInt8]) -> String {
-        "key epoch \(record.number) with hash \(start(of: hash)), signed by \(record.signer.user), "
-            + "for " + record.members.map(\.user.description).joined(separator: " and ")
+        let members = record.members.map(\.user.description).joined(separator: " and ")
+        return "key epoch \(record.number) with hash \(start(of: hash)), "
+            + "signed by \(record.signer.user), for \(members)"
     }
 
     /// Encrypted content in words. Its hash is that of its key epoch.
