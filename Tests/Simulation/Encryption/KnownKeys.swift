@@ -1,4 +1,4 @@
-import ChatModel
+package import ChatModel
 import Secrets
 
 /// Identities, signatures and wrapped keys that a node accepts, with the same bytes in every run.
