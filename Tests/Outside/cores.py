@@ -2,6 +2,8 @@
 
 from typing import Any, Self
 
+from encrypting import phrase_of
+from keyholders import Keyholder
 from people import Person
 from playwright.sync_api import Page
 from tabs import Tabs, is_listed
@@ -137,3 +139,10 @@ class Core:
             self.until(f"{texts}.then((all) => `${{all}}` === `${{x}}`)", room, expected)
         finally:
             assert self.run(texts, room) == list(expected)
+
+
+def unlocked(tabs: Tabs, person: Keyholder) -> Core:
+    """A new device of somebody who has set up encryption from Python."""
+    core = Core.of(tabs, person)
+    core.unlock(phrase_of(person.keys.secret))
+    return core
