@@ -21,6 +21,8 @@ Json = dict[str, Any]
 Result = TypeVar("Result")
 # These describe one connection or one form of a body, so they are not passed on.
 OWN_FIELDS = {"connection", "content-length", "transfer-encoding", "accept-encoding"}
+# A browser logs these when an answer is lost, and once the proxy has stopped.
+COMPLAINTS = ["WebSocket connection", "ERR_CONNECTION", "ERR_EMPTY_RESPONSE", "status of 502"]
 
 
 @dataclass(frozen=True)
@@ -48,6 +50,10 @@ class Cut:
 
 class LostError(Exception):
     """A hook raises it to end the connection without an answer."""
+
+
+class StalledError(Exception):
+    """A hook raises it to leave a request without an answer, and its connection open."""
 
 
 def _pass(*_: object) -> None:
@@ -117,7 +123,9 @@ class GoBetween:
         )
         application = web.Application(client_max_size=1 << 26)
         application.router.add_route("*", "/{path:.*}", self._serve)
-        self._runner = web.AppRunner(application, access_log=None, shutdown_timeout=0.1)
+        self._runner = web.AppRunner(
+            application, access_log=None, shutdown_timeout=0.1, handler_cancellation=True
+        )
         await self._runner.setup()
         await web.TCPSite(self._runner, "127.0.0.1", port).start()
 
@@ -126,6 +134,8 @@ class GoBetween:
             if incoming.path == "/v1/ws":
                 return await self._relay(incoming)
             return await self._forward(incoming)
+        except StalledError:
+            await asyncio.Event().wait()
         except (LostError, aiohttp.ClientError, ConnectionError):
             pass
         except Exception as fault:
@@ -164,17 +174,19 @@ class GoBetween:
                 request = Request("FRAME", "/v1/ws", "", message.data.encode())
                 self.requests.append(request)
                 number = request.json().get("id", "")
-                if (forged := self.intercept(request)) is None:
-                    asked[number] = request
-                    await server.send_str(message.data)
-                elif forged:
-                    await browser.send_json({"id": number, **forged})
+                with suppress(StalledError):
+                    if (forged := self.intercept(request)) is None:
+                        asked[number] = request
+                        await server.send_str(message.data)
+                    else:
+                        await browser.send_json({"id": number, **forged})
 
         async def down() -> None:
             async for message in server:
                 frame = json.loads(message.data)
-                self.tamper(asked.pop(frame.get("id"), None), frame)
-                await browser.send_json(frame)
+                with suppress(StalledError):
+                    self.tamper(asked.pop(frame.get("id"), None), frame)
+                    await browser.send_json(frame)
 
         async with self._session.ws_connect("/v1/ws", protocols=["magpie.v1.json"]) as server:
             await browser.prepare(incoming)

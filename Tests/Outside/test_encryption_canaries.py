@@ -5,14 +5,13 @@ import json
 import secrets
 import zipfile
 from collections.abc import Iterator
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
 from conftest import StartNodes
 from cores import Core
 from encrypting import message, open_conversation, secret_of, set_up, turn_on, unlock
-from go_between import GoBetween
+from go_between import COMPLAINTS, GoBetween
 from keeping import access, back_up, entries, files_in, magpie
 from keyholders import Keyholder
 from nodes import Node
@@ -113,7 +112,7 @@ def test_canaries(node: Node, tabs: Tabs, own_folder: Path, request: pytest.Fixt
     """Ann does the same in plain conversations, where the same search finds her words."""
     proxy = GoBetween(node.site.url, workers=True)
     request.addfinalizer(proxy.stop)
-    tabs.expected += ["WebSocket connection", "ERR_CONNECTION", "status of 502"]
+    tabs.expected += COMPLAINTS
     ann, bob = Keyholder(node.site), Keyholder(node.site).set_up()
     titles = [f"{kind} {place}" for kind in ("Secret", "Plain") for place in ("here", "there")]
     rooms = {title: ann.group(bob, title=title) for title in titles}
@@ -174,6 +173,5 @@ def test_canaries(node: Node, tabs: Tabs, own_folder: Path, request: pytest.Fixt
         if data != node.data:
             node.data, node.settings["data"] = data, str(data)
             node.restart()
-        with ThreadPoolExecutor(1) as pool:
-            assert not any(pool.map(lambda text: holders(node, text), secret_texts))
+        assert not [text for text in set(secret_texts) if holders(node, text)]
         assert all(holders(node, plain[kind]) for kind in set(KINDS) - {"search"})

@@ -142,13 +142,15 @@ def test_an_operator_erases_a_reported_message_unread(sites: list[Site], operato
 def test_newcomers_do_not_join_a_default_group_that_is_encrypted(
     start_nodes: StartNodes,
 ) -> None:
-    """Either the group cannot be both, or they stay out."""
+    """It was open when the operator chose it."""
     [node] = start_nodes(1, backups="off").all
     operator = Caller(node.site, (node.data / "operator-token").read_text().strip())
     ann = Keyholder(node.site).set_up()
     room, plain = ann.group(), ann.group()
     for group in (room, plain):
+        ann.configure(group, open=True)
         operator.change("PATCH", "/admin/settings", {"addGroup": group})
+    ann.configure(room, open=False, openHistory=False)
     held = ann.renew(room)
     with unchanged(ann, room):
         Keyholder(node.site).await_listed(plain)

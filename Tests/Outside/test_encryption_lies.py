@@ -17,7 +17,7 @@ from cores import Core
 from encrypting import answer, bar, message, open_conversation, phrase_of
 from encryption_formats import KeyEpoch, Keys, RefusedError, b64, encrypt_file, flipped, unb64
 from exports import PICTURE
-from go_between import Cut, GoBetween, Json, Request
+from go_between import COMPLAINTS, Cut, GoBetween, Json, Request
 from keyholders import IDENTITIES, Body, HeldEpoch, Keyholder, identity_body, new_cid
 from people import Site
 from playwright.sync_api import expect
@@ -98,8 +98,8 @@ class Scene:
             body = request.json()
             self.add(KeyEpoch.from_record(unb64(body["record"]), self.room), body)
             return {}
-        if request.method == "DELETE":
-            return {}
+        if request.method in ("DELETE", "PATCH"):
+            return {"conversation": self.room}
         if request.method == "FRAME" and "send" in request.json():
             return {"sent": {"conversation": self.room, "seq": "1", "duplicate": True}}
         return None
@@ -197,7 +197,7 @@ class Scene:
 def scene(site: Site, tabs: Tabs, cuts: tuple[Cut, ...]) -> Iterator[Scene]:
     """The scene before the lie."""
     proxy = GoBetween(site.url, *cuts)
-    tabs.expected += ["WebSocket connection", "ERR_CONNECTION", "status of 502"]
+    tabs.expected += COMPLAINTS
     try:
         yield Scene(site, tabs, proxy, not cuts)
     finally:
@@ -332,8 +332,6 @@ def test_encryption_is_denied(scene: Scene) -> None:
         answer(scene.page, "no longer shows this conversation as encrypted", "Encrypt again")
         scene.page.click("#dialog-ok")
         wait_until(lambda: scene.readers(SECRET) == {"Bob", "Carl"}, "it leaves encrypted")
-    else:
-        scene.core.until("!c.draft.isSaving", scene.room)
 
 
 # ---- The server changes a message, with the help of a member who has the key. ----

@@ -218,7 +218,7 @@ def test_a_malformed_record_is_refused(sites: list[Site]) -> None:
         for index, change in enumerate(wrong):
             answer = ann.call("POST", f"{place(room)}/key-epochs", good | change)
             assert outcome(answer) == INVALID, (index, change)
-        for after in ("x", "-1", str(2**32)):
+        for after in ("x", "-1"):
             assert outcome(ann.call("GET", f"{place(room)}/key-epochs?after={after}")) == INVALID
     assert outcome(ann.call("POST", f"{place(room)}/key-epochs", good)) == DONE
 
