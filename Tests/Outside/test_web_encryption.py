@@ -55,6 +55,7 @@ def shoot(request: pytest.FixtureRequest, screenshots: Path) -> Shoot:
         size = page.viewport_size
         if not request.config.getoption("--screenshots") or not size:
             return
+        page.evaluate("document.getElementById('toast').togglePopover(false)")
         for shape, width, height in (("wide", 1200, 700), ("narrow", 390, 760)):
             page.set_viewport_size({"width": width, "height": height})
             for scheme in ("dark", "light"):
@@ -249,7 +250,7 @@ def test_the_field_for_the_phrase_helps(site: Site, tabs: Tabs, shoot: Shoot) ->
     press(page, "sausage")
     expect(field).to_have_value("zebra sausage ")
     field.press_sequentially("magpie ")
-    sees(page, "Word 3, “magpie”, is in no recovery phrase.")
+    sees(page, "Word 3, “magpie”, cannot be right.")
     shoot(page, "unlock-wrong-word")
     field.fill(" ".join(words[:11]))
     complains(page, "A recovery phrase has 12 words, not 11.")
@@ -299,6 +300,7 @@ def test_a_stolen_device_leads_to_new_keys(site: Site, tabs: Tabs, shoot: Shoot)
 
     go_to(hers, "Devices")
     hers.locator("#pages li", has_text="Phone").get_by_role("button").click()
+    sees(hers, "Sign out “Phone”?")
     sees(hers, "Was it lost or stolen? Then replace your keys.")
     shoot(hers, "device-lost")
     press(hers, "Replace keys")

@@ -93,6 +93,7 @@ export function paintOffer(store, push, commands) {
         endOffer,
       ),
     !isOffered &&
+      !offersEncryption &&
       line &&
       store.isListed &&
       button({ class: "silent" }, showSettings, icon("mute"), line),

@@ -102,7 +102,9 @@ function encryption(store, c) {
     store.screens?.detailsOf(c) || (mayTurnOn && !c.encryption && { look: 0, make: offer });
   return (
     shown &&
-    section("encryption", shown.look, () => [el("section", { class: "group" }, ...shown.make())])
+    section("encryption", shown.look, () => [
+      el("section", { class: "group encryption" }, ...shown.make()),
+    ])
   );
 }
 

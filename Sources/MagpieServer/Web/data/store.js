@@ -57,6 +57,7 @@ export class Store extends EventTarget {
   stays; // The session outlasts the tab.
 
   encryption; // encryption/encryption.js is here once it has loaded.
+  screens; // So is encryption/screens/screens.js, which only views use.
   loadingEncryption;
   hadEncryption; // The user has met encryption on this device.
   mayEncrypt; // The server lets people begin with encryption.

@@ -21,8 +21,7 @@ function filesLine(media, text) {
 
 export function messageLine(store, message) {
   if (message.erased) return t("thisMessageWasErased");
-  if (message.encrypted && !message.text && !message.media?.length)
-    return `🔒 ${t("encryptedMessage")}`;
+  if (message.encrypted && !message.text && !message.media?.length) return t("encryptedMessage");
   return message.media?.length
     ? filesLine(message.media, textLine(store, message))
     : textLine(store, message);

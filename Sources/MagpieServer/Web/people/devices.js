@@ -40,7 +40,7 @@ export async function devicesPage(store, again) {
     Promise.all(some.map(({ id }) => api.call("DELETE", `v1/devices/${id}`))).finally(again);
   const hasKeys = store.encryption?.isSupported && store.encryption.state !== "none";
   const signOut = async (some) =>
-    hasKeys ? (await loadScreens(store)).askWhetherLost(some.length, () => end(some)) : end(some);
+    hasKeys ? (await loadScreens(store)).askWhetherLost(some, () => end(some)) : end(some);
   const deviceRow = ({ name }, note, action) =>
     row(
       tile(/phone|android/i.test(name) ? "phone" : "laptop"),

@@ -1,5 +1,6 @@
 // The section about encryption in the details of a conversation.
-import { caption, row, rows, tile } from "../../parts/controls.js";
+import { caption, row, rows } from "../../parts/controls.js";
+import { icon } from "../../parts/dom.js";
 import { t } from "../../parts/words.js";
 import { safetyParts } from "./safety.js";
 import { defaultSwitch } from "./switch.js";
@@ -11,11 +12,14 @@ export function detailsOf(store, c) {
   const isNew = encryption.offersDefault(c);
   if (!isNew && (state === "plain" || state === "pending")) return null;
   const peer = c.peer && !store.user(c.peer).deleted && c.peer;
-  const note = state === "undone" ? t("encryptionUndone") : t("isEncryptedNote");
+  const status = () =>
+    state === "undone"
+      ? row(caption(t("encryption"), t("encryptionUndone")), icon("alert"))
+      : row(caption(t("isEncrypted"), t("isEncryptedNote")), icon("lock"));
   return {
     look: [state, isNew, peer && [store.name(peer), encryption.isVerified(peer)]],
     make: () => [
-      isNew ? defaultSwitch(store, c) : rows(row(tile("lock"), caption(t("isEncrypted"), note))),
+      isNew ? defaultSwitch(store, c) : rows(status()),
       peer && state !== "plain" && safetyParts(store, c, peer),
     ],
   };

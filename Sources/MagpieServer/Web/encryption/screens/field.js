@@ -40,7 +40,7 @@ export class PhraseField {
       el("input", { autocomplete: "username", value: `${username} (recovery phrase)` }),
     );
     const ways = el("div", { class: "ways" }, this.#toggle, more);
-    this.node = stack([forManagers, this.#typed, this.#offers, this.#status, ways]);
+    this.node = stack([forManagers, this.#typed, this.#status, this.#offers, ways]);
     this.node.oninput = () => this.#paint();
     this.#offers.onpointerdown = (event) => event.preventDefault(); // a phone's keyboard stays
     this.#typed.onkeydown = (event) => this.#key(event);

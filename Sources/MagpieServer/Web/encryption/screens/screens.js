@@ -81,7 +81,7 @@ export class Screens {
   askToTurnOn(c) {
     return askToTurnOn(this.#store, c);
   }
-  askWhetherLost(count, signOut) {
-    askWhetherLost(this.#store, count, signOut);
+  askWhetherLost(devices, signOut) {
+    askWhetherLost(this.#store, devices, signOut);
   }
 }

@@ -13,13 +13,15 @@ export const signOutParts = (store) =>
 
 // Either answer signs the devices out at once. They keep their keys, which only new keys make
 // useless.
-export function askWhetherLost(store, count, signOut) {
+export function askWhetherLost(store, devices, signOut) {
+  const count = devices.length;
+  const name = devices[0].name || t("unnamedDevice");
   const onlySignOut = textButton(t("onlySignOut"), async () => {
     await signOut();
     if (onlySignOut.isConnected) $("dialog").close();
   });
   ask(
-    t("signOutDeviceQuestion", { count }),
+    count > 1 ? t("signOutDevicesQuestion", { count }) : t("signOutDeviceQuestion", { name }),
     [t("wasItLost", { count })],
     async () => {
       await signOut();
