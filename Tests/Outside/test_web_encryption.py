@@ -241,6 +241,7 @@ def test_the_field_for_the_phrase_helps(site: Site, tabs: Tabs, shoot: Shoot) ->
     open_conversation(page, "Garden")
     write(page, "Which colour?")
     sees(page, "Waits until this device is unlocked.")
+    expect(row(page, "Garden")).to_contain_text("Not sent: Which colour?")
     shoot(page, "locked")
     answer(page, LOCKED, "Unlock")
     field = phrase_field(page)

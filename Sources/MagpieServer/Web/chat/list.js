@@ -134,6 +134,7 @@ export class List {
       });
     if (c.typing.size && store.link.isReady) return ["typing", "", typingText(store, c)];
     if (item?.error) return ["bad", t("notSent"), itemLine];
+    if (item && store.screens?.whyWaiting(c)) return ["draft", t("notSent"), itemLine];
     if (c.id !== this.selected && !c.left && c.draft.text.trim())
       return ["draft", t("draft"), c.draft.text.trim().slice(0, 200)];
     const { from, text } = item ? { from: store.me.id, text: itemLine } : lastLine(store, c);

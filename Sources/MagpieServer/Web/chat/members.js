@@ -140,12 +140,10 @@ export function addPeople(store, c) {
     [c.encryption && t("addToEncrypted"), picker.node],
     async () => {
       const ids = await picker.ids();
-      // The page knows only the first members, and adding an admin again would demote them.
-      const areIn = await Promise.all(ids.map((id) => isMember(store, c, id)));
-      const newcomers = ids.filter((_, index) => !areIn[index]);
-      if (c.encryption && newcomers.length)
-        return (await store.loadEncryption()).addMembers(c, newcomers);
-      for (const id of newcomers) {
+      if (c.encryption) return ids.length && (await store.loadEncryption()).addMembers(c, ids);
+      for (const id of ids) {
+        // The page knows only the first members, and adding an admin again would demote them.
+        if (await isMember(store, c, id)) continue;
         await store.api.putMember(c.id, id).catch((problem) => {
           throw new Failure(`${t("wasNotAdded", { name: store.name(id) })} ${messageOf(problem)}`);
         });
