@@ -3,7 +3,8 @@ import Simulation
 import Testing
 
 @Suite struct HuddleCheckerTests {
-    private let (ann, bob) = (UserID(high: 1, low: 1), UserID(high: 2, low: 2))
+    private let ann = UserID(high: 1, low: 1)
+    private let bob = UserID(high: 2, low: 2)
     private let group = ConversationID(high: 3, low: 3)
     private let cid = ClientMessageID(high: 4, low: 4)
 

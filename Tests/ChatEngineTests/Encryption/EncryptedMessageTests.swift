@@ -8,7 +8,8 @@ import Testing
 
 /// What the features that know only text do in an encrypted conversation.
 @Suite struct EncryptedMessageTests {
-    private let (ann, bob) = (Make.user(1), Make.user(2))
+    private let ann = Make.user(1)
+    private let bob = Make.user(2)
     private let file = MediaReference(blob: Make.blob(1), name: "")
     private var world = World()
     private let group: ConversationID

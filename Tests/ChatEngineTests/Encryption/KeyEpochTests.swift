@@ -5,7 +5,9 @@ import Testing
 
 /// Identities, key epochs and shared keys. ``ChatEngineModelTests`` has most of the refusals.
 @Suite struct KeyEpochTests {
-    private let (ann, bob, carl) = (Make.user(1), Make.user(2), Make.user(3))
+    private let ann = Make.user(1)
+    private let bob = Make.user(2)
+    private let carl = Make.user(3)
     private var world: World
     private let group: ConversationID
 

@@ -21,9 +21,8 @@ extension SimulationRun {
         pass(ms: 11_000) { world.nowMs >= quietMs }
         var shown = others
         for id in album.rooms {
-            let room = Town.Room(id: id, kind: .group, founders: [], residents: [], guest: nil)
             let entries = read("an album", as: person, on: member) {
-                $0.entries(of: room.id, done: $1)
+                $0.entries(of: id, done: $1)
             }
             for entry in entries ?? [] {
                 if case .message(let message) = entry.body {
