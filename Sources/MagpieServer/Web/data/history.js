@@ -306,9 +306,10 @@ export class History {
       if (this.loose.size >= LOOSE) this.loose.delete(this.loose.keys().next().value);
       this.loose.set(seq, entry);
       await this.store.encryption?.open([entry]);
-      const { media, encrypted } = entry?.message || {};
+      const { media, encrypted, state } = entry?.message || {};
       for (const { message } of this.copies(seq))
-        if (message?.media && media && message.encrypted === encrypted) message.media = media;
+        if (message?.media && media && message.encrypted === encrypted && message.state === state)
+          message.media = media;
       return entry;
     });
   }

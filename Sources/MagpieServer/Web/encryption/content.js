@@ -55,7 +55,7 @@ const content = objectOf({
   media: listOf(file),
 });
 
-// The fields of an upload or of an opened file that belong in a content.
+// The fields of an upload that belong in a content.
 export const contentFile = (media) => file({ ...media, size: String(media.size) });
 
 function parse(bytes) {

@@ -135,14 +135,15 @@ export class Device {
     const isEarlier = newest?.identity !== mine.identity && this.holds(newest?.identity);
     if (!newest || isEarlier || newest.identity === mine.follows) return this.post(newest);
     if (mine.follows === undefined) return this.save({ state: "replaced" });
+    if (listed.some(({ identity }) => identity === mine.identity)) return this.confirm("replaced");
     // Another device was faster.
     await this.save({ own: this.own.slice(1) });
     return this.compare(listed);
   }
 
-  confirm() {
+  confirm(state = "unlocked") {
     const [{ follows, ...mine }, ...others] = this.own;
-    return this.save({ own: [mine, ...others], state: "unlocked" });
+    return this.save({ own: [mine, ...others], state });
   }
 
   // Posts the device's newest identity: a new one, or one that a restore has taken from the server.

@@ -13,6 +13,7 @@ export class Members {
   memory;
   keyring;
   steps;
+  noted = new WeakMap(); // History → the seq up to which its departures are known
 
   constructor(store, { device, memory, keyring, steps }) {
     Object.assign(this, { store, device, memory, keyring, steps });
@@ -55,11 +56,31 @@ export class Members {
     await steps.renewIfPossible(c);
   }
 
+  // The membership is one from the time of the newest key epoch.
+  noteEntry(c, { user, change } = {}) {
+    if ((change === "LEFT" || change === "REMOVED") && user !== this.store.me.id && !c.left)
+      this.noteDeparture(c, user, c.encryption.keyEpoch).catch(ignoreExpected);
+  }
+
+  // People may have gone while this device was away. Somebody whom the user has let in since stays.
+  noteHistory(c) {
+    const { history } = c;
+    const noted = this.noted.get(history) ?? 0;
+    if (history.isBehind || history.have <= noted) return;
+    this.noted.set(history, history.have);
+    const { agreed } = this.memory.trustIn(c.id);
+    const isRenewal = ({ settings }) => settings?.encryption && !settings.encryption.sharedWith;
+    const start = history.entries.findLastIndex((entry) => entry.seq <= noted || isRenewal(entry));
+    for (const { membership } of history.entries.slice(start + 1))
+      if (!agreed.includes(membership?.user)) this.noteEntry(c, membership);
+  }
+
   // An entry has told that somebody went while the key epoch with that number was the newest. The
   // server must not be able to take that back by listing them among the members.
   noteDeparture(c, user, number) {
     const { steps, memory } = this;
     const trusted = () => memory.trustIn(c.id).number ?? 0;
+    steps.doubt(c);
     return steps.alone(c, async () => {
       if (trusted() < number) await steps.check(c).catch(ignoreExpected);
       if (trusted() <= number) await steps.drop(c, user);

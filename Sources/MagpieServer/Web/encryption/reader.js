@@ -5,7 +5,8 @@
 // each change of the store the reader looks through all that is loaded, and replaces each such
 // message by one with the plain fields and one of these states:
 //
-//   open         It has `text`, `mentions`, `replyTo`, `media`, `writtenMs` and `signer`.
+//   open         It has `text`, `mentions`, `replyTo`, `media`, `writtenMs` and `signer`, and for an
+//                edit to repeat, `replyToCid` and `contentMedia`.
 //   locked       The device has no key for it.
 //   unlisted     It was edited under a key epoch that does not list the user.
 //   unverified   It has failed a check.
@@ -16,7 +17,7 @@ import { hashOf, openMessage } from "./message.js";
 import { fromBase64 } from "./primitives.js";
 
 const RECENT = 8;
-const MENTIONS_MAX = 256;
+export const MENTIONS_MAX = 256;
 const PAINT_DELAY_MS = 80;
 const UNREAD = { text: "", mentions: [], replyTo: 0, media: [], writtenMs: 0, signer: "" };
 
@@ -110,7 +111,7 @@ export class Reader {
       // An edit, an erasure or a later try may have come meanwhile.
       const { encrypted, state } = entry.message || {};
       if (!result || encrypted !== before[index] || state === "open") continue;
-      const media = shownMedia(result.media, entry.message.outerMedia);
+      const media = shownMedia(result.contentMedia, entry.message.outerMedia);
       entry.message = { ...entry.message, ...UNREAD, replyToCid: undefined, ...result, media };
     }
     this.hideRepeats([...loadedOf(c), ...entries]);
@@ -136,7 +137,7 @@ export class Reader {
         mentions: content.mentions?.slice(0, MENTIONS_MAX) ?? [],
         replyTo: content.replyToCid ? numberIn(content.replyTo) : 0,
         replyToCid: content.replyToCid,
-        media: content.media,
+        contentMedia: content.media,
         writtenMs: numberIn(content.writtenMs),
         signer: keyEpoch.members[from],
       };

@@ -15,10 +15,16 @@ export class Secrets {
     this.stays = stays;
   }
 
-  // A session that was ended from outside has left its secrets, perhaps in the other place.
+  // A session that was ended from outside has left its secrets, perhaps in the other place. If both
+  // places have some, the later ones include the others.
   async read() {
     const inTab = JSON.parse(sessionStorage.getItem(this.vault.name), fromJson);
-    return inTab ?? (await this.vault.get("secrets", ID));
+    const inVault = await this.vault.get("secrets", ID);
+    const tabsNewest = inTab?.own[0]?.identity;
+    const includesTab = !tabsNewest || inVault?.own.some((one) => one.identity === tabsNewest);
+    if (!inTab || (includesTab && inVault?.own.length > inTab.own.length)) return inVault;
+    if (this.stays) await this.write(inTab);
+    return inTab;
   }
 
   // If the browser refuses to store, the tab must do.

@@ -3,7 +3,7 @@
 //
 // One tab at a time runs the steps of a conversation. Otherwise one of them could judge a newer
 // memory by an older list of members, and drop somebody whom the other has just let in.
-import { isPassing, Problem } from "../data/api.js";
+import { Problem } from "../data/api.js";
 import { ignoreExpected } from "../data/failure.js";
 import { EncryptionError } from "./error.js";
 import { checkIdentity } from "./identity.js";
@@ -250,15 +250,14 @@ export class Steps {
   }
 
   // A question that the user has to answer, or a lost connection, leaves the renewal to the next
-  // send.
+  // send. Answers the error that has stood in the way.
   async renewIfPossible(c) {
     this.doubt(c);
     try {
       await this.prepare(c);
-      return true;
     } catch (error) {
       ignoreExpected(error);
-      return !(isPassing(error) || error.needsUser);
+      return error;
     }
   }
 }

@@ -70,9 +70,7 @@ export class Watcher {
     if (encryption) reader.tryAgain();
     if (membership?.change === "JOINED") this.awaitRenewal(c);
     // An older entry says nothing about the present key epoch.
-    const hasGone = /LEFT|REMOVED/.test(membership?.change) && Number(seq) === c.head;
-    if (hasGone && membership.user !== this.store.me.id)
-      members.noteDeparture(c, membership.user, c.encryption.keyEpoch).catch(ignoreExpected);
+    if (Number(seq) === c.head) members.noteEntry(c, membership);
     this.reviewSoon(c);
   }
 
@@ -156,8 +154,9 @@ export class Watcher {
   }
 
   sweep(c) {
-    const { reader, memory } = this.parts;
+    const { reader, memory, members } = this.parts;
     if (c.encryption) this.noteSeen(c);
+    if (c.encryption) members.noteHistory(c);
     reader.sweep(c);
     // A new key epoch brings pins and notices, and the service worker needs its key.
     const number = c.encryption?.keyEpoch;
@@ -232,9 +231,11 @@ export class Watcher {
     if (!device.owesRenewals || !device.isUnlocked) return;
     const { identity } = device.current;
     const listed = [...(await store.loadList())].map((id) => store.at(id));
-    let isComplete = true;
+    const errors = [];
     for (const c of listed.filter(({ encryption, left }) => encryption && !left))
-      if (!(await steps.renewIfPossible(c))) isComplete = false;
-    if (isComplete) await device.noteRenewed(identity);
+      errors.push(await steps.renewIfPossible(c));
+    const passing = errors.find((error) => error && isPassing(error));
+    if (passing) throw passing;
+    if (!errors.some((error) => error?.needsUser)) await device.noteRenewed(identity);
   }
 }

@@ -4,7 +4,7 @@ import { contentFile } from "./content.js";
 import { EncryptionError } from "./error.js";
 import { MESSAGE_BYTES_MAX, makeMessage } from "./message.js";
 import { toBase64 } from "./primitives.js";
-import { isOpen } from "./reader.js";
+import { isOpen, MENTIONS_MAX } from "./reader.js";
 import { isStale, untilFresh } from "./steps.js";
 
 export class Writer {
@@ -23,18 +23,22 @@ export class Writer {
     return entry;
   }
 
-  // `body` has the fields of a plain send.
+  // The server cannot see a reply, and notifies the original's author only if they are mentioned.
+  outerMentions(mentions, original) {
+    const isOfOther = original && original.from !== this.store.me.id;
+    return [...new Set(isOfOther ? [original.from, ...mentions] : mentions)].slice(0, MENTIONS_MAX);
+  }
+
+  // It takes the fields of a plain send.
   async send(c, { text, mentions = [], replyTo, media = [] }, cid) {
     if (media.some(({ key }) => !key)) throw new EncryptionError("plain_file");
     const original = replyTo && (await this.entryAt(c, replyTo));
     const reply = original?.cid && { replyTo: String(replyTo), replyToCid: original.cid };
-    // The server cannot see a reply, and notifies its author only as somebody who is mentioned.
-    const isOfOther = reply && original.from !== this.store.me.id;
     const outer = {
-      mentions: [...new Set(isOfOther ? [original.from, ...mentions] : mentions)],
+      mentions: this.outerMentions(mentions, reply && original),
       media: media.map(({ blob, thumbnail }) => ({ blob, thumbnail })),
     };
-    const content = { text, mentions, ...reply, media };
+    const content = { text, mentions, ...reply, media: media.map(contentFile) };
     await this.write(c, content, cid, (encrypted) =>
       this.store.request(c, "send", { ...outer, encrypted }, cid),
     );
@@ -44,10 +48,11 @@ export class Writer {
   async edit(c, { target, text, mentions = [] }, cid) {
     const entry = await this.entryAt(c, target);
     if (!isOpen(entry)) throw new EncryptionError("plain_message");
-    const { replyTo, replyToCid, media } = entry.message;
+    const { replyTo, replyToCid, contentMedia: media = [] } = entry.message;
     const reply = replyTo > 0 && { replyTo: String(replyTo), replyToCid };
+    const outer = { target, mentions: this.outerMentions(mentions, c.history.find(replyTo)) };
     await this.write(c, { text, mentions, ...reply, media }, entry.cid, (encrypted) =>
-      this.store.request(c, "edit", { target, mentions, encrypted }, cid),
+      this.store.request(c, "edit", { ...outer, encrypted }, cid),
     );
   }
 
@@ -56,7 +61,7 @@ export class Writer {
       ...(text && { text }),
       ...(mentions.length > 0 && { mentions }),
       ...reply,
-      ...(media.length > 0 && { media: media.map(contentFile) }),
+      ...(media.length > 0 && { media }),
       writtenMs: String(Date.now()),
     };
     return untilFresh(async () => {
