@@ -105,6 +105,26 @@ def test_members_come_and_go(tabs: Tabs, site: Site) -> None:
     assert [one["marks"] for one in core.messages(room)] == [["notMember"], [], [], []]
 
 
+def test_a_departure_in_the_history_counts_although_the_person_is_back(
+    tabs: Tabs, site: Site
+) -> None:
+    """Carl was removed and added again while Ann was away, and nobody has renewed since."""
+    ann, bob, carl = people(site, 3)
+    room = bob.encrypted_group(ann, carl)
+    core = unlocked(tabs, ann)
+    core.send(room, "Before")
+    core.page.goto("about:blank")
+    bob.remove(room, carl)
+    bob.add(room, carl)
+    core.page.goto(site.url)
+    core.attach()
+    core.reads(room, "Before")
+    core.queue(room, "After")
+    core.approve(room)
+    core.reads(room, "Before", "After")
+    assert carl.texts(room) == ["Before", "After"]
+
+
 def test_keys_are_shared_only_with_a_verified_pin(tabs: Tabs, site: Site) -> None:
     """Bob has lost his phrase. What Ann shares opens on his device without a reload."""
     ann, bob = people(site, 2)
