@@ -1,11 +1,14 @@
 // Signatures and key agreement on P-256. A pair is {point, key}, whose key is a private CryptoKey.
-import { asRefusal, demand, fromBase64, toBase64 } from "./primitives.js";
+import { asRefusal, demand, fromBase64, split, toBase64 } from "./primitives.js";
 
 export const POINT_BYTES = 65;
 export const SIGNATURE_BYTES = 64;
 export const SIGNING = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
 export const AGREEMENT = { name: "ECDH", namedCurve: "P-256" };
 const VERIFIERS = 500;
+// The curve is y² = x³ - 3x + B modulo PRIME.
+const PRIME = 0xffffffff00000001000000000000000000000000ffffffffffffffffffffffffn;
+const B = 0x5ac635d8aa3a93e7b3ebbd55769886bc651d06b0cc53b0f63bce3c3e27d2604bn;
 
 const verifiers = new Map(); // point in Base64 → the promise of its CryptoKey
 
@@ -36,9 +39,16 @@ export async function pairOf(purpose, point, scalar) {
   }
 }
 
-// Refuses a point that is not on the curve.
+// WebKit on Linux imports any point. An agreement with one off the curve can give away the scalar.
+function isOnCurve(point) {
+  const [x, y] = split(point.subarray(1), 32).map((bytes) =>
+    bytes.reduce((sum, byte) => sum * 256n + BigInt(byte), 0n),
+  );
+  return x < PRIME && y < PRIME && (x ** 3n - 3n * x + B - y * y) % PRIME === 0n;
+}
+
 export async function publicKey(purpose, point) {
-  demand(point.length === POINT_BYTES && point[0] === 4, "point");
+  demand(point.length === POINT_BYTES && point[0] === 4 && isOnCurve(point), "point");
   const uses = purpose === SIGNING ? ["verify"] : [];
   try {
     return await crypto.subtle.importKey("raw", point, purpose, false, uses);
