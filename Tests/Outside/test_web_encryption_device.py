@@ -211,7 +211,7 @@ def test_after_a_restore_the_device_posts_its_keys_and_keeps_its_memory(
     tabs: Tabs, start_nodes: StartNodes, own_folder: Path
 ) -> None:
     """The backup is from before Ann's setup, and so from before the group was encrypted."""
-    tabs.expected += NO_SERVER
+    tabs.expected += [*NO_SERVER, "when fetching the script"]
     [node] = start_nodes(1).all
     ann, bob = Keyholder(node.site), Keyholder(node.site).set_up()
     room = ann.group(bob)

@@ -109,7 +109,13 @@ UINT32 = ([0, 640, 2**32 - 1], ["640", -1, 2**32])
 UUID = ([ID], ["", ID[:-1], f"{ID}\n", "constructor", [ID]])
 IDS: tuple[list[Any], list[Any]] = ([[], [ID, ID]], [ID, [None], [[ID]], ["ann"]])
 FILE = {"blob": UUID, "name": TEXT, "size": UINT64, "key": TEXT, "width": UINT32, "thumbnail": UUID}
-CONTENT = {"text": TEXT, "mentions": IDS, "writtenMs": UINT64, "replyTo": UINT64, "replyToCid": UUID}
+CONTENT = {
+    "text": TEXT,
+    "mentions": IDS,
+    "writtenMs": UINT64,
+    "replyTo": UINT64,
+    "replyToCid": UUID,
+}
 DECODE = """async (texts) => {
   const { decodeContent, encodeContent } = await import("./encryption/content.js");
   return texts.map((text) => {

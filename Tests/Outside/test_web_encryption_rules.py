@@ -45,7 +45,9 @@ def test_replies_and_edits_reach_every_place_that_shows_a_message(tabs: Tabs, si
     assert shown == [(0, ["plain"]), (0, []), (first, []), (0, ["late"])]
     assert core.run("[...c.history.thread(x)]", room, first) == [reply]
     core.until('c.last.message.text === "Misquoted"', room)
-    assert core.run("c.history.fetch(x).then((entry) => entry.message.text)", room, first) == "Roses"
+    assert (
+        core.run("c.history.fetch(x).then((entry) => entry.message.text)", room, first) == "Roses"
+    )
 
     core.run("store.keeper.save()")
     core.page.route("**/key-epochs*", lambda route: route.fulfill(json={}))
@@ -61,7 +63,9 @@ def test_a_message_that_cannot_be_read_leaves_its_neighbours_alone(tabs: Tabs, s
     core = unlocked(tabs, ann)
     bob.tell(room, "Before")
     bob.tell(room, "Wrong type", replyTo=7)
-    assert bob.post(room, bob.newest(room).send(bob.keys, "Moved") | {"cid": new_cid()}).status == 201
+    assert (
+        bob.post(room, bob.newest(room).send(bob.keys, "Moved") | {"cid": new_cid()}).status == 201
+    )
     held = bob.next_epoch(room)
     body = held.body(bob.keys)
     body["keys"] = [body["keys"][list(held.epoch.members).index(bob.id)]] * 2
