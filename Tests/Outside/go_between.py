@@ -88,16 +88,6 @@ class GoBetween:
         frames = [request.json() for request in list(self.requests) if request.method == "FRAME"]
         return [frame[kind] for frame in frames if kind in frame]
 
-    def posted(self, end: str) -> list[Json]:
-        """The bodies that the browser has posted to paths with this end."""
-        posts = [request for request in list(self.requests) if request.method == "POST"]
-        return [post.json() for post in posts if post.path.endswith(end)]
-
-    def push(self, frame: Json) -> None:
-        """Sends a frame on each socket."""
-        for socket in list(self._sockets):
-            self._wait(socket.send_json(frame))
-
     def hang_up(self) -> None:
         """Closes the sockets, so that the browser connects again."""
         for socket in list(self._sockets):
@@ -199,7 +189,7 @@ class GoBetween:
                 for task in tasks:
                     task.cancel()
                 self._sockets.discard(browser)
-                await browser.close(code=server.close_code or 1000)
+                await browser.close(code=max(server.close_code or 0, 4000))
         return browser
 
 

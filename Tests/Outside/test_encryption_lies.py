@@ -245,6 +245,17 @@ def test_a_member_is_added_in_bobs_name_without_his_signature(scene: Scene) -> N
         expect(bar(scene.page)).to_contain_text("could not be verified")
 
 
+@without(assuming("steps.js", "areShown", "true"))
+def test_a_member_is_added_while_encryption_is_turned_on(scene: Scene) -> None:
+    """The first key epoch is for the members on the screen."""
+    scene.key_epochs.clear()
+    scene.admit(scene.eve)
+    refusal = scene.core.refusal("e.turnOn(c, x)", scene.room, [scene.bob.id, scene.carl.id])
+    listed = {user for epoch, _ in scene.key_epochs for user in epoch.members}
+    expected = ("members_changed", False) if scene.is_checked else (None, True)
+    assert (refusal, scene.eve.id in listed) == expected
+
+
 @without(assuming("trust.js", "hasOtherKeys", "false"))
 def test_an_identity_is_swapped(scene: Scene) -> None:
     """The server names Eve's as Bob's, after a reload that leaves only the stored pin."""
@@ -305,6 +316,14 @@ def test_the_key_epoch_is_kept_after_a_removal(scene: Scene) -> None:
 def test_a_removal_is_only_pretended(scene: Scene) -> None:
     """The server answers Ann's call with 204, and keeps Carl."""
     scene.core.run("e.removeMember(c, x)", scene.room, scene.carl.id)
+    scene.is_asked_before("Carl", NO_MEMBER_LET_IN.format("Carl"))
+
+
+@without(Cut("encryption/members.js", r"if\(trusted\(\)<=number\)", "if(false)"))
+def test_a_departure_is_taken_back(scene: Scene) -> None:
+    """Ann has seen Carl go, but the server goes on listing him."""
+    scene.carl.remove(scene.room, scene.carl)
+    sees(scene.page, "Carl left")
     scene.is_asked_before("Carl", NO_MEMBER_LET_IN.format("Carl"))
 
 
@@ -369,6 +388,16 @@ def test_a_message_is_moved_from_another_conversation(scene: Scene) -> None:
     scene.add(held.epoch, held.body(scene.bob.keys))
     scene.deliver(held.send(scene.bob.keys, "Yes, do it"))
     scene.shows(UNVERIFIED if scene.is_checked else "Yes, do it")
+
+
+@without(assuming("reader.js", "isOtherMessage", "()=>false"))
+def test_a_reply_is_put_below_another_question(scene: Scene) -> None:
+    """The server shows Ann another message at the seq that Bob has answered."""
+    seq = scene.deliver(scene.first.send(scene.bob.keys, "Shall I sell it?"))
+    reply = scene.first.send(scene.bob.keys, "Yes", replyTo=str(seq), replyToCid=new_cid())
+    scene.deliver(reply)
+    scene.shows("Shall I sell it?", "Yes")
+    expect(scene.page.locator(".quote")).to_have_count(0 if scene.is_checked else 1)
 
 
 @without(undemanded("files/format.js", "digest"))
