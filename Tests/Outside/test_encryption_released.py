@@ -6,6 +6,7 @@ Their user has set up encryption on another device. Tests/Released has the relea
 from pathlib import Path
 
 from conftest import Keep
+from go_between import COMPLAINTS
 from keyholders import Keyholder
 from people import Site
 from playwright.sync_api import expect
@@ -27,7 +28,7 @@ def test_the_released_web_client_shows_locks_and_does_all_but_write(
     ann, bob = (Keyholder(site, site.register(displayName=n)).set_up() for n in ("Ann", "Bob"))
     room = ann.encrypted_group(bob, title="Garden")
     own = ann.tell(room, "Mine")
-    tabs.expected.append("status of 403")
+    tabs.expected += COMPLAINTS  # The proxy stops before the tab closes.
     page = tabs.open(f"http://127.0.0.1:{port}/")
     enter(page, ann.name)
     is_listed(page)
