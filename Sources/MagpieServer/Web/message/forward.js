@@ -107,6 +107,14 @@ async function conversationOf(store, id) {
   return store.at(view.id);
 }
 
+// A new direct conversation counts as encrypted only until the server has said whether the other
+// person has keys, so it is asked first.
+async function plainAmong({ encryption }, chosen) {
+  const isPending = (c) => encryption.stateOf(c) === "pending";
+  await Promise.all(chosen.filter(isPending).map((c) => encryption.review(c)));
+  return chosen.filter((c) => (isPending(c) ? !encryption.offersDefault(c) : !c.isEncrypted));
+}
+
 export function forward(store, entries, done) {
   const find = (query) => targets(store, query);
   const meant = (query) => find(query).then(([first]) => first && [first]);
@@ -127,11 +135,8 @@ export function forward(store, entries, done) {
       const chosen = await Promise.all(
         [...ticks.chosen.keys()].map((id) => conversationOf(store, id)),
       );
-      // A new direct conversation may be encrypted by default.
-      await Promise.all(chosen.map((c) => c.isEncrypted || store.encryption?.review(c)));
-      const exposing = entries.some(({ message }) => message.encrypted)
-        ? chosen.filter((c) => !c.isEncrypted)
-        : [];
+      const isSecret = entries.some(({ message }) => message.encrypted);
+      const exposing = isSecret ? await plainAmong(store, chosen) : [];
       const { askBeforePlain } = exposing.length ? await forwarding() : {};
       if (!ticks.node.isConnected) return; // cancelled meanwhile
       const sendAll = () => send(store, entries, chosen, done);
