@@ -81,9 +81,6 @@ export class Upload {
     return this.media ? 100 : Math.floor((100 * this.sent) / (this.total || 1));
   }
 
-  get outboxItem() {
-    return [...this.store.outbox.items.values()].find(({ files }) => files.includes(this.id));
-  }
   get isToBeEncrypted() {
     return Boolean(this.c?.isEncrypted);
   }
@@ -165,7 +162,7 @@ export class Upload {
 
   // Answers the item for a message's `media`; with a `key`, for that of its encrypted content. Only
   // one tab works on a file, and the others take its result.
-  finish(c = this.store.at(this.outboxItem.conversation)) {
+  finish(c) {
     this.c = c;
     const locked = (name, run) =>
       navigator.locks ? navigator.locks.request(`magpie-${name}-${this.id}`, run) : run();

@@ -44,8 +44,7 @@ async function textOf(user, entry) {
   // A notification has no room for the mark "Sent with other keys".
   const isPinned = pin && keyEpoch?.members[entry.from] === pin.identity;
   if (!isPinned || !keyEpoch.key) return "";
-  const key = fromBase64(keyEpoch.key);
-  const content = await openMessage(bytes, { ...keyEpoch, key }, entry.from, entry.cid);
+  const content = await openMessage(bytes, keyEpoch, entry.from, entry.cid);
   return summaryOf(content.text, shownMedia(content.media, entry.message.media));
 }
 
