@@ -1,5 +1,6 @@
 """Released clients and data beside end-to-end encryption."""
 
+from functools import partial
 from pathlib import Path
 
 from encryption_formats import KeyEpoch, Keys
@@ -72,9 +73,12 @@ def test_encryption_waits_until_every_node_is_upgraded(tmp_path: Path) -> None:
             answer = site.call("POST", path, body, token=ann.token)
             assert (answer.status, answer.json()["code"]) == (503, "unavailable"), path
         ann.say(room, "Plain words go on")
+
+        def is_taken(path: str) -> bool:
+            return site.call("POST", path, calls[path], token=ann.token).status < 300
+
         with stored_node(tmp_path, 3) as third:
-            wait_until(lambda: ann.status("POST", IDENTITIES, calls[IDENTITIES]) == 204, "level 3")
-            for path, body in calls.items():
-                ann.change("POST", path, body)
             third.await_ready(90)
+            for path in calls:
+                wait_until(partial(is_taken, path), f"{path} is taken")
             assert ann.at(Site(third.url)).unlock(keys.secret).texts(room) == ["Hello"]
