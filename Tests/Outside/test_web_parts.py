@@ -350,7 +350,7 @@ def test_each_module_is_loaded_after_its_words() -> None:
             way = ((path.parent / found["path"]).resolve(), folders | added)
             if way not in ways and way[0] != WEB / "files.js":  # The server makes that file.
                 ways.append(way)
-    assert (WEB / "people/settings.js", {"", "more"}) in ways
+    assert (WEB / "people/settings.js", frozenset(["", "more"])) in ways
 
 
 def test_the_page_speaks_german_in_a_german_browser(browser: Browser, site: Site) -> None:
