@@ -65,15 +65,8 @@ export async function askToTurnOn(store, c) {
 export function defaultSwitch(store, c) {
   const { encryption } = store;
   const isOn = encryption.stateOf(c) === "pending";
-  const note = isOn
-    ? t(
-        "defaultIsOn",
-        namesOf(
-          store,
-          c.members.map(({ user }) => user),
-        ),
-      )
-    : t("defaultIsOff");
+  const users = c.members.map(({ user }) => user);
+  const note = isOn ? t("defaultIsOn", namesOf(store, users)) : t("defaultIsOff");
   return rows(
     switchRow(t("encryptThis"), note, isOn, (wanted) => encryption.setDefault(c, wanted)),
   );
