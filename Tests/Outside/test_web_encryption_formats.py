@@ -103,11 +103,12 @@ def test_damaged_bytes_are_refused(page: Page, kind: str) -> None:
 ID = "0f0e0d0c-0b0a-4908-8706-050403020100"
 WRONG: list[Any] = [None, True, 1.5, {"length": 1}]
 # For each kind of field: right values, and wrong ones beside WRONG.
-TEXT = (["", "a", '"\\\n\0', "喜鹊 🐦", "<script>"], [7, ["a"]])
-UINT64 = (["0", "17", str(2**64 - 1)], [17, "", "-1", "1e3", " 1", "1\n", str(2**64)])
-UINT32 = ([0, 640, 2**32 - 1], ["640", -1, 2**32])
-UUID = ([ID], ["", ID[:-1], f"{ID}\n", "constructor", [ID]])
-IDS: tuple[list[Any], list[Any]] = ([[], [ID, ID]], [ID, [None], [[ID]], ["ann"]])
+Kind = tuple[list[Any], list[Any]]
+TEXT: Kind = (["", "a", '"\\\n\0', "喜鹊 🐦", "<script>"], [7, ["a"]])
+UINT64: Kind = (["0", "17", str(2**64 - 1)], [17, "", "-1", "1e3", " 1", "1\n", str(2**64)])
+UINT32: Kind = ([0, 640, 2**32 - 1], ["640", -1, 2**32])
+UUID: Kind = ([ID], ["", ID[:-1], f"{ID}\n", "constructor", [ID]])
+IDS: Kind = ([[], [ID, ID]], [ID, [None], [[ID]], ["ann"]])
 FILE = {"blob": UUID, "name": TEXT, "size": UINT64, "key": TEXT, "width": UINT32, "thumbnail": UUID}
 CONTENT = {
     "text": TEXT,

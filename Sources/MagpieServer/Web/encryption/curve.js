@@ -47,8 +47,12 @@ function isOnCurve(point) {
   return x < PRIME && y < PRIME && (x ** 3n - 3n * x + B - y * y) % PRIME === 0n;
 }
 
-export async function publicKey(purpose, point) {
+export function checkPoint(point) {
   demand(point.length === POINT_BYTES && point[0] === 4 && isOnCurve(point), "point");
+}
+
+async function publicKey(purpose, point) {
+  checkPoint(point);
   const uses = purpose === SIGNING ? ["verify"] : [];
   try {
     return await crypto.subtle.importKey("raw", point, purpose, false, uses);

@@ -2,7 +2,7 @@
 //
 // An identity is the Base64 of its two points, so that `===` compares it. `keys` are the private
 // halves of one: {user, identity, signing, agreement}, with a pair of curve.js for each purpose.
-import { AGREEMENT, newPair, POINT_BYTES, pairOf, publicKey, SIGNING, scalarOf } from "./curve.js";
+import { AGREEMENT, checkPoint, newPair, POINT_BYTES, pairOf, SIGNING, scalarOf } from "./curve.js";
 import {
   BOX_OVERHEAD,
   box,
@@ -26,10 +26,8 @@ export const signingPoint = (identity) => fromBase64(identity).subarray(0, POINT
 export const agreementPoint = (identity) => fromBase64(identity).subarray(POINT_BYTES);
 
 export async function checkIdentity(identity) {
-  await Promise.all([
-    publicKey(SIGNING, signingPoint(identity)),
-    publicKey(AGREEMENT, agreementPoint(identity)),
-  ]);
+  checkPoint(signingPoint(identity));
+  checkPoint(agreementPoint(identity));
 }
 
 // Answers {identity, scalars}: the signing scalar and the agreement scalar, joined.
