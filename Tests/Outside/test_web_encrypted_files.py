@@ -309,7 +309,7 @@ def test_voice_and_video_play_once_they_are_decrypted(
 def test_other_browsers_send_and_show_a_photo_and_keep_a_worker(
     start: Callable[[Path], Engine], pair: Pair, own_folder: Path
 ) -> None:
-    """A browser that runs no module as a service worker falls back to the classic one."""
+    """Both run a module as their service worker."""
     photo = make(own_folder / "big-endian.jpg")
     (own_folder / "browser").mkdir()
     engine = start(own_folder / "browser")
@@ -320,8 +320,8 @@ def test_other_browsers_send_and_show_a_photo_and_keep_a_worker(
         engine.keys("[name=password]", PASSWORD + ENTER)
         engine.shows("#guard button", "Unlock")
         engine.run(CLICK_UNLOCK)
-        engine.shows("#dialog :is(input, textarea)")
-        engine.keys("#dialog :is(input, textarea):not([hidden])", phrase_of(pair.ann.keys.secret))
+        engine.shows("#dialog textarea")
+        engine.keys("#dialog textarea", phrase_of(pair.ann.keys.secret))
         engine.click("#dialog-ok")
         wait_until(
             lambda: engine.run("return !document.querySelector('dialog[open]')"), "unlocking"
@@ -332,9 +332,7 @@ def test_other_browsers_send_and_show_a_photo_and_keep_a_worker(
         width = "return document.querySelector('.msg[data-seq] .pics img')?.naturalWidth"
         wait_until(lambda: bool(engine.run(width)), "the photo shows", 60)
         worker = "return navigator.serviceWorker.controller?.scriptURL ?? ''"
-        wanted = "/decrypting-worker.js" if start is WebKit else "worker.js"
-        wait_until(lambda: engine.run(worker).endswith(wanted), "the service worker", 90)
-        print(engine.run(worker), engine.run("return navigator.userAgent"))
+        wait_until(lambda: "decrypting" in engine.run(worker), "the worker that decrypts", 90)
     finally:
         engine.stop()
     [(_, plain)] = pair.files(entries(pair.bob, pair.secret)[0])

@@ -20,7 +20,7 @@ from playwright.sync_api import Browser, Page, expect
 from push_service import Push, PushService
 from rooms import Caller
 from servers import wait_until
-from tabs import Tabs, confirm, press, sees
+from tabs import Tabs, confirm, enter, press, sees
 from week import Device, Record
 
 pytestmark = pytest.mark.slow
@@ -244,3 +244,20 @@ def test_notifications_have_the_text_only_if_the_device_can_vouch_for_it(
         device.deliver(pushed(bob.tell(room, "Unvouched")))
         assert not device.errors
         device.context.close()
+
+
+def test_a_browser_without_module_workers_keeps_the_classic_one(pair: Pair, tabs: Tabs) -> None:
+    """It takes a module for a script with a syntax error, as Firefox did before version 147."""
+    page = tabs.open(pair.ann.site.url)
+    page.evaluate("""() => {
+      const workers = navigator.serviceWorker;
+      const register = workers.register.bind(workers);
+      window.tried = [];
+      workers.register = (path) => register(path).finally(() => tried.push(String(path)));
+    }""")
+    tabs.expected += ["import statement"]
+    enter(page, pair.ann.name)
+    last = ["decrypting-worker.js", "worker.js"]
+    wait_until(lambda: page.evaluate("tried.slice(-2)") == last, "the step back")
+    active = "navigator.serviceWorker.ready.then(({ active }) => active.scriptURL)"
+    assert page.evaluate(active).endswith("/worker.js")
