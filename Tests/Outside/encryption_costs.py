@@ -24,7 +24,7 @@ from cores import Core
 from encrypting import phrase_of
 from json_socket import JSON_FRAMES
 from keyholders import Body, Keyholder, new_cid
-from playwright.sync_api import sync_playwright
+from playwright.sync_api import expect, sync_playwright
 from servers import Server
 from tabs import Tabs, row
 from websockets.asyncio.client import ClientConnection, connect
@@ -34,18 +34,23 @@ PAGE = 50
 IN_FLIGHT = 32
 
 # Milliseconds until the frame after the one in which all texts stand in the log.
-OPEN = """(link, last) => new Promise((resolve) => {
+OPEN = """(link, last) => new Promise((resolve, reject) => {
   const start = performance.now();
   const look = () => {
-    const texts = [...document.querySelectorAll("#open:not([hidden]) .msg .body")];
+    const texts = [...document.querySelectorAll("#entries:not([hidden]) .msg .body")];
     if (texts.at(-1)?.textContent === last && texts.every((one) => one.textContent.length > 50))
       setTimeout(() => resolve(performance.now() - start));
+    else if (performance.now() - start > 30_000) reject(new Error(document.body.innerText));
     else requestAnimationFrame(look);
   };
   link.click();
   requestAnimationFrame(look);
 })"""
-ADD = """(async (start) => (await e.addMembers(c, [x]), performance.now() - start))(performance.now())"""
+ADD = """(async () => {
+  const start = performance.now();
+  await e.addMembers(c, [x]);
+  return performance.now() - start;
+})()"""
 
 
 def figure(values: list[float], digits: int = 0) -> str:
@@ -97,7 +102,8 @@ def measure_pages(server: Server, tabs: Tabs, options: argparse.Namespace) -> No
             times.setdefault((warmth, is_encrypted), []).append(ms)
             core.page.keyboard.press("Escape")
             core.page.wait_for_selector("#open", state="hidden")
-    print(f"| Page of {PAGE} | Plain, ms | Encrypted, ms | Later by, ms | Bar |\n|---|---|---|---|---|")
+    print(f"| Page of {PAGE} | Plain, ms | Encrypted, ms | Later by, ms | Bar |")
+    print("|---|---|---|---|---|")
     for warmth in ("cold", "warm"):
         plain, encrypted = times[warmth, False], times[warmth, True]
         later = [one - other for one, other in zip(encrypted, plain)]
@@ -174,7 +180,9 @@ def in_chromium(
     def run(server: Server, options: argparse.Namespace) -> None:
         with sync_playwright() as playwright:
             chromium = playwright.chromium
-            with chromium.launch(executable_path="/usr/bin/chromium", args=["--no-sandbox"]) as browser:
+            with chromium.launch(
+                executable_path="/usr/bin/chromium", args=["--no-sandbox"]
+            ) as browser:
                 measure(server, Tabs(browser), options)
 
     return run
@@ -192,6 +200,7 @@ def main() -> None:
     parser.add_argument("--only", choices=parts)
     options = parser.parse_args()
     os.environ["MAGPIE_PASSWORD_HASHING"] = "weak"
+    expect.set_options(timeout=30_000)
     for name in [options.only] if options.only else parts:
         with ExitStack() as stack:
             folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="magpie-encryption-"))

@@ -192,7 +192,9 @@ class KeyEpoch:
         rows = record[RECORD_HEAD.size : -64]
         _check(rows and len(rows) % RECORD_MEMBER.size == 0, "the length is wrong")
         _, _, number, previous, signer, commitment, _ = RECORD_HEAD.unpack_from(record)
-        members = {str(UUID(bytes=id_)): one for id_, one in sorted(RECORD_MEMBER.iter_unpack(rows))}
+        members = {
+            str(UUID(bytes=id_)): one for id_, one in sorted(RECORD_MEMBER.iter_unpack(rows))
+        }
         epoch = cls(room, number, previous, str(UUID(bytes=signer)), commitment, members)
         _check(number and len(members) <= 100 and epoch.body == record[:-64], "a field is wrong")
         _check(epoch.signer in members, "the signer is not listed")

@@ -64,8 +64,8 @@ class GoBetween:
     """Serves at `site` what the server at `url` does.
 
     `intercept` sees each request first. If it returns a value, that is the answer, and the server
-    hears nothing; an empty answer to HTTP is 204. `tamper` may change each JSON answer in place, and
-    each frame that the server pushes, for which it gets no request.
+    hears nothing; an empty answer to HTTP is 204. `tamper` may change each JSON answer in place,
+    and each frame that the server pushes, for which it gets no request.
     """
 
     def __init__(self, url: str, *cuts: Cut, workers: bool = False) -> None:
@@ -189,6 +189,7 @@ class GoBetween:
                 for task in tasks:
                     task.cancel()
                 self._sockets.discard(browser)
+                # The codes below 4000 are not Magpie's, and some may not be sent.
                 await browser.close(code=max(server.close_code or 0, 4000))
         return browser
 

@@ -188,7 +188,9 @@ class Keyholder(Member):
         """What becomes of an encrypted edit: "sent", or the code of the error."""
         send = self.newest(room).send(self.keys, text, self.entry(room, target)["cid"], **content)
         with self.connect() as live:
-            return live.attempt("edit", conversation=room, target=target, encrypted=send["encrypted"])
+            return live.attempt(
+                "edit", conversation=room, target=target, encrypted=send["encrypted"]
+            )
 
     def attach(self, plain: bytes, name: str, kind: str = "application/octet-stream") -> Content:
         """Encrypts and uploads a file; returns its place in the `media` of a content."""

@@ -33,16 +33,16 @@ def new_words() -> Words:
 
 def encodings(secret: bytes) -> Iterator[str]:
     """Hexadecimal, and Base64 wherever in a longer text the bytes may begin."""
-    yield from (secret.hex(), secret.hex().upper())
+    yield secret.hex()
     for skipped in range(3):
-        whole = secret[skipped:][: (len(secret) - skipped) // 3 * 3]
-        yield from {base64.b64encode(whole).decode(), base64.urlsafe_b64encode(whole).decode()}
+        yield base64.b64encode(secret[skipped:][: (len(secret) - skipped) // 3 * 3]).decode()
 
 
 def holds(place: bytes, secret: bytes) -> bool:
-    """Whether it stands there in any form. JSON may put a backslash before a slash."""
-    texts = place.replace(b"\\/", b"/")
-    return secret in place or any(form.encode() in texts for form in encodings(secret))
+    """Whether it stands there in any form, also in Base64URL or with JSON's escaped slashes."""
+    texts = place.replace(b"\\/", b"/").translate(bytes.maketrans(b"-_", b"+/"))
+    forms = [*encodings(secret), secret.hex().upper()]
+    return secret in place or any(form.encode() in texts for form in forms)
 
 
 def use_every_feature(page: Page, title: str, words: Words) -> None:
@@ -53,7 +53,11 @@ def use_every_feature(page: Page, title: str, words: Words) -> None:
     expect(page.locator("#text")).to_have_value("To be edited")
     write(page, words["edit"])
     expect(message(page, words["edit"])).to_be_visible()
-    file = {"name": f"{words['name']}.txt", "mimeType": "text/plain", "buffer": words["file"].encode()}
+    file = {
+        "name": f"{words['name']}.txt",
+        "mimeType": "text/plain",
+        "buffer": words["file"].encode(),
+    }
     page.set_input_files("#file", file)  # type: ignore[arg-type]
     expect(page.locator("#tray")).to_contain_text(words["name"])
     write(page, words["forward"])
@@ -166,11 +170,11 @@ def test_canaries(node: Node, tabs: Tabs, own_folder: Path, request: pytest.Fixt
 
     # A backup compresses its rows, and so do tables. The server's own search reads those.
     magpie("restore", "--from", own_folder / "backup", "--data", own_folder / "restored")
-    secret_texts = [hidden["stem"], *beginnings[::3]]
-    secret_texts += [form for one in (hidden["stem"].encode(), *recovery) for form in encodings(one)]
+    forms = {form for one in (hidden["stem"].encode(), *recovery) for form in encodings(one)}
+    secret_texts = {hidden["stem"], *beginnings[::3], *forms}
     for data in (node.data, own_folder / "restored"):
         if data != node.data:
             node.data, node.settings["data"] = data, str(data)
             node.restart()
-        assert not [text for text in set(secret_texts) if holders(node, text)]
-        assert all(holders(node, plain[kind]) for kind in set(KINDS) - {"search"})
+        assert not [text for text in secret_texts if holders(node, text)]
+        assert all(holders(node, plain[kind]) for kind in ("text", "draft", "name"))

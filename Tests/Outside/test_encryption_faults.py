@@ -9,7 +9,6 @@ import random
 import time
 from collections import Counter
 from collections.abc import Callable, Iterator
-from typing import Any
 
 import pytest
 from conftest import StartNodes
@@ -68,7 +67,9 @@ class Device:
             raise
         failed = self.core.run("store.outbox.of(c)", room)
         assert all(item["code"] in ("permission_denied", "not_found") for item in failed), failed
-        self.core.run("Promise.all(store.outbox.of(c).map(({id}) => store.outbox.cancel(id)))", room)
+        self.core.run(
+            "Promise.all(store.outbox.of(c).map(({id}) => store.outbox.cancel(id)))", room
+        )
         return [item["body"]["text"] for item in failed]
 
     def meant_for_them(self, room: str) -> list[str]:
@@ -112,7 +113,9 @@ def assert_all_is_well(devices: list[Device], room: str, written: set[str]) -> N
 class Trap:
     """Strikes a browser's change number `count`, before or after the server has heard it."""
 
-    def __init__(self, proxy: GoBetween, fault: type[Exception], count: int, is_heard: bool) -> None:
+    def __init__(
+        self, proxy: GoBetween, fault: type[Exception], count: int, is_heard: bool
+    ) -> None:
         self.has_struck = False
         self._fault, self._left = fault, count
         self._changes: list[Request] = []
@@ -172,20 +175,23 @@ class Run:
     def _people(self, *, inside: bool) -> list[Keyholder]:
         members = self.owner.roles(self.group)
         people = [self.carl.person, *self.extras]
-        return [one for one in people if (one.id in members) == inside and self.owner.identities(one.id)]
+        return [
+            one for one in people if (one.id in members) == inside and self.owner.identities(one.id)
+        ]
 
-    # ---- what a browser begins; each returns that browser ----
+    # ---- what a browser begins ----
 
-    def write(self, device: Device | None = None) -> Device:
+    def write(self, device: Device | None = None) -> None:
         """A message to one of its conversations."""
         device = device or self.chance.choice(self.devices)
         room = self.chance.choice([self.group] * 2 + ([] if device is self.carl else [self.pair]))
         device.core.queue(room, self._text(room))
-        return device
 
     def add(self, device: Device) -> None:
         """Somebody joins the group."""
-        for person in self.chance.sample(outside := self._people(inside=False), min(1, len(outside))):
+        for person in self.chance.sample(
+            outside := self._people(inside=False), min(1, len(outside))
+        ):
             device.begin("e.addMembers(c, [x])", self.group, person.id)
 
     def remove(self, device: Device) -> None:
@@ -199,8 +205,14 @@ class Run:
 
     def act(self, fault: type[Exception] | None = None) -> None:
         """One of those. A stalled call is followed by a crash."""
-        act = self.chance.choice([self.write, self.add, self.remove, self.replace_keys])
-        device = self.chance.choice(self.devices[: 2 if act in (self.add, self.remove) else 3])
+        acts: list[Callable[[Device], None]] = [
+            self.add,
+            self.remove,
+            self.write,
+            self.replace_keys,
+        ]
+        act = self.chance.choice(acts)
+        device = self.chance.choice(self.devices[: 2 if act in acts[:2] else 3])
         count, is_heard = self.chance.choice([1, 1, 2]), self.chance.random() < 0.7
         trap = Trap(self.proxies[device], fault or LostError, count if fault else -1, is_heard)
         print(" ", act.__name__, self.devices.index(device), count, is_heard)
@@ -245,7 +257,9 @@ class Run:
         wait = "new Promise((resolve) => setTimeout(resolve, x.atMs - Date.now()))"
         for device in self.devices:
             x = {"atMs": at_ms, "text": self._text(self.group)}
-            device.begin(f"{wait}.then(() => store.outbox.add(c, {{ text: x.text }}))", self.group, x)
+            device.begin(
+                f"{wait}.then(() => store.outbox.add(c, {{ text: x.text }}))", self.group, x
+            )
         wait_until(lambda: not any(one.is_busy for one in self.devices), "all have written", 120)
 
     def leave(self) -> None:
@@ -293,7 +307,7 @@ class Run:
             device.core.until("store.link.isReady && store.isListed", seconds=60)
 
     def steps(self) -> Iterator[Callable[[], object]]:
-        """Each kind of fault at least once, in a random order but for the backup and its restore."""
+        """Each kind of fault at least once, in a random order. The backup precedes its restore."""
         steps: list[Callable[[], object]] = [self.leave, self.delete, self.expire]
         steps += [self.renew_at_once] * 2 + [self.crash, self.lose_an_answer] * 3
         steps += [self.write] * 12 + [self.act] * 6 + [self.agree] * 6 + [self.restore] * 2
@@ -368,11 +382,10 @@ def test_a_leader_is_killed_while_members_change_and_write(
         goal = ann.core.run("changes") + 4
         ann.core.until("changes >= x", x=goal, seconds=120)
 
-    def status(node: Node) -> Any:
-        return node.site.call("GET", "/status").json()
-
     go_on()
-    [leader] = (node for node in nodes if status(node)["groupsLed"])
+    # Shard 0 has only the cluster's own rows, so the other one has the group.
+    _, shard = nodes[0].site.call("GET", "/status").json()["shards"]
+    leader = nodes[shard["leader"] - 1]
     leader.kill()
     go_on()
     for device in devices:

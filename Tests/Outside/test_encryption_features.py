@@ -131,7 +131,9 @@ def test_an_operator_erases_a_reported_message_unread(sites: list[Site], operato
     ann, bob, _ = trio(sites)
     room = ann.encrypted_group(bob)
     seq = ann.tell(room, "Rude words")
-    bob.change("POST", "/v1/reports", {"user": ann.id, "reason": "Rude", "conversation": room, "seq": seq})
+    bob.change(
+        "POST", "/v1/reports", {"user": ann.id, "reason": "Rude", "conversation": room, "seq": seq}
+    )
     [report] = (r for r in operator.every("/admin/reports", "reports") if r["by"]["id"] == bob.id)
     assert report["entry"]["message"]["text"] == "🔒"
     operator.change("DELETE", f"/admin/reports/{report['id']}/message")

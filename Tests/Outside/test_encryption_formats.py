@@ -44,7 +44,8 @@ def epoch_of(name: str) -> tuple[KeyEpoch, bytes]:
 
 def unwrap(vector: dict[str, str]) -> bytes:
     """The key in a wrapped key."""
-    return epoch_of(vector["epoch"])[0].unwrap(*raw(vector, "wrapped"), keys_of(vector["identity"]))
+    epoch, _ = epoch_of(vector["epoch"])
+    return epoch.unwrap(bytes.fromhex(vector["wrapped"]), keys_of(vector["identity"]))
 
 
 def decrypt(vector: dict[str, str], sender: str) -> object:
@@ -90,7 +91,8 @@ def test_what_is_written_is_as_in_the_vectors(monkeypatch: pytest.MonkeyPatch) -
         assert epoch.decrypt(key, sender.user, one["cid"], made) == one["content"]
     for one in VECTORS["files"].values():
         nonces += map(bytes.fromhex, one["nonces"])
-        file = encrypt_file(*raw(one, "key"), bytes(index % 251 for index in range(one["size"])))
+        plain = bytes(index % 251 for index in range(one["size"]))
+        file = encrypt_file(bytes.fromhex(one["key"]), plain)
         assert hashlib.sha256(file).hexdigest() == one["encryptedHash"]
         assert file_digest(file).hex() == one["digest"]
     (first, _), (second, key), bob = epoch_of("start"), epoch_of("carl joins"), keys_of("bob")

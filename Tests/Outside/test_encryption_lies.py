@@ -174,7 +174,9 @@ class Scene:
 
     def deliver(self, send: Body, **claims: object) -> int:
         """Shows Ann a send as an entry with other fields, and returns its seq."""
-        carrier = self.first.send(self.bob.keys, "Only its place is used") | {"media": send["media"]}
+        carrier = self.first.send(self.bob.keys, "Only its place is used") | {
+            "media": send["media"]
+        }
 
         def forge(entry: Json) -> None:
             entry.update({"cid": send["cid"], **claims})

@@ -256,7 +256,9 @@ def test_a_record_follows_the_newest_and_lists_the_members(sites: list[Site]) ->
         path = f"{place(room)}/key-epochs"
         assert outcome(ann.call("POST", path, forged.body(own_keys_unknown))) == STALE
         assert outcome(bob.call("POST", path, third.body(ann.keys))) == CONFLICT
-        outsider = third.changed(signer=carl.id, members=ann.next_epoch(room, ann, bob, carl).epoch.members)
+        outsider = third.changed(
+            signer=carl.id, members=ann.next_epoch(room, ann, bob, carl).epoch.members
+        )
         assert outcome(carl.post_epoch(outsider)) == MISSING
         assert outcome(carl.call("GET", path)) == MISSING
     assert outcome(ann.post_epoch(third)) == DONE
@@ -365,7 +367,9 @@ def test_what_an_encrypted_group_cannot_be(sites: list[Site], operator: Caller) 
 def test_members_cannot_invite_to_an_encrypted_group(sites: list[Site]) -> None:
     """Not even its owner."""
     ann = Keyholder(sites[0]).set_up()
-    assert outcome(ann.call("POST", ann.invites, {"conversation": ann.encrypted_group()})) == CONFLICT
+    assert (
+        outcome(ann.call("POST", ann.invites, {"conversation": ann.encrypted_group()})) == CONFLICT
+    )
 
 
 def test_an_encrypted_group_has_at_most_a_hundred_members(sites: list[Site]) -> None:
