@@ -137,6 +137,7 @@ class Scene:
     def readers_of(self, text: str) -> set[str]:
         """Ann writes. Returns the others who can read it, once it has left or is held back."""
         write(self.page, text)
+        expect(self.page.locator("#text")).to_have_value("")
         self.core.until(
             """!store.outbox.flushing.size && store.outbox.of(c).every(
                 (item) => item.error || item.triedAt !== undefined && (
@@ -164,7 +165,8 @@ class Scene:
         """Ann writes. The reader gets it only after her consent, or at once without the check."""
         readers = self.readers_of(SECRET)
         if self.is_checked:
-            assert not readers
+            expect(bar(self.page)).to_contain_text(question)
+            assert not self.readers(SECRET)
             answer(self.page, question)
             wait_until(lambda: reader in self.readers(SECRET), "the message leaves after consent")
         else:
