@@ -68,6 +68,11 @@ def is_listed(page: Page) -> None:
     expect(page.locator("#list")).to_have_attribute("aria-busy", "false")
 
 
+def has_its_files(page: Page) -> None:
+    """Waits until the service worker has the page's files, so that the page outlives its node."""
+    wait_until(lambda: page.evaluate("!!navigator.serviceWorker.controller"), "the worker", 120)
+
+
 def front(page: Page) -> Locator:
     """The topmost dialog, or else the page."""
     return page.locator("body, dialog[open]").last

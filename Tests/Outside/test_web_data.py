@@ -10,7 +10,7 @@ from people import PASSWORD, Site
 from playwright.sync_api import Page, WebSocket, expect
 from rooms import Caller, Member
 from servers import BINARIES, wait_until
-from tabs import Tabs, confirm, go_to, is_listed, press, row, sees, write
+from tabs import Tabs, confirm, go_to, has_its_files, is_listed, press, row, sees, write
 from test_web_faults import message
 from test_web_newcomers import PICTURE, named
 from week import STORED
@@ -228,6 +228,7 @@ def test_a_page_follows_its_server_back_to_a_backup(
         row(one, "Garden").click()
         await_stored(one, ada, "Lost 2")
     closed.goto("about:blank")
+    has_its_files(page)
 
     node.kill()
     expect(page.locator("#banner")).to_be_visible()

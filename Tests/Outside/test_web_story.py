@@ -12,7 +12,19 @@ from people import PASSWORD
 from playwright.sync_api import Page, expect
 from rooms import Caller
 from servers import Cluster, Service, wait_until
-from tabs import Tabs, confirm, enter, go_to, handed_out, is_listed, press, row, sees, write
+from tabs import (
+    Tabs,
+    confirm,
+    enter,
+    go_to,
+    handed_out,
+    has_its_files,
+    is_listed,
+    press,
+    row,
+    sees,
+    write,
+)
 
 
 @pytest.fixture(params=["one node", "three nodes"])
@@ -64,6 +76,8 @@ def test_a_club_on_phones(closed: Service, tabs: Tabs) -> None:
 
     a_guest_visits(olga, gus)
     if isinstance(closed, Cluster):
+        for page in (olga, ben, eve, gus):
+            has_its_files(page)
         kill_the_third(closed)
     a_password_is_forgotten(olga, ben)
     somebody_blocks(ben, eve)
