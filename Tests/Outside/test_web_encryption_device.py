@@ -102,6 +102,7 @@ def test_new_keys_lock_the_other_device_and_open_all_history(tabs: Tabs, site: S
     assert ann.unlock(secret_of(phrase)).texts(room) == ["Tulips", "Roses"]
 
 
+@pytest.mark.slow
 def test_a_setup_whose_answer_is_lost_makes_one_identity(tabs: Tabs, site: Site) -> None:
     """The keys are stored before they are posted."""
     tabs.expected.append("ERR_FAILED")
@@ -191,6 +192,7 @@ def test_tabs_share_the_keys_and_the_answers(tabs: Tabs, site: Site) -> None:
     assert len(bob.key_epochs(room)) == 2
 
 
+@pytest.mark.slow
 def test_on_plain_http_the_device_stays_locked(tabs: Tabs, site: Site) -> None:
     """Browsers offer neither WebCrypto nor Web Locks there. Plain conversations go on."""
     ann, bob, room = pair(site)

@@ -1,5 +1,6 @@
 """How the web client writes and reads in encrypted conversations, with an honest server."""
 
+import pytest
 from cores import Core, unlocked
 from keeping import entries
 from keyholders import Keyholder, new_cid
@@ -109,6 +110,7 @@ def test_members_come_and_go(tabs: Tabs, site: Site) -> None:
     assert [one["marks"] for one in core.messages(room)] == [["notMember"], [], [], []]
 
 
+@pytest.mark.slow
 def test_a_departure_in_the_history_counts_although_the_person_is_back(
     tabs: Tabs, site: Site
 ) -> None:
@@ -186,6 +188,7 @@ def test_a_new_direct_conversation_is_encrypted_if_both_can(tabs: Tabs, site: Si
     assert bob.texts(rooms[0]) == ["Hello"]
 
 
+@pytest.mark.slow
 def test_a_renewal_whose_answer_is_lost_sends_the_message_once(tabs: Tabs, site: Site) -> None:
     """The retry finds the key epoch that it has made."""
     tabs.expected.append("ERR_FAILED")
@@ -204,6 +207,7 @@ def test_a_renewal_whose_answer_is_lost_sends_the_message_once(tabs: Tabs, site:
     assert (bob.texts(room), len(bob.key_epochs(room))) == (["Three", "Two"], 2)
 
 
+@pytest.mark.slow
 def test_old_messages_open_from_many_key_epochs_back(tabs: Tabs, site: Site) -> None:
     """There are more of them than one answer holds."""
     ann, bob = people(site, 2)
@@ -220,6 +224,7 @@ def test_old_messages_open_from_many_key_epochs_back(tabs: Tabs, site: Site) -> 
     core.reads(room, "First", "Last", "Mine")
 
 
+@pytest.mark.slow
 def test_a_message_stays_when_only_its_files_expire(tabs: Tabs, site: Site) -> None:
     """The server cannot know whether it has text."""
     ann, bob = people(site, 2)
