@@ -88,6 +88,7 @@ let package = Package(
         .executable(name: "magpie-sim", targets: ["MagpieSim"]),
         .executable(name: "magpie-torture", targets: ["MagpieTorture"]),
         .library(name: "MagpieClient", targets: ["MagpieClient"]),
+        .library(name: "MagpieEncryption", targets: ["MagpieClient", "MagpieEncryption"]),
         .library(name: "MagpieFuzz", type: .static, targets: ["Fuzz"]),
     ],
     traits: [
@@ -142,6 +143,7 @@ let package = Package(
         library("WireProtocol", ["Bytes", "ChatModel", protobuf], exclude: ["magpie.proto"]),
         library("WebSocketCodec", [nioCore]),
         library("ChatImport", ["Bytes", "Platform", "Archive"]),
+        library("EncryptionCore", ["Bytes", "Platform", "ChatModel", "Secrets"]),
         // Rank 3
         library(
             "ShardStore",
@@ -200,6 +202,9 @@ let package = Package(
             ]),
         // Rank 6
         library(
+            "MagpieEncryption",
+            ["Bytes", "Platform", "ChatModel", "EncryptionCore", "WireProtocol", "MagpieClient"]),
+        library(
             "MagpieServer",
             [
                 "Bytes", "Platform", "ChatModel", "RecordLog", "LSMTree", "Replication",
@@ -229,8 +234,8 @@ let package = Package(
         tool(
             "MagpieLoad",
             [
-                "Bytes", "Platform", "ChatModel", "WireProtocol", "MagpieClient", histogram,
-                nioCore, nioPosix, argumentParser,
+                "Bytes", "Platform", "ChatModel", "WireProtocol", "MagpieClient",
+                "MagpieEncryption", histogram, nioCore, nioPosix, argumentParser,
             ], path: "Tools/MagpieLoad"),
         tool(
             "MagpieSim", ["Bytes", "Platform", "Simulation", argumentParser],
@@ -265,7 +270,7 @@ let package = Package(
             [
                 "Bytes", "Platform", "RaftCore", "ChatModel", "RecordLog", "SortedTable",
                 "LSMTree", "Replication", "SearchIndex", "ShardStore", "MediaPrivacy", "BlobStore",
-                "ChatMedia", "Archive", "ChatImport", "Backup", "ChatEngine",
+                "ChatMedia", "Archive", "ChatImport", "Backup", "ChatEngine", "EncryptionCore",
             ], path: "Tests/Fuzz"),
         library("TestSupport", ["Bytes", "LSMTree", "Simulation"], path: "Tests/TestSupport"),
         // These tests name MagpieSim and MagpieLoad only so that building the tests makes every
@@ -363,6 +368,10 @@ let package = Package(
                 "Bytes", "Platform", "ChatModel", "Secrets", "WireProtocol", "WebSocketCodec",
                 "Simulation", "TestSupport", nioCore, nioPosix, nioHTTP1, nioSSL,
             ], copies: ["Golden"]),
+        tests(
+            "MagpieEncryption",
+            ["Bytes", "Platform", "ChatModel", "Secrets", "EncryptionCore", "MagpieClient", "Fuzz"],
+            copies: ["Vectors"]),
         tests("MagpieTorture", ["Bytes", "LSMTree"]),
         tests(
             "MagpieBench",

@@ -1,7 +1,7 @@
-internal import ChatModel
+package import ChatModel
 internal import NIOCore
 internal import Platform
-internal import WireProtocol
+package import WireProtocol
 
 /// A signed-in user of a Magpie server.
 ///
@@ -39,17 +39,25 @@ public final class ChatClient: Sendable {
         get async { await router.addresses.map(\.description) }
     }
 
+    /// Nil unless the client signed in through `MagpieEncryption`.
+    package let encryption: (any ClientEncryption)?
+
+    static let eventsMax = 65_536
+
     private let currentToken: CurrentToken
     private let api: APIClient
     private let router: NodeRouter
-    private let transfers: FileTransfers
+    let transfers: FileTransfers
     private let connection: ClientConnection
     private let outbox: Outbox
     private let outboxTask: Task<Void, Never>
     private let random: any RandomSource
     private let finish: @Sendable () -> Void
 
-    private init(_ entrance: Entrance, _ answer: SignedInAnswer, records: [String: [UInt8]]) async {
+    private init(
+        _ entrance: Entrance, _ answer: SignedInAnswer, records: [String: [UInt8]],
+        makeEncryption: (ClientParts) -> (any ClientEncryption)?
+    ) async {
         let user = answer.session.user.id
         userID = user.description
         currentToken = CurrentToken(answer.session.token)
@@ -59,26 +67,42 @@ public final class ChatClient: Sendable {
         transfers = FileTransfers(router, token: currentToken, random: random)
         outbox = Outbox()
         let (stream, continuation) = AsyncStream.makeStream(
-            of: ChatEvent.self, bufferingPolicy: .bufferingOldest(65_536))
+            of: ChatEvent.self, bufferingPolicy: .bufferingOldest(Self.eventsMax))
         events = stream
         let reacted = AsyncStream.makeStream(
             of: ChatReactionChange.self, bufferingPolicy: .bufferingNewest(4_096))
         reactions = reacted.stream
+        encryption = makeEncryption(
+            ClientParts(
+                user: user, api: api, token: currentToken, transfers: transfers, random: random,
+                loop: entrance.loop))
+        let courier = encryption.map { EncryptingCourier($0, on: entrance.loop) }
+        let listener = encryption.map {
+            DecryptingListener(
+                $0, events: continuation, on: entrance.loop, seed: entrance.random.word())
+        }
         finish = {
-            continuation.finish()
+            if let listener { listener.close() } else { continuation.finish() }
             reacted.continuation.finish()
         }
         connection = ClientConnection(
             addresses: entrance.addresses, trust: entrance.trust, token: answer.session.token,
             options: Entrance.options, on: entrance.loop, random: random
-        ) { [outbox, news = entrance.news.continuation] event in
+        ) { [outbox, encryption, news = entrance.news.continuation] event in
+            encryption?.hear(event)
             outbox.hear(event)
+            courier?.hear(event)
             if let item = NodeScout.News(event) { news.yield(item) }
-            if let event = ChatEvent(event) { continuation.yield(event) }
+            if let listener {
+                listener.hear(event)
+            } else if let event = ChatEvent(event) {
+                continuation.yield(event)
+            }
             if let change = ChatReactionChange(event) { reacted.continuation.yield(change) }
         }
         outboxTask = outbox.start(
-            user: user, store: entrance.store, records: records, connection: connection)
+            user: user, store: entrance.store, records: records, connection: connection,
+            courier: courier)
         let scout = NodeScout(
             given: entrance.addresses, user: user, token: currentToken, router: router,
             connection: connection, on: entrance.loop, seed: random.word())
@@ -94,7 +118,11 @@ public final class ChatClient: Sendable {
     deinit {
         _ = connection.close()
         outbox.close()
-        Task { [router] in await router.close() }
+        if encryption != nil { finish() }
+        Task { [router, encryption] in
+            await router.close()
+            await encryption?.close()
+        }
     }
 
     func renewToken() async throws {
@@ -121,7 +149,7 @@ public final class ChatClient: Sendable {
         urls: [String], username: String, password: String, displayName: String? = nil,
         invite: String? = nil, authority: String? = nil, outbox: (any OutboxStore)? = nil
     ) async throws(ChatError) -> ChatClient {
-        try await enter(Entrance(urls: urls, authority: authority, store: outbox)) { api in
+        try await enter(urls: urls, authority: authority, outbox: outbox) { api in
             try await api.register(
                 Registration(
                     username: username, password: password, displayName: displayName,
@@ -141,19 +169,23 @@ public final class ChatClient: Sendable {
         urls: [String], username: String, password: String, authority: String? = nil,
         outbox: (any OutboxStore)? = nil
     ) async throws(ChatError) -> ChatClient {
-        try await enter(Entrance(urls: urls, authority: authority, store: outbox)) { api in
+        try await enter(urls: urls, authority: authority, outbox: outbox) { api in
             try await api.signIn(
                 SignInRequest(username: username, password: password, deviceName: ""))
         }
     }
 
-    private static func enter(
-        _ entrance: Entrance, _ call: (APIClient) async throws -> SignedInAnswer
+    /// Makes the client of the session that `call` opens.
+    package static func enter(
+        urls: [String], authority: String?, outbox: (any OutboxStore)?,
+        _ call: (APIClient) async throws -> SignedInAnswer,
+        encryption: (ClientParts) -> (any ClientEncryption)? = { _ in nil }
     ) async throws(ChatError) -> ChatClient {
+        let entrance = try Entrance(urls: urls, authority: authority, store: outbox)
         let records = try await entrance.openStore()
         do {
             let answer = try await call(APIClient(entrance.router, .binary))
-            return await ChatClient(entrance, answer, records: records)
+            return await ChatClient(entrance, answer, records: records, makeEncryption: encryption)
         } catch {
             await entrance.close()
             throw ChatError(error)
@@ -167,6 +199,7 @@ public final class ChatClient: Sendable {
         outbox.close()
         await outboxTask.value
         await router.close()
+        await encryption?.close()
         finish()
     }
 
@@ -214,7 +247,7 @@ public final class ChatClient: Sendable {
         let room: ConversationID = try id(conversation, "conversation")
         var query = SearchQuery(text: "", conversation: room, limit: limit, cursor: cursor)
         query.replyTo = seq
-        return ChatSearchResults(try await call { try await api.search(query, token: token) })
+        return try await results(of: query)
     }
 
     /// The Jitsi server for calls, if the operator has named one.
@@ -230,7 +263,8 @@ public final class ChatClient: Sendable {
         let room: ConversationID = try id(conversation, "conversation")
         let anchor: PageAnchor = seq.map { .after($0) } ?? .newest
         let page = try await call { try await api.page(room, anchor, limit: limit, token: token) }
-        return page.entries.compactMap { ChatMessage($0) }
+        let entries = page.entries.filter { $0.conversation == room }
+        return try await read(entries).compactMap { ChatMessage($0) }
     }
 
     /// Messages that have these words, newest first or by relevance. Words, `"phrases"`, `-not`,
@@ -243,7 +277,18 @@ public final class ChatClient: Sendable {
         var query = SearchQuery(
             text: text, sort: byRelevance ? .relevance : .newest, limit: limit, cursor: cursor)
         if let conversation { query.conversation = try id(conversation, "conversation") }
-        return ChatSearchResults(try await call { try await api.search(query, token: token) })
+        return try await results(of: query)
+    }
+
+    private func results(of query: SearchQuery) async throws(ChatError) -> ChatSearchResults {
+        let view = try await call { try await api.search(query, token: token) }
+        var hits: [ChatSearchHit] = []
+        for hit in view.hits { hits += try await read([hit.entry]).compactMap { .init(hit, $0) } }
+        return ChatSearchResults(view, hits: hits)
+    }
+
+    private func read(_ entries: [Entry]) async throws(ChatError) -> [Reading] {
+        try await call { try await encryption?.read(entries) ?? entries.map(Reading.init) }
     }
 
     // MARK: Messages
@@ -261,7 +306,7 @@ public final class ChatClient: Sendable {
     public func send(
         _ text: String, files: [ChatFile], replyTo seq: UInt64? = nil, to conversation: String
     ) async throws(ChatError) -> UInt64 {
-        try await change(message(text, files, seq, conversation))
+        try await change(message(text, files, seq, conversation), files: files)
     }
 
     /// Puts a message into the outbox without waiting for the server. When this returns, a stored
@@ -271,7 +316,7 @@ public final class ChatClient: Sendable {
         _ text: String, files: [ChatFile] = [], replyTo seq: UInt64? = nil, to conversation: String
     ) async throws(ChatError) -> String {
         let request = try message(text, files, seq, conversation)
-        return try await call { try await outbox.enqueue(request) }
+        return try await call { try await outbox.enqueue(request, draft(of: request, files)) }
     }
 
     private func message(
@@ -279,7 +324,16 @@ public final class ChatClient: Sendable {
     ) throws(ChatError) -> MessageRequest {
         let content = MessageContent(text: text, replyTo: replyTo, media: files.map(\.reference))
         let room: ConversationID = try id(conversation, "conversation")
+        try encryption?.check(files, for: room)
+        guard encryption != nil || !files.contains(where: \.isEncrypted) else {
+            throw ChatError(ServiceError.needsEncryption)
+        }
         return .send(.conversation(room), cid: makeID(), content: content)
+    }
+
+    private func draft(of request: MessageRequest, _ files: [ChatFile]) -> Draft? {
+        guard encryption != nil, request.change.content != nil else { return nil }
+        return Draft(writtenMs: LinuxClock().wallMilliseconds(), files: files)
     }
 
     /// Sends a message that answers an earlier one; returns its position once it stands.
@@ -332,11 +386,14 @@ public final class ChatClient: Sendable {
         return try await call { try await api.conversation(room, token: token).pins }
     }
 
-    private func change(_ request: MessageRequest) async throws(ChatError) -> UInt64 {
-        try await call { try await outbox.submit(request) }
+    private func change(
+        _ request: MessageRequest, files: [ChatFile] = []
+    ) async throws(ChatError) -> UInt64 {
+        try await call { try await outbox.submit(request, draft(of: request, files)) }
     }
 
-    private func call<Value>(_ body: () async throws -> Value) async throws(ChatError) -> Value {
+    /// Turns whatever `body` throws into a ``ChatError``.
+    package func call<Value>(_ body: () async throws -> Value) async throws(ChatError) -> Value {
         do {
             return try await body()
         } catch {
@@ -347,6 +404,7 @@ public final class ChatClient: Sendable {
     /// Tells the others that everything up to `seq` was read. Lost when the client isn't connected.
     public func markRead(_ seq: UInt64, in conversation: String) throws(ChatError) {
         let room: ConversationID = try id(conversation, "conversation")
+        guard encryption?.maySendMarks(in: room) ?? true else { return }
         connection.notify(
             .mark([MarkRequest(conversation: room, delivered: nil, read: seq)]))
     }
@@ -354,42 +412,6 @@ public final class ChatClient: Sendable {
     /// Delivers what comes after `seq` without holes, also what came while the client was away.
     public func follow(_ conversation: String, from seq: UInt64) throws(ChatError) {
         connection.follow(try id(conversation, "conversation"), from: seq)
-    }
-
-    // MARK: Files
-
-    /// Uploads the file at `path`, which must not change meanwhile. Send it within a day. `name` is
-    /// what readers see, by default the last part of the path, and `type` is its media type.
-    public func upload(
-        path: String, name: String? = nil, type: String = "application/octet-stream"
-    ) async throws(ChatError) -> ChatFile {
-        let name = name ?? String(path.split(separator: "/").last ?? "")
-        return try await call { try await transfers.upload(path: path, name: name, type: type) }
-    }
-
-    /// Uploads bytes as a file. Send it within a day.
-    public func upload(
-        _ bytes: [UInt8], name: String, type: String = "application/octet-stream"
-    ) async throws(ChatError) -> ChatFile {
-        try await call { try await transfers.upload(bytes, name: name, type: type) }
-    }
-
-    /// Saves a file of a message at `path`. What was there is replaced once the download is whole.
-    public func download(
-        _ file: ChatFile, of message: ChatMessage, to path: String
-    ) async throws(ChatError) {
-        try await call { try await transfers.download(file, of: message, to: path) }
-    }
-
-    /// The bytes of a file of a message. Look at its `size` first: it may be gigabytes.
-    public func download(
-        _ file: ChatFile, of message: ChatMessage
-    ) async throws(ChatError) -> [UInt8] {
-        var all: [UInt8] = []
-        try await call {
-            try await transfers.download(file, of: message) { bytes, _ in all += bytes }
-        }
-        return all
     }
 
     // MARK: Web Push
@@ -425,7 +447,8 @@ public final class ChatClient: Sendable {
 
     // MARK: Identifiers
 
-    private func id<Kind>(_ text: String, _ name: String) throws(ChatError) -> Identifier<Kind> {
+    /// The identifier in the argument of this name.
+    package func id<Kind>(_ text: String, _ name: String) throws(ChatError) -> Identifier<Kind> {
         guard let id = Identifier<Kind>(text) else {
             throw ChatError(ServiceError(.invalidArgument, "\(name): is not a UUID"))
         }

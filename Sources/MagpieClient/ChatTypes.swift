@@ -1,4 +1,4 @@
-internal import ChatModel
+package import ChatModel
 
 /// Why a call failed.
 public struct ChatError: Error, Equatable, Sendable, CustomStringConvertible {
@@ -12,14 +12,21 @@ public struct ChatError: Error, Equatable, Sendable, CustomStringConvertible {
     /// Code and detail.
     public var description: String { "\(code): \(detail)" }
 
-    init(_ error: ServiceError) {
+    package init(_ error: ServiceError) {
         code = error.code.rawValue
         detail = error.detail
         retryAfterMs = error.retryAfterMs
     }
 
-    init(_ error: any Error) {
-        self.init(error as? ServiceError ?? ServiceError(.unavailable, "\(error)"))
+    /// For a refusal that no server makes.
+    package init(code: String, detail: String) {
+        (self.code, self.detail, retryAfterMs) = (code, detail, nil)
+    }
+
+    package init(_ error: any Error) {
+        self =
+            error as? ChatError
+            ?? ChatError(error as? ServiceError ?? ServiceError(.unavailable, "\(error)"))
     }
 }
 
@@ -41,9 +48,21 @@ public struct ChatMessage: Equatable, Sendable {
     public let reactions: [ChatReaction]
     /// The files that it shows.
     public let files: [ChatFile]
+    /// The position of the message that it answers.
+    public let replyTo: UInt64?
+    /// It was encrypted from end to end.
+    public let isEncrypted: Bool
+    /// Empty unless the message is in an encrypted conversation and something about it is amiss.
+    public let warnings: ChatWarnings
+    /// The sender's clock, if it was decrypted: milliseconds since 1970.
+    public let writtenMs: UInt64?
 
     /// Nil for an entry that is no message.
-    init?(_ entry: Entry) {
+    init?(_ entry: Entry) { self.init(Reading(entry)) }
+
+    /// Nil for an entry that is no message.
+    package init?(_ reading: Reading) {
+        let entry = reading.entry
         guard case .message(let message) = entry.body else { return nil }
         conversation = entry.conversation.description
         seq = entry.seq
@@ -51,7 +70,11 @@ public struct ChatMessage: Equatable, Sendable {
         text = message.content.text
         atMs = entry.atMs
         isErased = message.isErased
-        files = message.content.media.map(ChatFile.init)
+        files = reading.files
+        replyTo = message.content.replyTo
+        isEncrypted = reading.isEncrypted
+        warnings = reading.warnings
+        writtenMs = reading.writtenMs
         reactions = message.reactions.map {
             ChatReaction(emoji: $0.emoji, count: Int(clamping: $0.count), isMine: $0.isMine)
         }
@@ -103,8 +126,8 @@ public struct ChatSearchHit: Equatable, Sendable {
     public let highlights: [Range<Int>]
 
     /// Nil for an entry that is no message.
-    init?(_ hit: SearchHitView) {
-        guard let message = ChatMessage(hit.entry) else { return nil }
+    init?(_ hit: SearchHitView, _ reading: Reading) {
+        guard let message = ChatMessage(reading) else { return nil }
         self.message = message
         snippet = hit.snippet
         highlights = hit.highlights.map { $0.start..<$0.start + $0.length }
@@ -122,8 +145,8 @@ public struct ChatSearchResults: Equatable, Sendable {
     /// False: hits may be missing, since the search took too long or the index is being built.
     public let isComplete: Bool
 
-    init(_ view: SearchView) {
-        hits = view.hits.compactMap { ChatSearchHit($0) }
+    init(_ view: SearchView, hits: [ChatSearchHit]) {
+        self.hits = hits
         cursor = view.cursor
         atLeast = view.atLeast
         isComplete = !view.isPartial && !view.isIndexing
@@ -158,7 +181,7 @@ public enum ChatEvent: Equatable, Sendable {
         case .disconnected(let reason): self = .disconnected(reason: reason)
         case .stopped(let error): self = .stopped(ChatError(error))
         case .tokenExpired: self = .stopped(ChatError(ServiceError.tokenExpired))
-        case .entry(let entry): self.init(entry)
+        case .entry(let entry): self.init(Reading(entry))
         case .changed(let view):
             self = .changed(
                 conversation: view.conversation.description, head: view.head, unread: view.unread)
@@ -172,18 +195,26 @@ public enum ChatEvent: Equatable, Sendable {
         }
     }
 
-    private init?(_ entry: Entry) {
+    /// Tells the program to load the conversation again.
+    static func changed(by entry: Entry) -> ChatEvent {
+        .changed(conversation: entry.conversation.description, head: entry.seq, unread: 0)
+    }
+
+    init?(_ reading: Reading) {
+        let entry = reading.entry
         let conversation = entry.conversation.description
         switch entry.body {
         case .message:
-            guard let message = ChatMessage(entry) else { return nil }
+            guard let message = ChatMessage(reading) else { return nil }
             self = .message(message)
         case .edit(0, _), .annotation: return nil
+        // The event of an edit has no place for warnings, but the message in a page has.
+        case .edit where !reading.warnings.isEmpty: self = .changed(by: entry)
         case .edit(let target, let content):
             self = .edited(conversation: conversation, seq: target, text: content.text)
         case .erase(let target): self = .erased(conversation: conversation, seq: target)
         case .membership, .settings, .groupProfile, .retention, .expiry, .encryption:
-            self = .changed(conversation: conversation, head: entry.seq, unread: 0)
+            self = .changed(by: entry)
         }
     }
 }

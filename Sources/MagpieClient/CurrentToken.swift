@@ -1,12 +1,13 @@
 internal import Synchronization
 
 /// The device's bearer token, shared by the parts of a client so that all see its renewal.
-final class CurrentToken: Sendable {
+package final class CurrentToken: Sendable {
     private let text: Mutex<String>
 
     init(_ token: String) { text = Mutex(token) }
 
-    var value: String {
+    /// The token as it is now.
+    package var value: String {
         get { text.withLock { $0 } }
         set { text.withLock { $0 = newValue } }
     }

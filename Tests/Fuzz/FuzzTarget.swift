@@ -64,6 +64,8 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
     case export
     /// A call of a backup or an import, its answer, a manifest or a list of erasures.
     case operatorCall
+    /// What a client with encryption gets from the server or from another member.
+    case encryption
     /// An identity, a key epoch record, a wrapped key or an encrypted message.
     case encryptedLayout
 
@@ -106,6 +108,7 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .archive: FuzzImports.archive(input)
         case .export: FuzzImports.export(input)
         case .operatorCall: FuzzTransfer.run(input)
+        case .encryption: FuzzEncryption.run(input)
         case .encryptedLayout: FuzzEncryptedLayouts.run(input)
         }
     }
@@ -140,6 +143,7 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .archive: FuzzImports.archiveSeeds
         case .export: FuzzImports.exportSeeds
         case .operatorCall: FuzzTransfer.seeds
+        case .encryption: FuzzEncryption.seeds
         case .encryptedLayout: FuzzEncryptedLayouts.seeds
         }
     }

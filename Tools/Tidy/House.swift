@@ -31,6 +31,7 @@ enum House {
         "Secrets": room(1, [], ["CCrypto"]),
         "SortedTable": room(1, ["Platform"]),
         "ChatImport": room(2, ["Platform", "Archive"], ["Foundation"]),
+        "EncryptionCore": room(2, ["Platform", "ChatModel", "Secrets"], ["FoundationEssentials"]),
         "FanOut": room(2, ["ChatModel"]),
         "LSMTree": room(2, ["Platform", "RecordLog", "SortedTable"]),
         "Presence": room(2, ["Platform", "ChatModel"]),
@@ -81,6 +82,8 @@ enum House {
         "MagpieClient": room(
             5, ["Platform", "ChatModel", "WebSocketCodec", "WireProtocol"],
             ["NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL"]),
+        "MagpieEncryption": room(
+            6, ["Platform", "ChatModel", "EncryptionCore", "WireProtocol", "MagpieClient"]),
         "MagpieServer": room(
             6,
             [
@@ -109,7 +112,7 @@ enum House {
                 "BlobStore", "Replication", "SearchIndex", "ChatEngine", "ShardStore",
             ], ["ArgumentParser", "Glibc"]),
         "MagpieLoad": room(
-            7, ["Platform", "ChatModel", "WireProtocol", "MagpieClient"],
+            7, ["Platform", "ChatModel", "WireProtocol", "MagpieClient", "MagpieEncryption"],
             ["ArgumentParser", "Foundation", "Histogram", "NIOCore", "NIOPosix"]),
         "MagpieSim": room(7, ["Platform"], ["ArgumentParser", "Foundation", "Simulation"]),
         "MagpieTorture": room(

@@ -1,4 +1,4 @@
-internal import ChatModel
+package import ChatModel
 
 /// A file on the server: an upload, or an attachment of a message. Either can be sent.
 public struct ChatFile: Equatable, Sendable {
@@ -10,6 +10,23 @@ public struct ChatFile: Equatable, Sendable {
     public var type: String { reference.type }
     /// Its length in bytes.
     public var size: UInt64 { reference.size }
+    /// Only the members of its conversation can read it.
+    public var isEncrypted: Bool { key != nil }
+    /// Its sender has added a small picture of it.
+    public var hasThumbnail: Bool { reference.look.thumbnail != nil }
 
-    let reference: MediaReference
+    /// For an encrypted file, name, type and size are those of the plain one.
+    package let reference: MediaReference
+    /// Nil for a plain file.
+    package let key: FileKey?
+    /// The only conversation to which an encrypted file may be sent.
+    package let conversation: ConversationID?
+
+    package init(reference: MediaReference) {
+        (self.reference, key, conversation) = (reference, nil, nil)
+    }
+
+    package init(reference: MediaReference, key: FileKey, in conversation: ConversationID) {
+        (self.reference, self.key, self.conversation) = (reference, key, conversation)
+    }
 }

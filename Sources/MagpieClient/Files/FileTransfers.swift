@@ -1,5 +1,5 @@
 internal import Bytes
-internal import ChatModel
+package import ChatModel
 internal import NIOPosix
 internal import Platform
 internal import WireProtocol
@@ -9,7 +9,7 @@ internal import WireProtocol
 /// An upload that breaks off begins again at another node: the pieces of a resumable upload would
 /// be lost with their node too. A copy that is left over is shown nowhere, and the server deletes
 /// it. A download asks for one range after another, so it goes on where it was.
-struct FileTransfers: Sendable {
+package struct FileTransfers: Sendable {
     private static let rangeBytes: UInt64 = 4 << 20
     /// The server answers an upload after it has copied it to other nodes, at least this fast.
     private static let copiedBytesPerSecond: UInt64 = 10 << 20
@@ -27,7 +27,10 @@ struct FileTransfers: Sendable {
 
     // MARK: Uploads
 
-    func upload(path: String, name: String, type: String) async throws -> ChatFile {
+    /// Lets `upload` read the file at `path`.
+    package func reading(
+        _ path: String, type: String, upload: (HTTPCall.Upload) async throws -> ChatFile
+    ) async throws -> ChatFile {
         let file = try await onDisk { try files.open(path, .read) }
         defer { file.close() }
         let size = try await onDisk { try file.size() }
@@ -38,17 +41,11 @@ struct FileTransfers: Sendable {
             }
             return bytes
         }
-        return try await upload(body, name: name)
+        return try await upload(body)
     }
 
-    func upload(_ bytes: [UInt8], name: String, type: String) async throws -> ChatFile {
-        let body = HTTPCall.Upload(type: type, size: UInt64(bytes.count)) {
-            Array(bytes[Int($0.lowerBound)..<Int($0.upperBound)])
-        }
-        return try await upload(body, name: name)
-    }
-
-    private func upload(_ body: HTTPCall.Upload, name: String) async throws -> ChatFile {
+    /// Uploads the bytes as they are.
+    package func upload(_ body: HTTPCall.Upload, name: String) async throws -> ChatFile {
         guard body.type.utf8.allSatisfy({ (0x20...0x7E).contains($0) }) else {
             throw ServiceError(.invalidArgument, "type: is no media type, such as image/png")
         }
@@ -63,13 +60,15 @@ struct FileTransfers: Sendable {
 
     // MARK: Downloads
 
-    /// The file appears at `path` only when it is whole.
-    func download(_ file: ChatFile, of message: ChatMessage, to path: String) async throws {
+    /// Writes what `download` hands over. The file appears at `path` only when that has returned.
+    func save(
+        to path: String, download: (([UInt8], UInt64) async throws -> Void) async throws -> Void
+    ) async throws {
         let partial = "\(FilePath.parent(of: path))/.\(Hex.encode(word: random.word())).part"
         let target = try await onDisk { try files.open(partial, .create) }
         defer { target.close() }
         do {
-            try await download(file, of: message) { bytes, offset in
+            try await download { bytes, offset in
                 try await onDisk { try target.write(bytes, at: offset) }
             }
             try await onDisk {
@@ -84,10 +83,11 @@ struct FileTransfers: Sendable {
     }
 
     /// Hands the file to `take` piece by piece, in order, with the offset of each.
-    func download(
+    package func download(
         _ file: ChatFile, of message: ChatMessage, take: ([UInt8], UInt64) async throws -> Void
     ) async throws {
-        var call = HTTPCall("GET", try await link(to: file, of: message), contentType: "*/*")
+        let blob = file.reference.blob
+        var call = HTTPCall("GET", try await link(to: blob, of: message), contentType: "*/*")
         var offset: UInt64 = 0
         while offset < file.size {
             let range = offset..<offset + min(Self.rangeBytes, file.size - offset)
@@ -95,7 +95,7 @@ struct FileTransfers: Sendable {
             var reply = try await http.call(call)
             if reply.status == ErrorCode.permissionDenied.status {
                 // A link lasts an hour or two, and a download may take longer.
-                call.path = try await link(to: file, of: message)
+                call.path = try await link(to: blob, of: message)
                 reply = try await http.call(call)
             }
             var bytes = try reply.successfulBody()
@@ -110,8 +110,16 @@ struct FileTransfers: Sendable {
         }
     }
 
+    /// A small blob of unknown size in one call: one that `message` shows, or else one of the
+    /// user's own uploads.
+    package func contents(of blob: BlobID, in message: ChatMessage?) async throws -> [UInt8] {
+        var call = HTTPCall("GET", "/v1/media/\(blob)", token: token.value, contentType: "*/*")
+        if let message { (call.path, call.token) = (try await link(to: blob, of: message), nil) }
+        return try await http.call(call).successfulBody()
+    }
+
     /// Reads the message again for a signed link, which every node accepts.
-    private func link(to file: ChatFile, of message: ChatMessage) async throws -> String {
+    private func link(to blob: BlobID, of message: ChatMessage) async throws -> String {
         let call = HTTPCall(
             "GET",
             "/v1/conversations/\(message.conversation)/entries?around=\(message.seq)&limit=3",
@@ -119,7 +127,7 @@ struct FileTransfers: Sendable {
         let page = try await http.call(call).successfulBody()
         guard
             let link = try HTTPAnswerDecoder.link(
-                to: file.reference.blob, at: message.seq, inPage: page, .binary)
+                to: blob, at: message.seq, inPage: page, .binary)
         else { throw ServiceError(.notFound, "file: the message does not show it any more") }
         return link
     }

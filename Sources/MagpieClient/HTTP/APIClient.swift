@@ -1,3 +1,4 @@
+internal import Bytes
 package import ChatModel
 package import WireProtocol
 
@@ -5,7 +6,7 @@ package import WireProtocol
 /// or `unavailable` when it couldn't be reached.
 package struct APIClient: Sendable {
     private let http: any HTTPCaller
-    private let encoding: WireEncoding
+    let encoding: WireEncoding
 
     /// Calls over `http`.
     package init(_ http: any HTTPCaller, _ encoding: WireEncoding = .json) {
@@ -58,6 +59,23 @@ package struct APIClient: Sendable {
         _ = try await call(
             "PUT", "/v1/conversations/\(conversation)/members/\(user)", token: token,
             body: HTTPBodyEncoder.role(role, encoding))
+    }
+
+    /// Removes a member. Callers who name themselves leave.
+    package func removeMember(
+        _ user: UserID, from conversation: ConversationID, token: String
+    ) async throws {
+        _ = try await call(
+            "DELETE", "/v1/conversations/\(conversation)/members/\(user)", token: token)
+    }
+
+    /// A part of the caller's conversations. `cursor` is an earlier part's.
+    package func conversations(
+        cursor: String?, token: String
+    ) async throws -> ListView<ConversationView> {
+        let query = cursor.map { "?cursor=" + PercentEncoding.encode($0) } ?? ""
+        let bytes = try await call("GET", "/v1/conversations" + query, token: token)
+        return try HTTPAnswerDecoder.conversations(bytes, encoding)
     }
 
     /// One conversation.
@@ -124,7 +142,7 @@ package struct APIClient: Sendable {
         _ = try await call("POST", "/v1/push-subscriptions/test", token: token)
     }
 
-    private func call(
+    func call(
         _ method: String, _ path: String, token: String? = nil, body: [UInt8] = [],
         isRepeatable: Bool = false
     ) async throws -> [UInt8] {

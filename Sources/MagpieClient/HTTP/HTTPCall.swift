@@ -24,11 +24,28 @@ package struct HTTPCall: Sendable {
     var isRepeatable: Bool
 
     /// A body that is read piece by piece, and from its start again for each try.
-    struct Upload: Sendable {
-        let type: String
-        let size: UInt64
+    package struct Upload: Sendable {
+        /// Its media type.
+        package let type: String
+        /// Its length in bytes.
+        package let size: UInt64
         /// Returns exactly these bytes, and may block.
-        let read: @Sendable (Range<UInt64>) throws -> [UInt8]
+        package let read: @Sendable (Range<UInt64>) throws -> [UInt8]
+
+        package init(
+            type: String, size: UInt64, read: @escaping @Sendable (Range<UInt64>) throws -> [UInt8]
+        ) {
+            self.type = type
+            self.size = size
+            self.read = read
+        }
+
+        /// A body that is in memory.
+        package init(_ bytes: [UInt8], type: String) {
+            self.init(type: type, size: UInt64(bytes.count)) {
+                Array(bytes[Int($0.lowerBound)..<Int($0.upperBound)])
+            }
+        }
     }
 
     /// A request.

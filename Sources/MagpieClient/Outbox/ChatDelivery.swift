@@ -12,10 +12,10 @@ public struct ChatDelivery: Equatable, Sendable {
     /// The position of the change in the conversation, or why it has none.
     public let result: Result<UInt64, ChatError>
 
-    init(key: String, _ request: MessageRequest?, _ result: Result<UInt64, ServiceError>) {
+    init(key: String, _ request: MessageRequest?, _ result: Result<UInt64, ChatError>) {
         id = key
         conversation = request?.conversation?.description ?? ""
         text = request?.change.content?.text ?? ""
-        self.result = result.mapError { ChatError($0) }
+        self.result = result
     }
 }

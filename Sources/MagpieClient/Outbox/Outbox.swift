@@ -8,9 +8,9 @@ internal import ChatModel
 final class Outbox: Sendable {
     /// Something that the worker has to deal with.
     enum Step: Sendable {
-        case add(MessageRequest, Caller)
+        case add(MessageRequest, Draft?, Caller)
         case connected
-        case answered(key: String, Result<Sent, ServiceError>)
+        case answered(key: String, Result<Sent, ChatError>)
         case stopped(ServiceError)
     }
 
@@ -41,12 +41,12 @@ final class Outbox: Sendable {
     /// has closed the store.
     func start(
         user: UserID, store: (any OutboxStore)?, records: [String: [UInt8]],
-        connection: ClientConnection
+        connection: ClientConnection, courier: EncryptingCourier?
     ) -> Task<Void, Never> {
         Task { [steps, outcomes] in
             var worker = OutboxWorker(
-                user: user, store: store, connection: connection, steps: steps.continuation,
-                deliveries: outcomes.continuation)
+                user: user, store: store, connection: connection, courier: courier,
+                steps: steps.continuation, deliveries: outcomes.continuation)
             worker.restore(records)
             for await step in steps.stream { await worker.take(step) }
             await store?.close()
@@ -55,17 +55,17 @@ final class Outbox: Sendable {
     }
 
     /// Returns the seq of the change once the server has stored it.
-    func submit(_ request: MessageRequest) async throws -> EntrySequence {
-        try await withCheckedThrowingContinuation { add(request, .awaitingAnswer($0)) }
+    func submit(_ request: MessageRequest, _ draft: Draft?) async throws -> EntrySequence {
+        try await withCheckedThrowingContinuation { add(request, draft, .awaitingAnswer($0)) }
     }
 
     /// Returns the key of the change once it is in the outbox.
-    func enqueue(_ request: MessageRequest) async throws -> String {
-        try await withCheckedThrowingContinuation { add(request, .awaitingStore($0)) }
+    func enqueue(_ request: MessageRequest, _ draft: Draft?) async throws -> String {
+        try await withCheckedThrowingContinuation { add(request, draft, .awaitingStore($0)) }
     }
 
-    private func add(_ request: MessageRequest, _ caller: Caller) {
-        if case .terminated = steps.continuation.yield(.add(request, caller)) {
+    private func add(_ request: MessageRequest, _ draft: Draft?, _ caller: Caller) {
+        if case .terminated = steps.continuation.yield(.add(request, draft, caller)) {
             caller.fail(ServiceError.clientClosed)
         }
     }

@@ -18,6 +18,7 @@ struct OutboxWorker {
     private let user: UserID
     private let store: (any OutboxStore)?
     private let connection: ClientConnection
+    private let courier: EncryptingCourier?
     private let steps: AsyncStream<Outbox.Step>.Continuation
     private let deliveries: AsyncStream<ChatDelivery>.Continuation
     private var pending: [String: Pending] = [:]
@@ -29,12 +30,13 @@ struct OutboxWorker {
 
     init(
         user: UserID, store: (any OutboxStore)?, connection: ClientConnection,
-        steps: AsyncStream<Outbox.Step>.Continuation,
+        courier: EncryptingCourier?, steps: AsyncStream<Outbox.Step>.Continuation,
         deliveries: AsyncStream<ChatDelivery>.Continuation
     ) {
         self.user = user
         self.store = store
         self.connection = connection
+        self.courier = courier
         self.steps = steps
         self.deliveries = deliveries
     }
@@ -46,41 +48,52 @@ struct OutboxWorker {
             do {
                 let record = try OutboxRecordFormat.decode(bytes)
                 guard record.user == user else { continue }
+                guard record.draft == nil || courier != nil else {
+                    let detail =
+                        "outbox: the record \(key) is from a client with encryption; "
+                        + "it stays until one signs in"
+                    let error = ChatError(ServiceError(.invalidArgument, detail))
+                    deliveries.yield(ChatDelivery(key: key, record.request, .failure(error)))
+                    continue
+                }
                 pending[key] = Pending(record: record)
                 held.append(key)
             } catch {
                 let detail =
                     "outbox: the record \(key) is damaged or from a later release (\(error)); "
                     + "it stays until you remove it"
-                deliveries.yield(
-                    ChatDelivery(key: key, nil, .failure(ServiceError(.internal, detail))))
+                let error = ChatError(ServiceError(.internal, detail))
+                deliveries.yield(ChatDelivery(key: key, nil, .failure(error)))
             }
         }
     }
 
     mutating func take(_ step: Outbox.Step) async {
         switch step {
-        case .add(let request, let caller):
+        case .add(let request, let draft, let caller):
             do {
-                try await add(request, caller)
+                try await add(request, draft, caller)
             } catch {
                 caller.fail(error)
             }
         case .connected: await release()
-        case .answered(let key, .failure(let error)) where error.code == .unauthenticated:
+        case .answered(let key, .failure(let error))
+        where error.code == ErrorCode.unauthenticated.rawValue:
             // The device was refused, not the change, and the client is about to stop.
             suspend(key, error)
         case .answered(let key, let result): await settle(key, result.map(\.seq))
         case .stopped(let error):
             end = end ?? error
             held = []
-            for key in pending.keys.sorted() { suspend(key, error) }
+            for key in pending.keys.sorted() { suspend(key, ChatError(error)) }
         }
     }
 
     // MARK: On the way out
 
-    private mutating func add(_ request: MessageRequest, _ caller: Outbox.Caller) async throws {
+    private mutating func add(
+        _ request: MessageRequest, _ draft: Draft?, _ caller: Outbox.Caller
+    ) async throws {
         if end != nil { throw ServiceError.clientClosed }
         if case .awaitingStore = caller, pending.count >= Self.pendingMax {
             throw ServiceError(
@@ -88,7 +101,7 @@ struct OutboxWorker {
         }
         lastNumber &+= 1
         let key = OutboxRecordFormat.key(number: lastNumber, cid: request.cid)
-        var record = OutboxRecord(user: user, request: request)
+        var record = OutboxRecord(user: user, request: request, draft: draft)
         if let store {
             if held.isEmpty { record.triedAtMs = await connection.link()?.serverTimeMs }
             let bytes = try OutboxRecordFormat.encode(record)
@@ -122,15 +135,16 @@ struct OutboxWorker {
     }
 
     private func submit(_ key: String, _ record: OutboxRecord) {
-        connection.submit(record.request, triedAtMs: record.triedAtMs).whenComplete { [steps] in
-            steps.yield(.answered(key: key, $0.mapError { $0 as? ServiceError ?? .clientClosed }))
+        let answer: @Sendable (Result<Sent, any Error>) -> Void = { [steps] result in
+            steps.yield(.answered(key: key, result.mapError { ChatError($0) }))
         }
+        if let courier { return courier.submit(record, over: connection, answer: answer) }
+        connection.submit(record.request, triedAtMs: record.triedAtMs).whenComplete(answer)
     }
 
     // MARK: Outcomes
 
-    private mutating func settle(_ key: String, _ result: Result<EntrySequence, ServiceError>) async
-    {
+    private mutating func settle(_ key: String, _ result: Result<EntrySequence, ChatError>) async {
         guard let item = pending.removeValue(forKey: key) else { return }
         // A record that stays is repeated after the next start, and gets the same answer.
         try? await store?.remove(key: key)
@@ -138,15 +152,15 @@ struct OutboxWorker {
     }
 
     /// Gives a change up for this run. With a store it has no outcome yet.
-    private mutating func suspend(_ key: String, _ error: ServiceError) {
+    private mutating func suspend(_ key: String, _ error: ChatError) {
         guard let item = pending.removeValue(forKey: key) else { return }
         guard store != nil else { return report(key, item, .failure(error)) }
         let detail = error.detail + "; the change stays in the outbox for the next sign-in"
-        item.call?.resume(throwing: ServiceError(error.code, detail))
+        item.call?.resume(throwing: ChatError(code: error.code, detail: detail))
     }
 
     private func report(
-        _ key: String, _ item: Pending, _ result: Result<EntrySequence, ServiceError>
+        _ key: String, _ item: Pending, _ result: Result<EntrySequence, ChatError>
     ) {
         if let call = item.call { return call.resume(with: result) }
         deliveries.yield(ChatDelivery(key: key, item.record.request, result))

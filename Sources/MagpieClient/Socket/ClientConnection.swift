@@ -110,12 +110,14 @@ package final class ClientConnection: @unchecked Sendable {
     /// Makes a change to messages. It is repeated under its cid, over as many
     /// sockets as it takes, until the server answers; the future fails with a ``ServiceError`` when
     /// the server refuses it for good. `triedAtMs` is the server's time before an earlier try.
+    /// A change that is not `isRepeated` has one try, on the present socket.
     package func submit(
-        _ change: MessageRequest, triedAtMs: Milliseconds? = nil
+        _ change: MessageRequest, triedAtMs: Milliseconds? = nil, isRepeated: Bool = true
     ) -> EventLoopFuture<Sent> {
         let promise = loop.makePromise(of: Sent.self)
         loop.execute {
-            let (number, actions) = self.core.submit(change, triedAtMs: triedAtMs)
+            let (number, actions) = self.core.submit(
+                change, triedAtMs: triedAtMs, isRepeated: isRepeated)
             self.changes[number] = promise
             self.perform(actions)
         }

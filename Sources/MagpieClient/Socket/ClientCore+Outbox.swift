@@ -8,16 +8,20 @@ extension ClientCore {
     static let repeatableMs = Limits().dedupMs - 24 * 3_600_000
 
     /// Puts a change into the outbox. Its number comes back in `resolve`. `triedAtMs` is set for a
-    /// change that an earlier run may have sent.
+    /// change that an earlier run may have sent. A change that is not `isRepeated` fails with
+    /// whatever would lead to another try.
     mutating func submit(
-        _ request: MessageRequest, triedAtMs: Milliseconds? = nil
+        _ request: MessageRequest, triedAtMs: Milliseconds? = nil, isRepeated: Bool = true
     ) -> (number: UInt64, actions: [Action]) {
         let number = nextNumber
         nextNumber += 1
         guard phase != .stopped else {
             return (number, [.resolve(number, .failure(.clientClosed))])
         }
-        outbox[number] = OutboxItem(request: request, triedAtMs: triedAtMs)
+        guard isRepeated || phase == .live else {
+            return (number, [.resolve(number, .failure(.notConnected))])
+        }
+        outbox[number] = OutboxItem(request: request, triedAtMs: triedAtMs, isRepeated: isRepeated)
         lanes[request.target, default: []].append(number)
         return (number, pump(request.target))
     }
@@ -71,7 +75,7 @@ extension ClientCore {
             }
             return actions + finish(item.request.target)
         case .error(let error):
-            guard isWorthRepeating(error, refusals: item.refusals) else {
+            guard item.isRepeated, Self.isWorthRepeating(error, refusals: item.refusals) else {
                 return [.resolve(number, .failure(error))] + finish(item.request.target)
             }
             item.isInFlight = false
@@ -89,12 +93,20 @@ extension ClientCore {
         }
     }
 
-    private func isWorthRepeating(_ error: ServiceError, refusals: Int) -> Bool {
-        switch error.code {
-        case .unavailable, .noQuorum, .rateLimited: true
-        case .internal: refusals < Self.internalRefusalsMax
-        default: false
+    static func isWorthRepeating(_ error: ServiceError, refusals: Int) -> Bool {
+        error.isPassing || (error.code == .internal && refusals < internalRefusalsMax)
+    }
+
+    /// Fails the changes that have a single try, after their socket was lost.
+    mutating func dropSingleTries() -> [Action] {
+        let dropped = outbox.filter { !$0.value.isRepeated }.sorted { $0.key < $1.key }
+        for (number, item) in dropped {
+            let lane = item.request.target
+            outbox[number] = nil
+            lanes[lane]?.removeAll { $0 == number }
+            if lanes[lane]?.isEmpty == true { lanes[lane] = nil }
         }
+        return dropped.map { .resolve($0.key, .failure(.connectionLost)) }
     }
 
     private mutating func finish(_ lane: SendTarget) -> [Action] {

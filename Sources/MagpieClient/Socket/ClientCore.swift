@@ -118,6 +118,8 @@ struct ClientCore {
         let request: MessageRequest
         /// The server's time before the change was first sent.
         var triedAtMs: Milliseconds?
+        /// False: the change has a single try, and its owner repeats it.
+        var isRepeated = true
         var isInFlight = false
         var refusals = 0
     }
@@ -232,14 +234,14 @@ struct ClientCore {
         return actions
     }
 
-    /// Questions die with their socket; changes don't.
+    /// Questions die with their socket; changes don't, unless they have a single try.
     private mutating func dropQuestions() -> [Action] {
         var actions: [Action] = []
         for (number, question) in questions.sorted(by: { $0.key < $1.key })
         where question == .owner {
-            let error = ServiceError(.unavailable, "the connection was lost", retryAfterMs: 0)
-            actions.append(.answer(number, .failure(error)))
+            actions.append(.answer(number, .failure(.connectionLost)))
         }
+        actions += dropSingleTries()
         questions = [:]
         watchdog?.stop()
         isHoleTimerSet = false
@@ -321,8 +323,7 @@ struct ClientCore {
         let number = nextNumber
         guard phase == .live else {
             nextNumber += 1
-            let error = ServiceError(.unavailable, "not connected", retryAfterMs: 0)
-            return (number, [.answer(number, .failure(error))])
+            return (number, [.answer(number, .failure(.notConnected))])
         }
         return (number, [ask(body, .owner)])
     }

@@ -53,4 +53,13 @@ package struct ClientOptions: Equatable, Sendable {
 extension ServiceError {
     static let clientClosed = ServiceError(.unavailable, "the client was closed")
     static let tokenExpired = ServiceError(.unauthenticated, "the token has expired")
+    static let notConnected = ServiceError(.unavailable, "not connected", retryAfterMs: 0)
+    static let connectionLost = ServiceError(
+        .unavailable, "the connection was lost", retryAfterMs: 0)
+    /// For a call that a client without encryption cannot carry out.
+    package static let needsEncryption = ServiceError(
+        .invalidArgument, "this needs a client that signed in with a store for `encryption`")
+
+    /// Waiting may cure it.
+    package var isPassing: Bool { [.unavailable, .noQuorum, .rateLimited].contains(code) }
 }

@@ -12,13 +12,15 @@ extension HTTPAnswerDecoder {
             size: wire.size)
     }
 
-    /// Path and query of a file that the message at `seq` shows; nil if the page has no such file.
+    /// Path and query of a file or a thumbnail that the message at `seq` shows; nil if the page has
+    /// no such blob.
     package static func link(
         to blob: BlobID, at seq: EntrySequence, inPage bytes: [UInt8], _ encoding: WireEncoding
     ) throws(ServiceError) -> String? {
         let page = try FieldReader.parse(WirePage.self, bytes, encoding, what: "answer")
         let media = page.entries.first { $0.seq == seq }?.message.media
-        guard let url = media?.first(where: { $0.blob == blob.description })?.url else {
+        let links = media?.flatMap { [($0.blob, $0.url), ($0.thumbnail, $0.thumbnailURL)] }
+        guard let url = links?.first(where: { $0.0 == blob.description })?.1 else {
             return nil
         }
         // The link goes into a request line as it is, so nothing that could end one may pass.

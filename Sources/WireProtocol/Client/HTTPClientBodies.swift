@@ -146,6 +146,16 @@ package enum HTTPAnswerDecoder {
             try FieldReader.parse(WireConversation.self, bytes, encoding, what: "answer"))
     }
 
+    /// `GET /v1/conversations`.
+    package static func conversations(
+        _ bytes: [UInt8], _ encoding: WireEncoding
+    ) throws(ServiceError) -> ListView<ConversationView> {
+        let wire = try FieldReader.parse(WireConversations.self, bytes, encoding, what: "answer")
+        return ListView(
+            items: try wire.conversations.map(WireViews.conversation),
+            cursor: wire.cursor.isEmpty ? nil : wire.cursor)
+    }
+
     /// A page of entries.
     package static func page(
         _ bytes: [UInt8], _ encoding: WireEncoding

@@ -1,0 +1,281 @@
+internal import ChatModel
+internal import EncryptionCore
+internal import MagpieClient
+internal import Synchronization
+
+/// Turns the entries of encrypted conversations into what the user may see.
+final class Reader: Sendable {
+    /// What a message is signed under.
+    struct Origin: Hashable {
+        let conversation: ConversationID
+        let sender: UserID
+        let cid: ClientMessageID
+    }
+
+    /// A message whose signature holds.
+    struct Opened {
+        var content: Content
+        let signer: PublicIdentity
+    }
+
+    private struct Place: Hashable {
+        let conversation: ConversationID
+        let seq: EntrySequence
+    }
+
+    /// The key epochs for one call, which loads them once more at most.
+    private struct Keyring {
+        var history: KeyEpochs.History
+        var mayReload: Bool
+        /// The hashes of those whose key does not open.
+        var locked: Set<[UInt8]> = []
+    }
+
+    private enum Outcome {
+        case opened(Opened)
+        case unreadable(ChatWarnings)
+    }
+
+    private static let dayMs: Milliseconds = 24 * 3_600_000
+
+    private let memory: Memory
+    private let server: any KeyServer
+    private let keyEpochs: KeyEpochs
+    private let surveyor: Surveyor
+    private let keeper: Keeper
+    /// Where each message was first shown. Anywhere else it is a repeat.
+    private let shown = Mutex(Recent<Origin, EntrySequence>(capacity: 65_536))
+    /// What the server has said of positions, which spares a call for each edit and reply.
+    private let origins = Mutex(Recent<Place, Origin>(capacity: 16_384))
+
+    init(
+        _ memory: Memory, _ server: any KeyServer, _ keyEpochs: KeyEpochs, _ surveyor: Surveyor,
+        _ keeper: Keeper
+    ) {
+        self.memory = memory
+        self.server = server
+        self.keyEpochs = keyEpochs
+        self.surveyor = surveyor
+        self.keeper = keeper
+    }
+
+    /// After a restore, positions mean other messages.
+    func forgetPositions() {
+        shown.withLock { $0.removeAll() }
+        origins.withLock { $0.removeAll() }
+    }
+
+    /// Notes where one of the user's own messages stands.
+    func note(_ origin: Origin, at seq: EntrySequence) {
+        origins.withLock { $0[Place(conversation: origin.conversation, seq: seq)] = origin }
+        _ = isFirst(origin, at: seq)
+    }
+
+    /// The entries are all of one conversation.
+    func read(_ entries: [Entry]) async throws -> [Reading] {
+        guard let id = entries.first?.conversation else { return [] }
+        if entries.contains(where: \.provesEncryption) { memory.noteEncryption(in: id) }
+        guard memory.hasSeenEncryption(in: id) else { return entries.map(Reading.init) }
+        // A full disk must not hide messages. The next write fails until the memory is saved.
+        try? await memory.save()
+        for entry in entries { noteOrigin(of: entry) }
+        var keyring = try await keyring(for: entries, in: id)
+        var readings: [Reading] = []
+        for entry in entries {
+            if let reading = try await read(entry, &keyring) { readings.append(reading) }
+        }
+        return readings
+    }
+
+    /// The user's own message as it is now, which an edit builds on.
+    func ownMessage(at seq: EntrySequence, in id: ConversationID) async throws -> (Origin, Content)
+    {
+        guard let entry = try await entry(at: seq, in: id), let origin = entry.origin,
+            case .message(let message) = entry.body, !message.isErased
+        else { throw ServiceError(.notFound, "target: there is no such message") }
+        guard origin.sender == memory.user, message.content.encrypted != nil else {
+            throw ServiceError(.permissionDenied, "only one's own encrypted messages are edited")
+        }
+        var keyring = try await keyring(for: [entry], in: id)
+        // An edit signs the files anew, so they must not come from keys that the server made up.
+        guard case .opened(let opened) = try await open(entry, from: origin, &keyring),
+            memory.read(\.ownKeys).contains(where: { $0.keys.identity == opened.signer }),
+            isFirst(origin, at: seq)
+        else { throw ServiceError(.conflict, "target: this device cannot read the message") }
+        return (origin, opened.content)
+    }
+
+    /// Who sent the message at a position, and under which cid, as far as the server tells.
+    func origin(at seq: EntrySequence, in id: ConversationID) async throws -> Origin? {
+        if let known = origins.withLock({ $0[Place(conversation: id, seq: seq)] }) { return known }
+        return try await entry(at: seq, in: id)?.origin
+    }
+
+    private func entry(at seq: EntrySequence, in id: ConversationID) async throws -> Entry? {
+        do {
+            let entries = try await server.entries(around: seq, in: id)
+            let entry = entries.first { $0.seq == seq && $0.conversation == id }
+            if let entry { noteOrigin(of: entry) }
+            return entry
+        } catch let error as ServiceError where !error.isPassing {
+            return nil
+        }
+    }
+
+    private func noteOrigin(of entry: Entry) {
+        guard let origin = entry.origin else { return }
+        origins.withLock { $0[Place(conversation: entry.conversation, seq: entry.seq)] = origin }
+    }
+
+    private func isFirst(_ origin: Origin, at seq: EntrySequence) -> Bool {
+        shown.withLock { shown in
+            let first = shown[origin] ?? seq
+            shown[origin] = first
+            return first == seq
+        }
+    }
+
+    private func keyring(for entries: [Entry], in id: ConversationID) async throws -> Keyring {
+        let hashes = entries.compactMap { $0.content?.encrypted.flatMap(EncryptedMessage.init) }
+            .map { Array($0.keyEpochHash) }
+        guard !hashes.isEmpty else { return Keyring(history: .init(), mayReload: false) }
+        let known = keyEpochs.known(in: id)
+        if hashes.contains(where: { known?.named($0) == nil }) { surveyor.forget(id) }
+        try await keeper.review(id)
+        guard let history = keyEpochs.known(in: id) else {
+            return Keyring(history: try await keyEpochs.reload(id), mayReload: false)
+        }
+        return Keyring(history: history, mayReload: memory.read { !$0.ownKeys.isEmpty })
+    }
+
+    /// Returns nil for a repeat.
+    private func read(_ entry: Entry, _ keyring: inout Keyring) async throws -> Reading? {
+        var reading = Reading(entry)
+        guard let outer = entry.content else { return Reading(entry.withoutWords) }
+        guard outer.encrypted != nil else {
+            reading.warnings = .notEncrypted
+            return reading
+        }
+        let (id, seq) = (entry.conversation, entry.body.target ?? entry.seq)
+        reading.isEncrypted = true
+        reading.entry.content = MessageContent(text: EncryptedMessage.placeholder)
+        reading.warnings = .unverified
+        let origin = entry.body.target == nil ? entry.origin : try await origin(at: seq, in: id)
+        guard let origin, origin.sender == entry.from else { return reading }
+        switch try await open(entry, from: origin, &keyring) {
+        case .unreadable(let warning): reading.warnings = warning
+        case .opened(let opened):
+            guard isFirst(origin, at: seq) else { return nil }
+            let content = opened.content
+            var plain = MessageContent(text: content.text, mentions: content.mentions)
+            if let original = content.replyTo, original.seq < seq,
+                try await self.origin(at: original.seq, in: id)?.cid == original.cid
+            {
+                plain.replyTo = original.seq
+            }
+            reading.entry.content = plain
+            reading.files = content.media.map {
+                ChatFile(reference: $0.reference, key: $0.key, in: id)
+            }
+            reading.writtenMs = content.writtenMs
+            reading.warnings = warnings(about: opened, in: entry)
+        }
+        return reading
+    }
+
+    private func open(
+        _ entry: Entry, from origin: Origin, _ keyring: inout Keyring
+    ) async throws -> Outcome {
+        guard let outer = entry.content,
+            let message = outer.encrypted.flatMap(EncryptedMessage.init)
+        else { return .unreadable(.unverified) }
+        guard let keyEpoch = keyring.history.named(Array(message.keyEpochHash)) else {
+            // Only an edit can be under a key epoch from which its reader was absent.
+            let isPlausible = entry.editedAtMs != nil && !keyring.history.hasInvalid
+            return .unreadable(isPlausible ? .changedWhileAway : .unverified)
+        }
+        guard keyEpoch.record.identity(of: memory.user) != nil else {
+            return .unreadable(.changedWhileAway)
+        }
+        guard let key = try await key(of: keyEpoch, &keyring) else { return .unreadable(.locked) }
+        guard let signer = keyEpoch.record.identity(of: origin.sender),
+            var content = try? keyEpoch.decrypt(
+                message.bytes, key: key, from: origin.sender, cid: origin.cid)
+        else { return .unreadable(.unverified) }
+        let kept = Set(outer.media.map(\.blob))
+        content.media.removeAll { !kept.contains($0.reference.blob) }
+        return .opened(Opened(content: content, signer: signer))
+    }
+
+    private func key(of keyEpoch: ValidKeyEpoch, _ keyring: inout Keyring) async throws -> [UInt8]?
+    {
+        guard !keyring.locked.contains(keyEpoch.hash) else { return nil }
+        if let key = keyEpochs.key(of: keyEpoch, in: keyring.history) { return key }
+        guard keyring.mayReload else {
+            keyring.locked.insert(keyEpoch.hash)
+            return nil
+        }
+        let history = try await keyEpochs.reload(keyEpoch.record.conversation)
+        keyring = Keyring(history: history, mayReload: false)
+        return try await key(of: keyEpoch, &keyring)
+    }
+
+    private func warnings(about opened: Opened, in entry: Entry) -> ChatWarnings {
+        var warnings: ChatWarnings = []
+        let (pin, people) = memory.read {
+            ($0.pins[entry.from], $0.conversations[entry.conversation]?.trust.people ?? [])
+        }
+        if let pin, pin != opened.signer { warnings.insert(.otherKeys) }
+        if !people.contains(entry.from) { warnings.insert(.notAMemberNow) }
+        let arrivedMs = entry.editedAtMs ?? entry.atMs
+        if let writtenMs = opened.content.writtenMs,
+            arrivedMs - min(writtenMs, arrivedMs) > Self.dayMs
+        {
+            warnings.insert(.late)
+        }
+        return warnings
+    }
+}
+
+extension Entry {
+    /// Only an encrypted conversation has such an entry.
+    var provesEncryption: Bool {
+        if case .encryption = body { true } else { content?.encrypted != nil }
+    }
+
+    /// What a message that is not erased, or an edit of one, says.
+    fileprivate var content: MessageContent? {
+        get {
+            switch body {
+            case .message(let message) where !message.isErased: message.content
+            case .edit(let target, let content) where target != 0: content
+            default: nil
+            }
+        }
+        set {
+            guard let newValue else { return }
+            if case .message(var message) = body {
+                message.content = newValue
+                body = .message(message)
+            } else if case .edit(let target, _) = body {
+                body = .edit(target: target, content: newValue)
+            }
+        }
+    }
+
+    /// A tombstone with nothing that the server may have written on it.
+    fileprivate var withoutWords: Entry {
+        var entry = self
+        entry.content = MessageContent(text: "")
+        return entry
+    }
+
+    fileprivate var editedAtMs: Milliseconds? {
+        if case .message(let message) = body { message.editedAtMs } else { atMs }
+    }
+
+    fileprivate var origin: Reader.Origin? {
+        guard case .message = body, let cid else { return nil }
+        return Reader.Origin(conversation: conversation, sender: from, cid: cid)
+    }
+}
