@@ -52,8 +52,8 @@ package struct RowText {
             return ["\(row.status)", row.isOperator ? "operator" : nil, guest]
         case (.accounts, 6):
             return try IdentitiesRow(decoding: value).items.map {
-                "identity \($0.identity.version) \(Self.start(of: $0.identity.identity)) with a key "
-                    + "backup, added \(UTCTime(ms: $0.addedAtMs))"
+                "identity \($0.identity.version) \(Self.start(of: $0.identity.identity)) "
+                    + "with a key backup, added \(UTCTime(ms: $0.addedAtMs))"
             }
         case (.conversations, 0):
             let row = try HeadRow(decoding: value)
