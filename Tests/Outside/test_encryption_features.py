@@ -10,7 +10,7 @@ import pytest
 from conftest import StartNodes
 from encryption_formats import PIECE_BYTES, b64, encrypt_file, file_digest, unb64
 from histories import bring, whatsapp
-from keeping import back_up, download, entries, restored
+from keeping import back_up, download, entries, grep, restored
 from keyholders import IDENTITIES, Keyholder
 from people import PASSWORD, Site
 from push_service import PushService
@@ -139,6 +139,17 @@ def test_an_operator_erases_a_reported_message_unread(sites: list[Site], operato
     operator.change("DELETE", f"/admin/reports/{report['id']}/message")
     operator.change("DELETE", f"/admin/reports/{report['id']}")
     assert not bob.contents(room)
+
+
+def test_a_refused_draft_does_not_reach_the_disk(start_nodes: StartNodes) -> None:
+    """Released clients send drafts as their users type, also in an encrypted conversation."""
+    [node] = start_nodes(1, backups="off").all
+    ann, bob, carl = trio([node.site] * 3)
+    room, plain = ann.encrypted_group(bob), ann.group(bob)
+    for person, status in ((bob, 403), (carl, 404)):
+        assert person.status("PATCH", f"{place(room)}/mine", {"draft": "A hidden heron"}) == status
+    bob.change("PATCH", f"{place(plain)}/mine", {"draft": "An open osprey"})
+    assert grep("An open osprey", node.data) and not grep("A hidden heron", node.data)
 
 
 def test_newcomers_do_not_join_a_default_group_that_is_encrypted(

@@ -80,6 +80,11 @@ final class People: PeoplePort {
         case .join(let group):
             return try invitations.join(user, Admission(group, .openGroup), queries)
         case .setOwn(let conversation, var change):
+            // Apply would refuse the draft too, but by then its text would be in the log.
+            if change.draft?.isEmpty == false, try queries.isEncrypted(conversation) {
+                let isMember = try queries.isMember(user, of: conversation)
+                throw isMember ? ServiceError.onlyEncrypted : ServiceError.noConversation
+            }
             // Older nodes could not read the command.
             if !shards.level.datesDrafts { change.draftAtMs = nil }
             return .change([.setOwn(conversation, user, change)]) {
