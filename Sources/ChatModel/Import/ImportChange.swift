@@ -110,6 +110,10 @@ package struct ImportedMessage: Equatable, Sendable {
             var message = Self(
                 author: Author(user: try reader.readID(), cid: try reader.readID()),
                 atMs: try reader.readVarint(), content: try EntryCodec.readContent(&reader))
+            // Only plain conversations take imports, and older nodes could not read the command.
+            guard message.content.encrypted == nil else {
+                throw .invalid(offset: reader.offset, what: "imported content")
+            }
             message.editedAtMs = try reader.readOptionalVarint()
             message.replyTo = try reader.readOptionalID()
             for _ in 0..<(try reader.readCount(max: reader.remaining)) {
