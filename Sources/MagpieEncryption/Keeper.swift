@@ -257,6 +257,10 @@ final class Keeper: Sendable {
         try await turns.take(id) {
             let isEncrypted = try await surveyor.isEncrypted(id) && user != memory.user
             if isEncrypted {
+                // A key epoch from before this person came would make the device forget the
+                // removal, so those that exist are followed first.
+                surveyor.forget(id)
+                _ = try? await survey(id)
                 notes.withLock { _ = $0[id]?.agreed.remove(user) }
                 memory.changeTrust(in: id) { trust, _ in trust.remove(user) }
                 surveyor.forget(id)

@@ -102,6 +102,15 @@ import Testing
         #expect(try await ann.restarted().asked() == [carl.user])
     }
 
+    @Test("an ignored removal holds on a device that had not heard of that member's coming")
+    func ignoredRemovalOfNewcomer() async throws {
+        try ann.forceKeyEpoch()
+        let carl = try await addCarl()
+        world.state.ignoresRemovals = true
+        try await bob.keeper.remove(carl.user, from: room)
+        #expect(try await bob.asked() == [carl.user])
+    }
+
     @Test("a key epoch that the server keeps after a removal is renewed")
     func keptKeyEpoch() async throws {
         let carl = try await addCarl()
