@@ -274,7 +274,8 @@ def test_the_field_for_the_phrase_helps(site: Site, tabs: Tabs, shoot: Shoot) ->
     shoot(page, "signing-out")
     press(page, "Show phrase")
     assert shown_phrase(page).split() == words
-    confirm(page)
+    page.click("#dialog-ok")
+    expect(page.locator("#welcome")).to_be_visible()
     enter(page, ann.name)
     open_conversation(page, "Garden")
     answer(page, LOCKED, "Unlock")
