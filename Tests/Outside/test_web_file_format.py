@@ -131,7 +131,20 @@ def test_whatever_a_content_says_of_a_file_stays_within_limits(page: Page) -> No
     assert shown(page, [ITEM], []) == []
     assert len(shown(page, [ITEM, ITEM], [OUTER])) == 1
     random = chance(41)
-    values = [None, -1, 1.5, 2**40, "", "7", "-7", "9" * 30, "a\u202egpj.exe\n", "x" * 5000, [], {}]
+    values: list[Any] = [
+        None,
+        -1,
+        1.5,
+        2**40,
+        "",
+        "7",
+        "-7",
+        "9" * 30,
+        "a\u202egpj.exe\n",
+        "x" * 5000,
+        [],
+        {},
+    ]
     values += ["javascript:alert(1)", b64(bytes(32)), b64(bytes(48)), b64(bytes(49)), "=" * 64]
     names = [*ITEM, "name", "type", "width", "height", "preview", "url", "thumbnail"]
     names += ["thumbnailUrl", "thumbnailDigest"]

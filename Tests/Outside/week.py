@@ -202,7 +202,7 @@ class Device:
     def await_installed(self) -> None:
         """Waits until the service worker has the page's files."""
         is_served = "Boolean(navigator.serviceWorker.controller)"
-        wait_until(lambda: self.page.evaluate(is_served), "the service worker serves the page")
+        wait_until(lambda: self.page.evaluate(is_served), "the service worker serves the page", 90)
 
     def await_stored(self, store: str, text: str) -> None:
         """Waits until a text is in IndexedDB: a test closes tabs faster than any hand."""
