@@ -77,6 +77,21 @@ def test_a_message_that_cannot_be_read_leaves_its_neighbours_alone(tabs: Tabs, s
     assert len(bob.key_epochs(room)) == 3
 
 
+def test_a_reply_to_itself_or_to_a_later_message_is_none(tabs: Tabs, site: Site) -> None:
+    """The way to the start of such a thread would have no end."""
+    ann, bob = people(site, 2)
+    room = ann.encrypted_group(bob)
+    first, held = bob.tell(room, "First"), bob.newest(room)
+    cids = {first + step: new_cid() for step in (1, 2, 3)}
+    for seq, original in zip(cids, (first + 1, first + 3, first + 2)):
+        reply = {"replyTo": str(original), "replyToCid": cids[original]}
+        send = held.send(bob.keys, "Again", cids[seq], **reply)
+        assert int(bob.post(room, send).json()["seq"]) == seq
+    core = unlocked(tabs, ann)
+    core.reads(room, "First", "Again", "Again", "Again")
+    assert [one["replyTo"] for one in core.messages(room)] == [0, 0, 0, first + 2]
+
+
 def test_members_come_and_go(tabs: Tabs, site: Site) -> None:
     """Only somebody whom no member has let in is asked about, and a removal renews at once."""
     tabs.expected.append("status of 409")

@@ -123,7 +123,7 @@ export class Reader {
   }
 
   // Answers the fields of the message, or nothing if the server could not be asked.
-  async read(keyEpochs, { from, cid, message }) {
+  async read(keyEpochs, { seq, from, cid, message }) {
     if (!this.device.keys.length) return { state: "locked" };
     try {
       const bytes = fromBase64(message.encrypted);
@@ -131,11 +131,13 @@ export class Reader {
       if (!keyEpoch) return { state: message.editedAtMs ? "unlisted" : "unverified" };
       const content = await openMessage(bytes, keyEpoch, from, cid);
       if (!content) return { state: keyEpoch.members[this.store.me.id] ? "locked" : "unlisted" };
+      // Replies that form a circle would give a thread no start.
+      const isReply = content.replyToCid && numberIn(content.replyTo) < seq;
       return {
         state: "open",
         text: content.text ?? "",
         mentions: content.mentions?.slice(0, MENTIONS_MAX) ?? [],
-        replyTo: content.replyToCid ? numberIn(content.replyTo) : 0,
+        replyTo: isReply ? numberIn(content.replyTo) : 0,
         replyToCid: content.replyToCid,
         contentMedia: content.media,
         writtenMs: numberIn(content.writtenMs),
