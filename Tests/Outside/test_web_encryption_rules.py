@@ -2,6 +2,7 @@
 
 import pytest
 from cores import Core, unlocked
+from encrypting import phrase_of
 from keeping import entries
 from keyholders import Keyholder, new_cid
 from people import Site
@@ -204,6 +205,28 @@ def test_a_new_direct_conversation_is_encrypted_if_both_can(tabs: Tabs, site: Si
 
 
 @pytest.mark.slow
+def test_the_switch_of_a_new_conversation_outlasts_a_reload(tabs: Tabs, site: Site) -> None:
+    """What has waited leaves as the switch stood. With nothing written, a plain message ends it."""
+    ann, *others = people(site, 4)
+    on, off, unused = rooms = [ann.direct(other) for other in others]
+    core = Core.of(tabs, ann)
+    assert core.state == "locked"
+    for room in rooms:
+        assert core.run("e.review(c).then(() => e.stateOf(c))", room) == "pending"
+    core.run("e.setDefault(c, false)", off)
+    core.queue(on, "Secret")
+    others[0].say(on, "Plain")
+    others[2].say(unused, "Plain")
+    core.until("c.m && store.at(x).m", on, unused)
+    core.run("store.keeper.save()")
+    core.reload()
+    states = [core.run("e.review(c).then(() => e.stateOf(c))", room) for room in rooms]
+    assert states == ["pending", "plain", "plain"]
+    core.unlock(phrase_of(ann.keys.secret))
+    core.until("store.outbox.count === 0")
+    assert entries(ann, on)[-1]["message"]["text"] == "🔒"
+
+
 def test_a_renewal_whose_answer_is_lost_sends_the_message_once(tabs: Tabs, site: Site) -> None:
     """The retry finds the key epoch that it has made."""
     tabs.expected.append("ERR_FAILED")

@@ -230,7 +230,7 @@ export class Encryption {
     if (this.stateOf(c) === "pending") await this.defaults.lookUp(c);
     const state = this.stateOf(c);
     if (state === "undone") throw new EncryptionError("undone");
-    if (state === "pending") await this.steps.turnOn(c, [c.peer]);
+    if (state === "pending") await this.steps.turnOn(c, [this.defaults.readerOf(c)]);
     if (state !== "plain") return this.writer[verb](c, body, cid);
     if (body.media?.some(({ key }) => key)) throw new EncryptionError("plain_file");
     return this.store.request(c, verb, body, cid);

@@ -100,6 +100,7 @@ export class Watcher {
     const { questions = [] } = this.parts.steps.outcomes.get(c.id) || {};
     if (questions.length) this.heldBack.add(c.id);
     else if (this.heldBack.delete(c.id)) this.release(c);
+    if (c.encryption) this.parts.defaults.forget(c);
     this.store.changed();
   }
 
