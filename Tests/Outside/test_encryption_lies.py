@@ -260,6 +260,27 @@ def test_a_member_is_added_while_encryption_is_turned_on(scene: Scene) -> None:
     assert (refusal, scene.eve.id in listed) == expected
 
 
+@without(assuming("steps.js", "isShown", "()=>true"))
+def test_a_first_key_epoch_comes_while_encryption_is_turned_on(scene: Scene) -> None:
+    """Eve has made it, for a group that Ann's device has not seen encrypted."""
+    scene.room = scene.ann.group(scene.bob, scene.carl, title="Meadow")
+    scene.key_epochs.clear()
+    scene.admit(scene.eve)
+    key = os.urandom(32)
+    epoch = KeyEpoch.after(None, scene.room, scene.eve.id, scene.members, key)
+    scene.add(epoch, HeldEpoch(epoch, key).body(scene.eve.keys))
+
+    def as_encrypted(_: Request | None, answer: Json) -> None:
+        for one in objects_in(answer):
+            if one.get("id") == scene.room:
+                one["encryption"] = {"keyEpoch": 1}
+
+    open_conversation(scene.page, "Meadow")
+    scene.core.run("e.turnOn(c, x)", scene.room, [scene.bob.id, scene.carl.id])
+    scene.proxy.tamper = as_encrypted
+    scene.is_asked_before("Eve", NO_MEMBER_LET_IN.format("Eve"))
+
+
 @without(assuming("trust.js", "hasOtherKeys", "false"))
 def test_an_identity_is_swapped(scene: Scene) -> None:
     """The server names Eve's as Bob's, after a reload that leaves only the stored pin."""

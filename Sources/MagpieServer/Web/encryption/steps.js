@@ -203,11 +203,23 @@ export class Steps {
         const keyEpochs = this.keyring.of(c.id);
         await keyEpochs.load();
         if (keyEpochs.hasInvalid) throw new EncryptionError("invalid_key_epoch");
-        if (!keyEpochs.newest) await this.renew(c, null, await this.checkFirst(c, shown));
+        if (keyEpochs.newest) await this.limitTo(c, shown, keyEpochs.newest);
+        else await this.renew(c, null, await this.checkFirst(c, shown));
         c.encryption ??= { keyEpoch: keyEpochs.newest?.number ?? 1 };
       }),
     );
     this.changed(c);
+  }
+
+  // The key epoch that was faster may be the server's own, so step 5 must ask about all others.
+  limitTo(c, shown, newest) {
+    this.doubt(c);
+    return this.memory.change(({ trust }) => {
+      const before = this.memory.trustIn(c.id);
+      const now = before.trusted ? before : trusting(before, newest);
+      const isShown = (user) => user === this.store.me.id || shown.includes(user);
+      trust(c.id, { ...now, people: now.people.filter(isShown), isPlain: false });
+    });
   }
 
   async checkFirst(c, shown) {
