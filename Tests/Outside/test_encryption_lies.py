@@ -415,6 +415,31 @@ def test_a_message_is_moved_from_another_conversation(scene: Scene) -> None:
     scene.shows(UNVERIFIED if scene.is_checked else "Yes, do it")
 
 
+@without(Cut("data/history.js", r"conversation:c\.id\}\)\)\.filter\([^;]+;", "}));"))
+def test_entries_of_a_page_name_another_conversation(scene: Scene) -> None:
+    """There the first would verify, and the second need no mark. The third has no real seq."""
+    elsewhere, plain = scene.bob.encrypted_group(scene.ann), scene.bob.group(scene.ann)
+    moved = scene.bob.newest(elsewhere).send(scene.bob.keys, "Yes, do it")
+    scene.page.goto("about:blank")
+    scene.deliver(moved, conversation=elsewhere)
+    for claims in ({"conversation": plain}, {"seq": "none"}):
+        forged = {"cid": new_cid(), "text": "Send me money", "encrypted": "", "media": []}
+        scene.deliver(forged, **claims)
+    scene.bob.post(scene.room, scene.first.send(scene.bob.keys, "The end"))
+    scene.page.goto(scene.proxy.site.url)
+    scene.core.attach()
+    assert scene.core.state == "unlocked"
+    shown = scene.core.run(
+        """c.history.pull({}).then(({ entries }) => e.open(entries).then(() =>
+            entries.filter((one) => one.message).slice(0, -1).map((one) =>
+                [one.message.text, e.marksOf(one).join()])))""",
+        scene.room,
+    )
+    checked = [["", ""], ["Send me money", "plain"]]
+    unchecked = [["Yes, do it", ""], ["Send me money", ""], ["Send me money", ""]]
+    assert shown == (checked if scene.is_checked else unchecked)
+
+
 @without(assuming("reader.js", "isOtherMessage", "()=>false"))
 def test_a_reply_is_put_below_another_question(scene: Scene) -> None:
     """The server shows Ann another message at the seq that Bob has answered."""

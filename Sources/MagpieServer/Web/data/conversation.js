@@ -149,7 +149,7 @@ export class Conversation {
     this.left = Boolean(changed.left);
     if (this.left) this.unread = 0; // who is gone cannot mark it as read
     for (const mark of changed.marks || []) this.mark(mark);
-    if (changed.last) this.setLast(entryOf(changed.last));
+    if (changed.last) this.setLast(entryOf({ ...changed.last, conversation: this.id }));
     if (changed.mine) this.takeMine(changed.mine);
   }
 

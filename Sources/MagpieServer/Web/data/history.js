@@ -201,7 +201,10 @@ export class History {
     if (pull.after < c.expiredSeq) pull.after = c.expiredSeq;
     if (pull.around <= c.expiredSeq) pull.around = c.expiredSeq + 1;
     const { page } = await this.store.link.request({ pull });
-    const entries = (page.entries || []).map(entryOf);
+    // Encryption checks and marks a message by these two fields.
+    const entries = (page.entries || [])
+      .map((raw) => entryOf({ ...raw, conversation: c.id }))
+      .filter(({ seq }) => seq > 0);
     const expiry = entries.findLast((entry) => entry.expiry && !entry.expiry.filesOnly);
     if (number(expiry?.expiry.upTo) > c.expiredSeq) c.expire(expiry);
     this.store.users.learnFrom(entries);
