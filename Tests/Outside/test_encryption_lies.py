@@ -378,6 +378,22 @@ def test_encryption_is_denied(scene: Scene) -> None:
         wait_until(lambda: scene.readers(SECRET) == {"Bob", "Carl"}, "it leaves encrypted")
 
 
+@without(Cut("compose/completion.js", r"!c\.isEncrypted&&", ""))
+def test_the_group_is_said_to_have_unlisted_members(scene: Scene) -> None:
+    """In a plain one, the page asks the server for the names that begin as typed."""
+
+    def enlarge(_: Request | None, answer: Json) -> None:
+        for one in objects_in(answer):
+            if "memberCount" in one:
+                one["memberCount"] = "500"
+
+    scene.proxy.tamper = enlarge
+    scene.core.run("store.learn(c.id)", scene.room)
+    scene.page.fill("#text", "Ask @car")
+    expect(scene.page.locator("#offers")).to_contain_text("Carl")
+    assert any("query=car" in one.path for one in scene.proxy.requests) != scene.is_checked
+
+
 # ---- The server changes a message, with the help of a member who has the key. ----
 
 

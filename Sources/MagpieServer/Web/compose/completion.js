@@ -16,7 +16,7 @@ async function people(store, c, typed) {
       .concat(plain(name))
       .some((word) => word.startsWith(wanted));
   const beyond =
-    typed && c.memberCount > c.members.length
+    typed && !c.isEncrypted && c.memberCount > c.members.length
       ? ((await store.api.usersLike(typed).catch(ignoreExpected)) ?? [])
       : [];
   for (const user of beyond) store.users.take(user);
