@@ -193,6 +193,21 @@ def test_tabs_share_the_keys_and_the_answers(tabs: Tabs, site: Site) -> None:
 
 
 @pytest.mark.slow
+def test_on_a_full_disk_an_answer_holds_and_is_stored_later(tabs: Tabs, site: Site) -> None:
+    """The browser still reads the pin from before."""
+    ann, bob, room = pair(site)
+    core = unlocked(tabs, ann)
+    core.send(room, "Roses")
+    core.run("void (e.vault.put = async () => false)")
+    bob.set_up().renew(room)
+    core.approve(room)
+    assert core.questions(room) == []
+    core.send(room, "Lilies")
+    core.run("(delete e.vault.put, e.memory.load())")
+    stored = core.run('e.vault.get("pins", x).then((pin) => pin.identity)', x=bob.id)
+    assert stored == core.run("e.safetyOf(x)", x=bob.id)["identity"]
+
+
 def test_on_plain_http_the_device_stays_locked(tabs: Tabs, site: Site) -> None:
     """Browsers offer neither WebCrypto nor Web Locks there. Plain conversations go on."""
     ann, bob, room = pair(site)

@@ -11,6 +11,7 @@ export class Memory {
   vault;
   changed;
   records = { pins: new Map(), trust: new Map() }; // Each has the records of the vault by id.
+  unstored = { pins: new Set(), trust: new Set() }; // The vault lacks the last change of these ids.
 
   constructor(vault, changed) {
     this.vault = vault;
@@ -41,13 +42,13 @@ export class Memory {
   // tab.
   change(work) {
     return this.vault.alone("memory", async () => {
-      const { vault, records } = this;
-      const added = { pins: [], trust: [] };
+      const { vault, records, unstored } = this;
       for (const name of Object.keys(records))
-        for (const record of (await vault.all(name)) || []) records[name].set(record.id, record);
+        for (const record of (await vault.all(name)) || [])
+          if (!unstored[name].has(record.id)) records[name].set(record.id, record);
       const add = (name, record) => {
         if (JSON.stringify(record) !== JSON.stringify(records[name].get(record.id)))
-          added[name].push(record);
+          unstored[name].add(record.id);
         records[name].set(record.id, record);
       };
       const result = work({
@@ -58,11 +59,20 @@ export class Memory {
         },
         trust: (id, change) => add("trust", { ...this.trustIn(id), ...change, id }),
       });
-      const names = Object.keys(added).filter((name) => added[name].length);
-      for (const name of names) await vault.put(name, ...added[name]);
-      if (names.length) vault.tellTabs("memory");
+      await this.store();
       this.changed();
       return result;
     });
+  }
+
+  async store() {
+    let hasStored = false;
+    for (const [name, ids] of Object.entries(this.unstored)) {
+      const changed = [...ids].map((id) => this.records[name].get(id));
+      if (!changed.length || !(await this.vault.put(name, ...changed))) continue;
+      ids.clear();
+      hasStored = true;
+    }
+    if (hasStored) this.vault.tellTabs("memory");
   }
 }
