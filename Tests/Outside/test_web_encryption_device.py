@@ -148,6 +148,26 @@ def test_only_signing_out_erases_the_secrets(tabs: Tabs, site: Site) -> None:
     core.reads(room, "(locked)", "(locked)")
 
 
+def test_secrets_that_cannot_be_read_are_not_overwritten(tabs: Tabs, site: Site) -> None:
+    """For one load of the page the browser fails to read them, but would write."""
+    ann, _, room = pair(site)
+    core = unlocked(tabs, ann)
+    core.page.add_init_script(
+        """for (const verb of sessionStorage.fails ? ["get", "getAll"] : []) {
+          const read = IDBObjectStore.prototype[verb];
+          IDBObjectStore.prototype[verb] = function (...given) {
+            if (this.name === "secrets") throw new DOMException("", "UnknownError");
+            return read.apply(this, given);
+          };
+        }"""
+    )
+    for fails, state in (("yes", "locked"), ("", "unlocked")):
+        core.page.evaluate("(fails) => sessionStorage.setItem('fails', fails)", fails)
+        core.reload()
+        assert core.state == state
+    core.reads(room, "Tulips")
+
+
 def test_without_staying_signed_in_the_keys_are_in_the_tab_alone(tabs: Tabs, site: Site) -> None:
     """They outlast a reload, and another tab of the same browser is locked."""
     ann, _, room = pair(site)

@@ -9,6 +9,7 @@ const fromJson = (_, value) => (value?.bytes === undefined ? value : fromBase64(
 export class Secrets {
   vault;
   stays;
+  isVaultRead = false; // The last read has succeeded, so a write destroys nothing unknown.
 
   constructor(vault, stays) {
     this.vault = vault;
@@ -19,7 +20,9 @@ export class Secrets {
   // places have some, the later ones include the others.
   async read() {
     const inTab = JSON.parse(sessionStorage.getItem(this.vault.name), fromJson);
-    const inVault = await this.vault.get("secrets", ID);
+    const records = await this.vault.all("secrets");
+    const inVault = records?.[0];
+    this.isVaultRead = Boolean(records);
     const tabsNewest = inTab?.own[0]?.identity;
     const includesTab = !tabsNewest || inVault?.own.some((one) => one.identity === tabsNewest);
     if (!inTab || (includesTab && inVault?.own.length > inTab.own.length)) return inVault;
@@ -29,7 +32,8 @@ export class Secrets {
 
   // If the browser refuses to store, the tab must do.
   async write(record) {
-    const isInVault = this.stays && (await this.vault.put("secrets", { ...record, id: ID }));
+    const mayWrite = this.stays && this.isVaultRead;
+    const isInVault = mayWrite && (await this.vault.put("secrets", { ...record, id: ID }));
     if (isInVault) this.eraseInTab();
     else sessionStorage.setItem(this.vault.name, JSON.stringify(record, toJson));
   }
