@@ -14,7 +14,15 @@ from urllib.parse import parse_qs, urlsplit
 
 import pytest
 from cores import Core
-from encrypting import answer, bar, message, open_conversation, phrase_of
+from encrypting import (
+    answer,
+    bar,
+    close_details,
+    message,
+    open_conversation,
+    open_details,
+    phrase_of,
+)
 from encryption_formats import KeyEpoch, Keys, RefusedError, b64, encrypt_file, flipped, unb64
 from exports import PICTURE
 from go_between import COMPLAINTS, Cut, GoBetween, Json, Request
@@ -22,7 +30,7 @@ from keyholders import IDENTITIES, Body, HeldEpoch, Keyholder, identity_body, ne
 from people import Site
 from playwright.sync_api import expect
 from servers import wait_until
-from tabs import Tabs, sees, write
+from tabs import Tabs, confirm, sees, write
 
 pytestmark = pytest.mark.slow
 
@@ -341,6 +349,26 @@ def test_the_key_epoch_is_kept_after_a_removal(scene: Scene) -> None:
 def test_a_removal_is_only_pretended(scene: Scene) -> None:
     """The server answers Ann's call with 204, and keeps Carl."""
     scene.core.run("e.removeMember(c, x)", scene.room, scene.carl.id)
+    scene.is_asked_before("Carl", NO_MEMBER_LET_IN.format("Carl"))
+
+
+@without(Cut("chat/members.js", r"c\.isEncrypted\?", "c.encryption?"))
+def test_a_removal_is_pretended_while_encryption_is_denied(scene: Scene) -> None:
+    """Afterwards the server shows the encryption again."""
+    honest = scene.proxy.tamper
+
+    def deny(_: Request | None, answer: Json) -> None:
+        for one in objects_in(answer):
+            one.pop("encryption", None)
+
+    scene.proxy.tamper = deny
+    scene.core.until('store.learn(c.id).then(() => e.stateOf(c) === "undone")', scene.room)
+    open_details(scene.page).get_by_role("button", name="Carl").click()
+    scene.page.get_by_role("button", name="Remove from the group").click()
+    confirm(scene.page)
+    close_details(scene.page)
+    scene.proxy.tamper = honest
+    scene.core.until("store.learn(c.id).then(() => c.encryption)", scene.room)
     scene.is_asked_before("Carl", NO_MEMBER_LET_IN.format("Carl"))
 
 

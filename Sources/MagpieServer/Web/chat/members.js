@@ -29,7 +29,7 @@ export function memberRow(store, c, { user: id, role }) {
       t("removeQuestion", { name: user.displayName }),
       [t("removeEffect")],
       async () =>
-        c.encryption
+        c.isEncrypted
           ? (await store.loadEncryption()).removeMember(c, id)
           : store.api.removeMember(c.id, id),
       t("remove"),
