@@ -115,7 +115,7 @@ def test_canaries(node: Node, tabs: Tabs, own_folder: Path, request: pytest.Fixt
     """Ann does the same in plain conversations, where the same search finds her words."""
     proxy = GoBetween(node.site.url, workers=True)
     request.addfinalizer(proxy.stop)
-    tabs.expected += COMPLAINTS
+    tabs.expected += [*COMPLAINTS, "status of 503"]  # The server restarts on its backup.
     ann, bob = Keyholder(node.site), Keyholder(node.site).set_up()
     titles = [f"{kind} {place}" for kind in ("Secret", "Plain") for place in ("here", "there")]
     rooms = {title: ann.group(bob, title=title) for title in titles}
