@@ -85,7 +85,11 @@ def test_swift_and_python_read_each_other(server: Server, own_folder: Path, keep
     assert "größe" not in str(outer)
     assert download(ben, outer["media"][0]).startswith(b"MAGPIE\0\1")
     read = [(one["text"], one.get("replyTo"), one["warnings"]) for one in program.read(room)]
-    assert read == [("plain", None, ["notEncrypted"]), ("edited", None, []), ("Swift's edit", first, [])]
+    assert read == [
+        ("plain", None, ["notEncrypted"]),
+        ("edited", None, []),
+        ("Swift's edit", first, []),
+    ]
     assert {path.stat().st_mode & 0o777 for path in (own_folder / "keys").iterdir()} == {0o600}
 
     second = Device(ada, own_folder / "second", keep)
@@ -94,8 +98,13 @@ def test_swift_and_python_read_each_other(server: Server, own_folder: Path, keep
     second.do("unlock", text=phrase)
     assert second.texts(room) == program.texts(room)
     keep(plain := SwiftUser(ada, [server.url], own_folder))
-    assert [one["text"] for one in plain.do("read", conversation=room)["messages"]][1:] == ["🔒"] * 2
-    assert plain.outcome(plain.begin("send", conversation=room, text="a"))["code"] == "permission_denied"
+    assert [one["text"] for one in plain.do("read", conversation=room)["messages"]][1:] == [
+        "🔒"
+    ] * 2
+    assert (
+        plain.outcome(plain.begin("send", conversation=room, text="a"))["code"]
+        == "permission_denied"
+    )
 
 
 def test_members_and_keys_change(server: Server, own_folder: Path, keep: Keep) -> None:
@@ -133,7 +142,9 @@ def test_members_and_keys_change(server: Server, own_folder: Path, keep: Keep) -
     assert ada.texts(room) == ["one", "two", "three", "four"]
 
 
-def test_a_file_that_a_member_swaps_is_not_saved(server: Server, own_folder: Path, keep: Keep) -> None:
+def test_a_file_that_a_member_swaps_is_not_saved(
+    server: Server, own_folder: Path, keep: Keep
+) -> None:
     """It has the right key and size, so only the digest tells."""
     ada, ben = Keyholder(server.sites[0]), Keyholder(server.sites[0]).set_up()
     program = Device(ada, own_folder, keep)
@@ -151,7 +162,11 @@ def test_the_outbox_encrypts_when_it_sends(
 ) -> None:
     """What waited in it is encrypted for those who are members then, and stands once."""
     node = start_nodes(1).all[0]
-    ada, ben, carl = Keyholder(node.site), Keyholder(node.site).set_up(), Keyholder(node.site).set_up()
+    ada, ben, carl = (
+        Keyholder(node.site),
+        Keyholder(node.site).set_up(),
+        Keyholder(node.site).set_up(),
+    )
     program = Device(ada, own_folder, keep)
     program.set_up()
     room, plain_room = ben.encrypted_group(ada, carl), ben.group(ada)
@@ -166,7 +181,9 @@ def test_the_outbox_encrypts_when_it_sends(
     ben.remove(room, carl)
     ben.renew(plain_room)
 
-    keep(plain := SwiftUser(ada, [node.site.url], own_folder, "--outbox", str(own_folder / "outbox")))
+    keep(
+        plain := SwiftUser(ada, [node.site.url], own_folder, "--outbox", str(own_folder / "outbox"))
+    )
     assert {one["code"] for one in plain.await_events("delivery", 2)} == {"invalid_argument"}
     plain.stop()
     program = Device(ada, own_folder, keep)
@@ -243,7 +260,9 @@ def test_messages_stand_once_through_a_lost_node(
 
 
 @pytest.mark.slow
-def test_a_large_file_does_not_fill_the_memory(server: Server, own_folder: Path, keep: Keep) -> None:
+def test_a_large_file_does_not_fill_the_memory(
+    server: Server, own_folder: Path, keep: Keep
+) -> None:
     """It is encrypted and decrypted piece by piece."""
     ada = Keyholder(server.sites[0])
     room, program = ada.group(), Device(ada, own_folder, keep)
@@ -252,7 +271,9 @@ def test_a_large_file_does_not_fill_the_memory(server: Server, own_folder: Path,
     sent, copy = own_folder / "sent", own_folder / "copy"
     sent.write_bytes(os.urandom(250 * PIECE))
     before = peak_megabytes(program)
-    program.do("save", conversation=room, seq=program.send(room, "", path=str(sent)), path=str(copy))
+    program.do(
+        "save", conversation=room, seq=program.send(room, "", path=str(sent)), path=str(copy)
+    )
     assert filecmp.cmp(sent, copy, shallow=False)
     assert peak_megabytes(program) - before < 150
     for file in (sent, copy):
