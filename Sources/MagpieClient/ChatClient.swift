@@ -281,7 +281,13 @@ public final class ChatClient: Sendable {
     }
 
     private func results(of query: SearchQuery) async throws(ChatError) -> ChatSearchResults {
-        let view = try await call { try await api.search(query, token: token) }
+        let view = try await call {
+            if let room = query.conversation, try await encryption?.isEncrypted(room) == true {
+                throw ServiceError(
+                    .invalidArgument, "conversation: is encrypted, so the server cannot search it")
+            }
+            return try await api.search(query, token: token)
+        }
         var hits: [ChatSearchHit] = []
         for hit in view.hits { hits += try await read([hit.entry]).compactMap { .init(hit, $0) } }
         return ChatSearchResults(view, hits: hits)

@@ -124,6 +124,10 @@ final class Encryption<Files: FileEncrypting>: ClientEncryption {
         }
     }
 
+    func isEncrypted(_ conversation: ConversationID) async throws -> Bool {
+        try await keeper.isEncrypted(conversation)
+    }
+
     func maySendMarks(in conversation: ConversationID) -> Bool {
         device.seemsUnlocked || !memory.hasSeenEncryption(in: conversation)
     }

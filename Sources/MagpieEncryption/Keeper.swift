@@ -85,7 +85,10 @@ final class Keeper: Sendable {
         var failure: any Error = ChatError.keysReplaced
         for _ in 0..<Self.roundsMax {
             let (own, survey) = (try await device.unlocked().keys, try await survey(id))
-            guard !survey.hasLeft else { throw ServiceError.notAMember }
+            if let obstacle = survey.obstacle {
+                surveyor.forget(id)
+                throw obstacle
+            }
             guard mayBegin || !survey.history.valid.isEmpty else {
                 surveyor.forget(id)
                 throw ChatError.encryptionUndone
@@ -242,12 +245,14 @@ final class Keeper: Sendable {
 
     func add(_ user: UserID, to id: ConversationID) async throws {
         try await turns.take(id) {
-            guard try await surveyor.isEncrypted(id) else {
-                return try await server.add(user, to: id)
-            }
+            let isEncrypted = try await surveyor.isEncrypted(id)
             // A locked device could add somebody, but not let them in.
-            _ = try await device.unlocked()
-            try await server.add(user, to: id)
+            if isEncrypted { _ = try await device.unlocked() }
+            // The same call would take a present member's role away.
+            if try await !server.conversation(id).members.contains(where: { $0.user == user }) {
+                try await server.add(user, to: id)
+            }
+            guard isEncrypted else { return }
             agree(to: [user], in: id)
             try await settleUnlessAsked(id)
         }

@@ -9,7 +9,8 @@ final class Surveyor: Sendable {
     struct Survey: Sendable {
         let history: KeyEpochs.History
         let members: [UserID: PublicIdentity]
-        let hasLeft: Bool
+        /// Why nothing can be written. `members` then has only those of the newest key epoch.
+        let obstacle: ServiceError?
         let step: Trust.Step
     }
 
@@ -58,8 +59,15 @@ final class Surveyor: Sendable {
             throw ServiceError(.conflict, "the server has sent a key epoch that is not valid")
         }
         let view = try await server.conversation(id)
-        let members =
-            view.state.hasLeft ? history.valid.last?.members ?? [:] : try await members(of: view)
+        var members = history.valid.last?.members ?? [:]
+        var obstacle = view.state.hasLeft ? ServiceError.notAMember : nil
+        do {
+            if obstacle == nil { members = try await self.members(of: view) }
+        } catch let error as ServiceError where error.code == .conflict {
+            // A reader still needs pins and people, for example after the other account's deletion.
+            obstacle = error
+            members = members.filter { user, _ in view.members.contains { $0.user == user } }
+        }
         if let own = memory.read(\.ownKeys.first) {
             memory.pin(own.keys.identity, for: memory.user)
         }
@@ -75,7 +83,7 @@ final class Surveyor: Sendable {
                     admittedBy: admission.signer.description))
         }
         let survey = Survey(
-            history: history, members: members, hasLeft: view.state.hasLeft, step: step)
+            history: history, members: members, obstacle: obstacle, step: step)
         keep(.encrypted(survey), for: id)
         return survey
     }

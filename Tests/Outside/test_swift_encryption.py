@@ -7,9 +7,10 @@ from typing import Any
 
 import pytest
 from conftest import Keep, StartNodes
-from encrypting import secret_of
+from encrypting import phrase_of, secret_of
 from keeping import back_up, download, magpie
 from keyholders import Keyholder
+from people import PASSWORD
 from rooms import Member
 from servers import Server
 from swift_user import SwiftUser
@@ -115,6 +116,10 @@ def test_members_and_keys_change(server: Server, own_folder: Path, keep: Keep) -
     room = ada.group(ben.set_up())
     program.do("encrypt", conversation=room)
     program.send(room, "one")
+    assert program.refusal("search", room, text="one") == "invalid_argument"
+    ada.add(room, ben, "ADMIN")
+    program.do("add", conversation=room, user=ben.id)
+    assert ada.roles(room)[ben.id] == "ADMIN"
     program.do("add", conversation=room, user=carl.set_up().id)
     assert carl.id in carl.newest(room).epoch.members
     program.send(room, "two")
@@ -140,6 +145,19 @@ def test_members_and_keys_change(server: Server, own_folder: Path, keep: Keep) -
     ada.unlock(secret_of(program.do("replaceKeys")["text"]))
     assert ben.newest(room).epoch.members[ada.id] == ada.keys.identity
     assert ada.texts(room) == ["one", "two", "three", "four"]
+
+
+def test_messages_outlive_the_other_account(server: Server, own_folder: Path, keep: Keep) -> None:
+    """Nothing can be written any more, but a new device reads its own without a warning."""
+    ada, ben = Keyholder(server.sites[0]).set_up(), Keyholder(server.sites[0]).set_up()
+    room = ada.direct(ben)
+    ada.renew(room)
+    ada.tell(room, "one")
+    ben.change("DELETE", "/v1/me", {"password": PASSWORD})
+    program = Device(ada, own_folder, keep)
+    program.do("unlock", text=phrase_of(ada.keys.secret))
+    assert [(one["text"], one["warnings"]) for one in program.read(room)] == [("one", [])]
+    assert program.refusal("send", room, text="two") == "conflict"
 
 
 def test_a_file_that_a_member_swaps_is_not_saved(

@@ -17,6 +17,7 @@ struct User: AsyncParsableCommand {
               enqueue  conversation, text; answers with key once the outbox has the message
               edit     conversation, seq, text
               read     conversation; answers with its newest messages
+              search   conversation, text; answers with the messages found
               save     conversation, seq, path: downloads the first file of that message
               group    text: founds a group with that title; answers with conversation
               where    answers with the node of the socket, and all known nodes

@@ -29,6 +29,10 @@ struct UserOrders {
         case "edit": try await client.edit(order.seq ?? 0, in: room, to: text)
         case "read":
             answer.messages = try await client.messages(in: room, limit: 200).map { UserLine($0) }
+        case "search":
+            answer.messages = try await client.search(text, in: room).hits.map {
+                UserLine($0.message)
+            }
         case "save": try await save(order, &answer)
         case "group":
             answer.conversation = try await client.createGroup(title: text, members: [])

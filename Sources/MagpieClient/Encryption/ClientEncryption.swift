@@ -9,6 +9,8 @@ package protocol ClientEncryption: Sendable {
     func hear(_ event: ClientEvent)
     /// Throws if a file is known to be unfit for the conversation.
     func check(_ files: [ChatFile], for conversation: ConversationID) throws(ChatError)
+    /// Whether nothing plain may go to the server for this conversation.
+    func isEncrypted(_ conversation: ConversationID) async throws -> Bool
     /// False where a read mark could let a message expire that this device cannot show.
     func maySendMarks(in conversation: ConversationID) -> Bool
     /// A send or an edit as it may go out right now: encrypted, unless its conversation is plain.
