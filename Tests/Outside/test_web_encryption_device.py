@@ -10,7 +10,7 @@ from keyholders import IDENTITIES, Keyholder
 from people import Site
 from playwright.sync_api import Page, Route, expect
 from servers import wait_until
-from tabs import Tabs, confirm, enter, go_to
+from tabs import Tabs, confirm, enter, go_to, is_listed
 from test_web_data import NO_SERVER, magpie
 
 # How many records each part of the vault has, and whether the tab has secrets.
@@ -146,6 +146,28 @@ def test_only_signing_out_erases_the_secrets(tabs: Tabs, site: Site) -> None:
     sign_in_again(core, ann)
     assert core.state == "locked"
     core.reads(room, "(locked)", "(locked)")
+
+
+@pytest.mark.slow
+def test_signing_out_erases_the_secrets_without_their_code(tabs: Tabs, site: Site) -> None:
+    """For one load of the page the words of encryption, and so its code, cannot be had."""
+    ann, _, _ = pair(site)
+    page = unlocked(tabs, ann).page
+    page.add_init_script(
+        """const real = fetch;
+        fetch = (url, init) =>
+          String(url).includes("words/encryption") && sessionStorage.fails
+            ? Promise.reject(new TypeError("Failed to fetch"))
+            : real(url, init);"""
+    )
+    page.evaluate("sessionStorage.fails = 'yes'")
+    page.reload()
+    is_listed(page)
+    assert "secrets" in kept(page, ann)
+    go_to(page, "Sign out")
+    confirm(page)
+    expect(page.locator("#auth-submit")).to_be_visible()
+    assert kept(page, ann) == set()
 
 
 def test_secrets_that_cannot_be_read_are_not_overwritten(tabs: Tabs, site: Site) -> None:

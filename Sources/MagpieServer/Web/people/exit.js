@@ -16,6 +16,16 @@ export function lastWords() {
   return words;
 }
 
+// If the code of encryption did not load, the secrets can only go with all that it stores.
+async function dropVault(user) {
+  const name = `magpie-encryption-${user}`;
+  sessionStorage.removeItem(name);
+  const request = indexedDB.deleteDatabase(name);
+  return new Promise((end) => {
+    request.onsuccess = request.onerror = request.onblocked = end;
+  });
+}
+
 export class Exit {
   constructor(store, push) {
     Object.assign(this, { store, push, isOver: false, isLeaving: false, denial: null });
@@ -34,6 +44,7 @@ export class Exit {
       [
         this.store.shelf.close({ keepsWritten }),
         this.store.encryption?.close({ erasesSecrets: !keepsWritten }),
+        this.store.encryption || keepsWritten ? null : dropVault(this.store.me.id),
         this.push.end(),
       ].map((step) => step?.catch(ignoreExpected)),
     );
