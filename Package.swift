@@ -370,7 +370,10 @@ let package = Package(
             ], copies: ["Golden"]),
         tests(
             "MagpieEncryption",
-            ["Bytes", "Platform", "ChatModel", "Secrets", "EncryptionCore", "MagpieClient", "Fuzz"],
+            [
+                "Bytes", "Platform", "ChatModel", "Secrets", "EncryptionCore", "MagpieClient",
+                "Fuzz",
+            ],
             copies: ["Vectors"]),
         tests("MagpieTorture", ["Bytes", "LSMTree"]),
         tests(
