@@ -375,6 +375,11 @@ def test_a_lost_phrase_is_made_good_by_sharing(site: Site, tabs: Tabs, shoot: Sh
     expect(message(his, "The key is under the mat")).to_be_visible()
     sees(his, "Ann shared earlier messages with Bob")
 
+    expect(details).to_contain_text("Verified on this device")
+    bob.set_up().renew(room)
+    expect(bar(hers)).to_contain_text("Bob's safety number changed.")
+    expect(details).not_to_contain_text("Verified on this device")
+
 
 @pytest.mark.slow
 def test_a_group_is_encrypted_and_changes_its_members(site: Site, tabs: Tabs, shoot: Shoot) -> None:

@@ -2,7 +2,7 @@
 import { caption, row, rows } from "../../parts/controls.js";
 import { icon } from "../../parts/dom.js";
 import { t } from "../../parts/words.js";
-import { safetyParts } from "./safety.js";
+import { isStillVerified, safetyParts } from "./safety.js";
 import { defaultSwitch } from "./switch.js";
 
 // Answers {look, make} as `refill` takes them, or nothing for a conversation that is simply plain.
@@ -17,7 +17,7 @@ export function detailsOf(store, c) {
       ? row(caption(t("encryption"), t("encryptionUndone")), icon("alert"))
       : row(caption(t("isEncrypted"), t("isEncryptedNote")), icon("lock"));
   return {
-    look: [state, isNew, peer && [store.name(peer), encryption.isVerified(peer)]],
+    look: [state, isNew, peer && [store.name(peer), isStillVerified(store, c, peer)]],
     make: () => [
       isNew ? defaultSwitch(store, c) : rows(status()),
       peer && state !== "plain" && safetyParts(store, c, peer),

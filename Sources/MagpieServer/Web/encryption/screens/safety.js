@@ -50,11 +50,16 @@ async function share(store, c, user) {
   else tell(t("encryption"), t("nothingToShare", { name }));
 }
 
+// A verification is of the pin, so it says nothing about keys that have taken its place.
+export const isStillVerified = ({ encryption }, c, user) =>
+  encryption.isVerified(user) &&
+  !encryption.questionsOf(c).some((one) => one.kind === "pin" && one.user === user);
+
 // For the details of a direct conversation, and for the card of a group's member.
 export function safetyParts(store, c, user) {
   const name = store.name(user);
   const mayShare = Boolean(c.encryption) && !c.left;
-  const isVerified = store.encryption.isVerified(user);
+  const isVerified = isStillVerified(store, c, user);
   const whenUnlocked = (run) => () => whenReady(store, () => run(store, c, user));
   return el(
     "div",
