@@ -382,6 +382,24 @@ def test_a_lost_phrase_is_made_good_by_sharing(site: Site, tabs: Tabs, shoot: Sh
 
 
 @pytest.mark.slow
+def test_refused_keys_leave_the_earlier_phrase_in_force(serve: Serve, tabs: Tabs) -> None:
+    """The user has just written down another, and must hear that it is void."""
+    tabs.expected.append("status of 429")
+    [ann] = holders(serve().sites[0], "Ann")
+    page = unlocked(tabs, ann.set_up().set_up())
+    open_settings(page)
+    press(page, "Replace keys")
+    confirm(page)
+    learn_phrase(page)
+    sees(page, "These new words open nothing, so keep your earlier phrase.")
+    page.reload()
+    is_listed(page)
+    open_settings(page)
+    press(page, "Show phrase")
+    assert secret_of(shown_phrase(page)) == ann.keys.secret
+
+
+@pytest.mark.slow
 def test_a_group_is_encrypted_and_changes_its_members(site: Site, tabs: Tabs, shoot: Shoot) -> None:
     """Members are told whom another has let in, and asked about whom nobody has."""
     tabs.expected.append("status of 409")

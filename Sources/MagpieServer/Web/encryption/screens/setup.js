@@ -66,7 +66,11 @@ export function setUp(store, then) {
 
 export function replaceKeys(store, then) {
   return teach(store, t("yourNewPhrase"), t("replaceKeys"), async (words) => {
-    await store.encryption.replaceKeys(words);
+    await store.encryption.replaceKeys(words).catch((error) => {
+      // The limit for requests also has this code, but is over within a minute.
+      const isForToday = error.code === "rate_limited" && error.retryAfterMs > 60_000;
+      throw isForToday ? new Failure(t("tooManyKeys")) : error;
+    });
     return ending(t("keysAreReplaced"), then);
   });
 }
