@@ -26,6 +26,7 @@ from encrypting import (
     open_settings,
     phrase_field,
     phrase_of,
+    replace_keys,
     safety_number,
     secret_of,
     shown_phrase,
@@ -376,7 +377,7 @@ def test_a_lost_phrase_is_made_good_by_sharing(site: Site, tabs: Tabs, shoot: Sh
     sees(his, "Ann shared earlier messages with Bob")
 
     expect(details).to_contain_text("Verified on this device")
-    bob.set_up().renew(room)
+    replace_keys(his)
     expect(bar(hers)).to_contain_text("Bob's safety number changed.")
     expect(details).not_to_contain_text("Verified on this device")
 
@@ -390,7 +391,11 @@ def test_refused_keys_leave_the_earlier_phrase_in_force(serve: Serve, tabs: Tabs
     open_settings(page)
     press(page, "Replace keys")
     confirm(page)
-    learn_phrase(page)
+    expect(page.locator("#dialog .phrase")).to_be_visible()
+    phrase = shown_phrase(page)
+    confirm(page)
+    type_two_words(page, phrase)
+    page.locator("#dialog").get_by_role("button", name="Replace keys").click()
     sees(page, "These new words open nothing, so keep your earlier phrase.")
     page.reload()
     is_listed(page)
