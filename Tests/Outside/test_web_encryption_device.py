@@ -10,7 +10,7 @@ from keyholders import IDENTITIES, Keyholder
 from people import Site
 from playwright.sync_api import Page, Route, expect
 from servers import wait_until
-from tabs import Tabs, confirm, enter, go_to, is_listed
+from tabs import Tabs, confirm, enter, go_to, has_its_files, is_listed
 from test_web_data import NO_SERVER, magpie
 
 # How many records each part of the vault has, and whether the tab has secrets.
@@ -52,6 +52,14 @@ def test_somebody_without_encryption_loads_none_of_its_code(tabs: Tabs, site: Si
     assert page.evaluate("[store.encryption, store.loadingEncryption]") == [None, None]
     names = page.evaluate("async () => (await indexedDB.databases()).map(({ name }) => name)")
     assert names == [f"magpie-{ann.id}"]
+    has_its_files(page)
+    is_kept = "async (name) => Boolean(await caches.match(name))"
+    files = ["app.js", "encryption/screens/load.js", "encryption/encryption.js", "encryption.css"]
+    assert [page.evaluate(is_kept, name) for name in files] == [True, True, False, False]
+
+    ann.set_up()
+    page.reload()
+    wait_until(lambda: page.evaluate(is_kept, "encryption/export.js"), "all files are kept", 120)
 
 
 def test_a_locked_device_waits_and_marks_nothing_read(tabs: Tabs, site: Site) -> None:

@@ -12,6 +12,8 @@ const VERSION =
     0x811c9dc5,
   ) >>> 0;
 const CACHE = `${SCOPE} ${VERSION}`;
+// Every page needs encryption/screens/load.js, which loads the others.
+const OF_ENCRYPTION = /^decrypting|encryption(?!\/screens\/load)/;
 const PUSHED_MAX = 1000;
 
 // The browser may decline to store or to show a badge. A classic worker cannot import
@@ -24,15 +26,28 @@ function ignoreExpected(error) {
 
 // During an upgrade, nodes behind one address may serve different versions. Then this fails and is
 // tried again later.
+async function fetchFile(name) {
+  const response = await fetch(name === "index.html" ? SCOPE : name, { cache: "no-cache" });
+  if (!response.ok || response.headers.get("ETag")?.includes(FILES[name]) === false)
+    throw new Error(`${name} is of another version`);
+  return response;
+}
+
+// The files of encryption are a fifth of all, so only a device that has used them keeps them.
 async function keepFiles() {
+  const encrypts = self.decryptedBody || (await caches.match("encryption/encryption.js"));
   const cache = await caches.open(CACHE);
-  for (const [name, tag] of Object.entries(FILES)) {
-    const response = await fetch(name === "index.html" ? SCOPE : name, { cache: "no-cache" });
-    if (!response.ok || response.headers.get("ETag")?.includes(tag) === false)
-      throw new Error(`${name} is of another version`);
-    await cache.put(name, response);
-  }
+  for (const name of Object.keys(FILES))
+    if (encrypts || !OF_ENCRYPTION.test(name)) await cache.put(name, await fetchFile(name));
   await skipWaiting();
+}
+
+async function fileFor(request, name) {
+  const kept = await caches.match(name, { cacheName: CACHE });
+  if (kept || !OF_ENCRYPTION.test(name)) return kept || fetch(request);
+  const response = await fetchFile(name);
+  await (await caches.open(CACHE)).put(name, response.clone()).catch(ignoreExpected);
+  return response;
 }
 
 async function dropOldFiles() {
@@ -49,9 +64,7 @@ addEventListener("fetch", (event) => {
     request.url.startsWith(SCOPE) &&
     (request.url.slice(SCOPE.length).split(/[?#]/)[0] || "index.html");
   if (request.method === "GET" && Object.hasOwn(FILES, name))
-    event.respondWith(
-      caches.match(name, { cacheName: CACHE }).then((kept) => kept || fetch(request)),
-    );
+    event.respondWith(fileFor(request, name));
 });
 
 // ---- pushes ----
