@@ -265,5 +265,13 @@ def test_the_organisations_sign_in(serve: Serve, tabs: Tabs) -> None:
             expect(page.locator(outcome)).to_be_attached()
             assert page.url == f"{url}/"
         go_to(page, "Settings")
-        pages = ["Profile", "Notifications", "Looks", "Devices", "Privacy", "Your data"]
+        pages = [
+            "Profile",
+            "Notifications",
+            "Looks",
+            "Devices",
+            "Encryption",
+            "Privacy",
+            "Your data",
+        ]
         expect(page.locator("#pages nav a")).to_have_text(pages)
