@@ -172,7 +172,7 @@ def test_two_people_exchange_an_encrypted_message(sites: list[Site]) -> None:
     assert int(entry["seq"]) == int(began["seq"]) + 1, "the repeated record made no entry"
     view = bob.at(sites[2]).get(place(room))
     assert view["encryption"] == {"keyEpoch": 1}
-    wait_until(bob.listed, "the conversation is in the list")
+    wait_until(lambda: room in bob.listed(), "the conversation is in the list")
     [listed] = bob.get("/v1/conversations")["conversations"]
     assert listed["encryption"] == view["encryption"]
     with bob.resume(have={room: began["seq"]}) as resumed:
