@@ -57,6 +57,11 @@ def test_somebody_without_encryption_loads_none_of_its_code(tabs: Tabs, site: Si
     files = ["app.js", "encryption/screens/load.js", "encryption/encryption.js", "encryption.css"]
     assert [page.evaluate(is_kept, name) for name in files] == [True, True, False, False]
 
+    assert page.evaluate(is_kept, "words/more/en.json")
+    assert not page.evaluate(is_kept, "words/more/de.json")
+    page.evaluate("fetch('words/more/de.json').then((answer) => answer.json())")
+    assert page.evaluate(is_kept, "words/more/de.json")
+
     ann.set_up()
     page.reload()
     wait_until(lambda: page.evaluate(is_kept, "encryption/export.js"), "all files are kept", 120)

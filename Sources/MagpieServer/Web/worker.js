@@ -33,18 +33,25 @@ async function fetchFile(name) {
   return response;
 }
 
-// The files of encryption are a fifth of all, so only a device that has used them keeps them.
+// Most devices never need encryption, or the menus of another language than the browser's. Those
+// files are a fifth of all, so they are kept only once they have been used.
+function isOptional(name) {
+  const language = name.match(/^words\/more\/(\w+)/)?.[1];
+  if (language) return !["en", ...navigator.languages].some((tag) => tag.startsWith(language));
+  return !self.decryptedBody && OF_ENCRYPTION.test(name);
+}
+
 async function keepFiles() {
-  const encrypts = self.decryptedBody || (await caches.match("encryption/encryption.js"));
   const cache = await caches.open(CACHE);
   for (const name of Object.keys(FILES))
-    if (encrypts || !OF_ENCRYPTION.test(name)) await cache.put(name, await fetchFile(name));
+    if (!isOptional(name) || (await caches.match(name)))
+      await cache.put(name, await fetchFile(name));
   await skipWaiting();
 }
 
 async function fileFor(request, name) {
   const kept = await caches.match(name, { cacheName: CACHE });
-  if (kept || !OF_ENCRYPTION.test(name)) return kept || fetch(request);
+  if (kept || !isOptional(name)) return kept || fetch(request);
   const response = await fetchFile(name);
   await (await caches.open(CACHE)).put(name, response.clone()).catch(ignoreExpected);
   return response;
