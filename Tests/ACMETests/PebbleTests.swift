@@ -13,6 +13,19 @@ import Testing
     private static let isInstalled = FileManager.default.isExecutableFile(
         atPath: "/usr/bin/pebble")
 
+    /// A port that refuses connections. It stays bound, so that no other test can listen there.
+    private static func closedPort() throws -> (descriptor: Int32, port: Int) {
+        let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
+        var address = sockaddr(
+            sa_family: sa_family_t(AF_INET), sa_data: (0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0))
+        var size = socklen_t(MemoryLayout<sockaddr>.size)
+        let isBound =
+            bind(descriptor, &address, size) == 0 && getsockname(descriptor, &address, &size) == 0
+        try #require(isBound)
+        let port = withUnsafeBytes(of: address) { $0.loadUnaligned(as: sockaddr_in.self).sin_port }
+        return (descriptor, Int(UInt16(bigEndian: port)))
+    }
+
     /// What the keeper of two names says first, and the certificate if that is the news. Where the
     /// authority asks for proofs, `site` is closed or answers.
     private static func firstLine(
@@ -28,9 +41,11 @@ import Testing
             let text = keeper.withLock { $0 }?.answer(toChallenge: token)
             return TestAuthority.Reply(status: text == nil ? 404 : 200, body: text ?? "")
         }
-        let pebble = try Pebble(port: try #require(site.localAddress?.port))
+        let closed = try closedPort()
+        defer { close(closed.descriptor) }
+        let open = try #require(site.localAddress?.port)
+        let pebble = try Pebble(port: siteIsOpen ? open : closed.port)
         defer { pebble.stop() }
-        if !siteIsOpen { try await site.close() }
 
         let (lines, continuation) = AsyncStream<String>.makeStream()
         let log = LogLines { continuation.yield($0) }
@@ -49,7 +64,7 @@ import Testing
         let line = await lines.first { _ in true }
         running.cancel()
         await running.value
-        if siteIsOpen { try await site.close() }
+        try await site.close()
         return (line ?? "", shown.withLock { $0 })
     }
 
