@@ -10,6 +10,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from keyholders import Keyholder
+from people import PASSWORD, Site
 from released_processes import serve
 from released_versions import HERE, ROOT, VERSIONS
 
@@ -28,35 +30,70 @@ let package = Package(
 )
 """
 
+# This program calls only what the first release offered.
+READER = """import MagpieClient
+let words = CommandLine.arguments
+let client = try await ChatClient.signIn(url: words[1], username: words[2], password: words[3])
+for room in words[4...] {
+    do { _ = try await client.send("Plain", to: room) } catch { print(error.code) }
+    print(try await client.messages(in: room).map(\\.text))
+}
+await client.close()
+"""
+
 
 @pytest.fixture(scope="module")
-def package() -> Iterator[Path]:
-    """One package with all programs, so that the library compiles once, and a server for them."""
+def url() -> Iterator[str]:
+    """The address of one server for all programs."""
     with (
         tempfile.TemporaryDirectory(prefix="magpie-released-") as folder,
         serve(Path(folder, "data"), "--memory", "64") as server,
     ):
         server.await_ready()
+        yield server.url
+
+
+@pytest.fixture(scope="module")
+def package(url: str) -> Iterator[Path]:
+    """One package with all programs, so that the library compiles once."""
+    programs = {f"v{one}": (HERE / one / "program.swift.txt").read_text() for one in VERSIONS}
+    programs["reader"] = READER
+    with tempfile.TemporaryDirectory(prefix="magpie-released-") as folder:
         clone, package = Path(folder, "magpie"), Path(folder, "programs")
         subprocess.run(["git", "clone", "--quiet", ROOT, clone], check=True)
         # Users depend on a version, with which SwiftPM is stricter than with a branch.
         subprocess.run(["git", "-C", clone, "tag", "--force", "99.0.0"], check=True)
-        for version in VERSIONS:
-            source = package / "Sources" / f"v{version}" / "main.swift"
+        for name, program in programs.items():
+            source = package / "Sources" / name / "main.swift"
             source.parent.mkdir(parents=True)
-            program = (HERE / version / "program.swift.txt").read_text()
-            source.write_text(program.replace("http://127.0.0.1:8080", server.url))
-        names = ", ".join(f'"v{version}"' for version in VERSIONS)
+            source.write_text(program.replace("http://127.0.0.1:8080", url))
+        names = ", ".join(f'"{name}"' for name in programs)
         (package / "Package.swift").write_text(MANIFEST.format(clone=clone, names=names))
         yield package
+
+
+def run(package: Path, *arguments: str) -> str:
+    """Builds a program, runs it, and returns what it printed."""
+    command = ["swift", "run", "-debug-info-format", "none", *arguments]
+    done = subprocess.run(
+        command, cwd=package, capture_output=True, text=True, timeout=1_800, check=False
+    )
+    assert done.returncode == 0, (done.stdout + done.stderr)[-3_000:]
+    return done.stdout
+
+
+def test_a_program_without_encryption_sees_locks(url: str, package: Path) -> None:
+    """It cannot write in the encrypted conversation, which stays for the released programs."""
+    ann, bob = (Keyholder(Site(url)).set_up() for _ in range(2))
+    room, plain = ann.group(bob), ann.direct(bob)
+    bob.renew(room)
+    bob.tell(room, "Secret")
+    printed = run(package, "reader", url, ann.name, PASSWORD, room, plain)
+    assert printed.splitlines()[-3:] == ["permission_denied", '["🔒"]', '["Plain"]']
+    assert bob.texts(room) == ["Secret"]
 
 
 @pytest.mark.parametrize("version", VERSIONS)
 def test_a_released_program_builds_and_chats(version: str, package: Path) -> None:
     """It reads back the message that it sent."""
-    command = ["swift", "run", "-debug-info-format", "none", f"v{version}"]
-    done = subprocess.run(
-        command, cwd=package, capture_output=True, text=True, timeout=1_800, check=False
-    )
-    assert done.returncode == 0, (done.stdout + done.stderr)[-3_000:]
-    assert "a magpie!" in done.stdout
+    assert "a magpie!" in run(package, f"v{version}")
