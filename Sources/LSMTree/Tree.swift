@@ -90,8 +90,7 @@ package final class Tree: Sendable {
         self.onFailure = onFailure
         self.onCorruption = onCorruption
         published = Atomic(recovered.lastSequence)
-        let memtable = Memtable(
-            options.keyspaces, firstSequence: recovered.lastSequence + 1)
+        let memtable = Memtable(options, firstSequence: recovered.lastSequence + 1)
         let view = View(active: memtable, frozen: [], keyspaces: recovered.keyspaces)
         let debt = CompactionPicker(options: options, horizon: 0)
             .debt(recovered.keyspaces.map(\.shape))
@@ -153,7 +152,7 @@ package final class Tree: Sendable {
         let wasWriting = isWriting.exchange(true, ordering: .acquiring)
         precondition(!wasWriting, "the thread that applies makes the cuts")
         let last = published.load(ordering: .relaxed)
-        let fresh = Memtable(options.keyspaces, firstSequence: last + 1)
+        let fresh = Memtable(options, firstSequence: last + 1)
         state.withLock { freeze(&$0, last: last, bytes: bytes, next: fresh, installed) }
         dropRetiredViews()
         isWriting.store(false, ordering: .releasing)

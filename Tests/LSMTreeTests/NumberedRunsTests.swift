@@ -68,19 +68,15 @@ import Testing
         world.compareAll(at: 20_001, "long run")
     }
 
-    @Test(
-        "prefixes that were chosen to collide are found, and absent ones are not",
-        // With the first they collide for good, with the second until the table has grown.
-        arguments: [0x3FF, 0x7F] as [UInt32])
-    func collisions(mask: UInt32) {
+    @Test("prefixes that were chosen to collide are found, and absent ones are not")
+    func collisions() {
         let world = World(prefixLength: 8)
         var chosen: [[UInt8]] = []
         var candidate: UInt64 = 0
         while chosen.count < 200 {
             candidate += 1
             let prefix = withUnsafeBytes(of: candidate.bigEndian) { [UInt8]($0) }
-            let hash = prefix.withUnsafeBytes { NumberedRuns.hash($0) }
-            if hash & mask == 0x55 { chosen.append(prefix) }
+            if Checksum.xxh3(prefix) % UInt64(KeyBuckets.countMin) == 0 { chosen.append(prefix) }
         }
         let (written, absent) = (chosen[..<150], chosen[150...])
         for number in 1...3 as ClosedRange<UInt64> {
@@ -175,12 +171,14 @@ private final class World {
 
     init(prefixLength: Int) {
         self.prefixLength = prefixLength
-        let options = TreeOptions(keyspaces: [
+        var options = TreeOptions(keyspaces: [
             KeyspaceOptions(
                 Harness.messages, name: "m", filterPrefixLength: prefixLength, isNumbered: true)
         ])
+        // The memtable gets the fewest buckets, so that keys collide.
+        options.memtableBytes = 0
         places = KeyspacePlaces(options)
-        memtable = Memtable(options.keyspaces, firstSequence: 1)
+        memtable = Memtable(options, firstSequence: 1)
         runs = memtable.parts[0].index.runs.unsafelyUnwrapped
     }
 
@@ -326,7 +324,7 @@ private final class ReadingRound: Sendable {
                 Harness.messages, name: "m", filterPrefixLength: 4, isNumbered: true)
         ])
         places = KeyspacePlaces(options)
-        memtable = Memtable(options.keyspaces, firstSequence: 1)
+        memtable = Memtable(options, firstSequence: 1)
         var generator = SplitMix64(seed: 19)
         var next: [[UInt8]: UInt64] = [:]
         var (keys, prefixes, numbers): ([[UInt8]], [[UInt8]], [UInt64]) = ([], [], [])

@@ -10,7 +10,7 @@ import Testing
     func order(seed: UInt64) throws {
         var generator = SplitMix64(seed: seed)
         let options = TreeOptions(keyspaces: [KeyspaceOptions(Harness.messages, name: "m")])
-        let part = Memtable(options.keyspaces, firstSequence: 1)
+        let part = Memtable(options, firstSequence: 1)
         var history: [(key: [UInt8], value: [UInt8]?)] = []
         for sequence in 1...200 {
             let key = Harness.key(&generator)
@@ -55,7 +55,7 @@ import Testing
     @Test("values larger than a chunk of the arena are kept")
     func largeValues() {
         let options = TreeOptions(keyspaces: [KeyspaceOptions(Harness.messages, name: "m")])
-        let memtable = Memtable(options.keyspaces, firstSequence: 1)
+        let memtable = Memtable(options, firstSequence: 1)
         for index in 0..<6 {
             var batch = WriteBatch()
             let value = [UInt8](repeating: UInt8(index), count: index * 700_000)

@@ -23,10 +23,11 @@ final class Memtable: Sendable {
         private let hasTombstones = Atomic<Bool>(false)
         private let rowCount = Atomic<Int>(0)
 
-        init(_ options: KeyspaceOptions, arena: Arena, seed: UInt64) {
-            listWriter = SkipListWriter(arena: arena, seed: seed)
+        init(_ options: KeyspaceOptions, arena: Arena, buckets: KeyBuckets, seed: UInt64) {
+            listWriter = SkipListWriter(arena: arena, buckets: buckets, seed: seed)
             if options.isNumbered, let length = options.filterPrefixLength {
-                runsWriter = NumberedRunsWriter(arena: arena, prefixLength: length, seed: seed)
+                runsWriter = NumberedRunsWriter(
+                    arena: arena, buckets: buckets, prefixLength: length, seed: seed)
             } else {
                 runsWriter = nil
             }
@@ -79,13 +80,12 @@ final class Memtable: Sendable {
     let parts: [Part]
     /// The first sequence that may stand here.
     let firstSequence: SequenceNumber
-    private let arena = Arena()
     private let usedBytes = Atomic<Int>(0)
 
-    init(_ keyspaces: [KeyspaceOptions], firstSequence: SequenceNumber) {
-        let arena = self.arena
-        parts = keyspaces.enumerated().map { place, options in
-            Part(options, arena: arena, seed: UInt64(place))
+    init(_ options: TreeOptions, firstSequence: SequenceNumber) {
+        let (arena, buckets) = (Arena(), KeyBuckets(memtableBytes: options.memtableBytes))
+        parts = options.keyspaces.enumerated().map { place, options in
+            Part(options, arena: arena, buckets: buckets, seed: UInt64(place))
         }
         self.firstSequence = firstSequence
     }
@@ -115,11 +115,9 @@ struct MemtableIndex: Sendable {
     /// The newest row of `key` at or below `sequence`.
     @inline(__always)
     func find(_ key: UnsafeRawBufferPointer, at sequence: SequenceNumber) -> MemtableRow? {
-        if runs == nil || !list.isEmpty {
-            let node = list.find(key, at: sequence)
-            if node != 0 {
-                return MemtableRow(trailer: list.trailer(node), value: list.value(node))
-            }
+        let version = list.find(key, at: sequence)
+        if version != 0 {
+            return MemtableRow(trailer: list.trailer(version), value: list.value(version))
         }
         guard let row = runs?.find(key, at: sequence) else { return nil }
         return MemtableRow(trailer: NumberedRuns.trailer(row), value: NumberedRuns.value(row))

@@ -111,6 +111,7 @@ struct ListCursor {
     private let list: SkipList
     private let limit: SequenceNumber
     private var node: UInt32 = 0
+    private var version: UInt32 = 0
 
     init(_ list: SkipList, at sequence: SequenceNumber) {
         self.list = list
@@ -121,15 +122,18 @@ struct ListCursor {
     @inline(__always)
     var isValid: Bool { node != 0 }
     @inline(__always)
-    var userKey: UnsafeRawBufferPointer { list.userKey(node) }
+    var userKey: UnsafeRawBufferPointer {
+        let count = list.userKey(node).count
+        return UnsafeRawBufferPointer(start: list.memory(version) - count, count: count)
+    }
     @inline(__always)
-    var trailer: UInt64 { list.trailer(node) }
+    var trailer: UInt64 { list.trailer(version) }
     @inline(__always)
-    var value: UnsafeRawBufferPointer { list.value(node) }
+    var value: UnsafeRawBufferPointer { list.value(version) }
 
     /// Moves to the first key at or after a user key.
     mutating func seek(_ key: UnsafeRawBufferPointer) {
-        settleForward(list.next(list.lastBefore(key)))
+        settleForward(list.first(atOrAfter: key))
     }
 
     /// Moves to the last key before a user key; nil: the last of all.
@@ -138,47 +142,26 @@ struct ListCursor {
     }
 
     /// Moves one key on. Only when valid.
-    mutating func next() {
-        let key = userKey
-        var after = list.next(node)
-        while after != 0, KeyOrder.compare(list.userKey(after), key) == 0 {
-            after = list.next(after)
-        }
-        settleForward(after)
-    }
+    mutating func next() { settleForward(list.next(node)) }
 
     /// Moves one key back. Only when valid.
-    mutating func previous() {
-        // The node is the newest visible of its key; newer ones of the same key may stand before.
-        let key = userKey
-        var before = list.previous(node)
-        while before != list.head, KeyOrder.compare(list.userKey(before), key) == 0 {
-            before = list.previous(before)
-        }
-        settleBackward(before)
-    }
+    mutating func previous() { settleBackward(list.previous(node)) }
 
-    /// `candidate` is the newest version of its key; takes the first visible row from there on.
+    /// Takes the first key from `candidate` on that has a visible version.
     private mutating func settleForward(_ candidate: UInt32) {
         node = candidate
-        while node != 0, list.trailer(node) &>> 8 > limit { node = list.next(node) }
+        while node != 0, !takeVersion() { node = list.next(node) }
     }
 
-    /// `candidate` is the oldest version of its key; takes the newest visible one, or goes on.
+    /// Takes the last key up to `candidate` that has a visible version.
     private mutating func settleBackward(_ candidate: UInt32) {
         node = candidate
-        while node != list.head, node != 0, list.trailer(node) &>> 8 > limit {
-            node = list.previous(node)
-        }
+        while node != list.head, node != 0, !takeVersion() { node = list.previous(node) }
         if node == list.head { node = 0 }
-        if node == 0 { return }
-        let key = userKey
-        while true {
-            let before = list.previous(node)
-            if before == list.head { return }
-            let isHidden = list.trailer(before) &>> 8 > limit
-            if isHidden || KeyOrder.compare(list.userKey(before), key) != 0 { return }
-            node = before
-        }
+    }
+
+    private mutating func takeVersion() -> Bool {
+        version = list.version(of: node, at: limit)
+        return version != 0
     }
 }

@@ -1,4 +1,3 @@
-import Bytes
 import SortedTable
 import Synchronization
 
@@ -10,8 +9,6 @@ import Synchronization
 /// follows from what it has. So a prefix is searched once, a row's number is its place in the run,
 /// and neither keys nor links are stored:
 ///
-///     table     Atomic<u32> at `root` → u64 mask, then mask + 1 slots of u64:
-///               half of the prefix's hash << 32 | its node; 0 is free
 ///     node      of the list `prefixes`; the value is the run's offset, u32
 ///     run       0   u64  number of the first row
 ///               8   u32  rows (atomic; what is below it stands)
@@ -29,8 +26,7 @@ import Synchronization
 ///               12       value
 ///
 /// The prefixes stand in a skip list, so rows come in order without sorting, at the flush as for
-/// any reader. The table before it is only a short cut, so prefixes that were chosen to collide do
-/// no harm: a look-up visits at most ``probesMax`` slots, then searches the list.
+/// any reader.
 ///
 /// One writer, any number of readers, as in the skip list: a number's rows are published by storing
 /// the run's count, runs by linking their node, both before the sequence that makes them visible.
@@ -38,7 +34,6 @@ import Synchronization
 // Sendable: what the pointers lead to is written as said above.
 struct NumberedRuns: @unchecked Sendable {
     static let numberBytes = 8
-    static let probesMax = 32
     static let runBytes = 24
     static let segmentBytes = 16
     static let rowBytes = 12
@@ -46,8 +41,6 @@ struct NumberedRuns: @unchecked Sendable {
     let prefixLength: Int
     /// The prefixes, one node each.
     let prefixes: SkipList
-    /// Where the offset of the present table stands.
-    let root: UInt32
 
     @inline(__always)
     func memory(_ offset: UInt32) -> UnsafeMutableRawPointer { prefixes.memory(offset) }
@@ -58,46 +51,20 @@ struct NumberedRuns: @unchecked Sendable {
     }
 
     @inline(__always)
-    static func hash(_ prefix: UnsafeRawBufferPointer) -> UInt32 {
-        UInt32(truncatingIfNeeded: Checksum.xxh3(prefix) &>> 32)
-    }
-
-    @inline(__always)
     func prefix(_ key: UnsafeRawBufferPointer) -> UnsafeRawBufferPointer {
         UnsafeRawBufferPointer(start: key.baseAddress, count: prefixLength)
     }
 
     // MARK: Prefixes
 
-    @inline(__always)
-    func slots(_ table: UnsafeMutableRawPointer) -> UnsafeMutablePointer<Atomic<UInt64>> {
-        (table + 8).assumingMemoryBound(to: Atomic<UInt64>.self)
-    }
-
     /// The node of a prefix, or 0.
-    func node(_ prefix: UnsafeRawBufferPointer) -> UInt32 {
-        let table = memory(atomic(root).pointee.load(ordering: .acquiring))
-        let mask = table.load(as: UInt64.self)
-        let hash = Self.hash(prefix)
-        var probe: UInt64 = 0
-        while probe < UInt64(Self.probesMax) {
-            let place = Int(truncatingIfNeeded: (UInt64(hash) &+ probe) & mask)
-            probe &+= 1
-            let slot = slots(table)[place].load(ordering: .acquiring)
-            if slot == 0 { return 0 }
-            let node = UInt32(truncatingIfNeeded: slot)
-            if slot &>> 32 == UInt64(hash), KeyOrder.compare(prefixes.userKey(node), prefix) == 0 {
-                return node
-            }
-        }
-        let node = prefixes.next(prefixes.lastBefore(prefix))
-        return node != 0 && KeyOrder.compare(prefixes.userKey(node), prefix) == 0 ? node : 0
-    }
+    @inline(__always)
+    func node(_ prefix: UnsafeRawBufferPointer) -> UInt32 { prefixes.node(prefix) }
 
     /// The run of a node.
     @inline(__always)
     func run(_ node: UInt32) -> UInt32 {
-        prefixes.value(node).loadUnaligned(as: UInt32.self)
+        prefixes.value(prefixes.version(of: node, at: .max)).loadUnaligned(as: UInt32.self)
     }
 
     // MARK: Rows

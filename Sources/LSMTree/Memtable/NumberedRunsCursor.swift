@@ -55,7 +55,7 @@ struct NumberedRunsCursor {
     mutating func seek(_ target: UnsafeRawBufferPointer) {
         let found = find(target)
         guard found != 0 else {
-            return enterForward(runs.prefixes.next(runs.prefixes.lastBefore(target)))
+            return enterForward(runs.prefixes.first(atOrAfter: target))
         }
         enter(found)
         guard let number = lowerNumber(target) else { return leaveForward() }

@@ -16,26 +16,19 @@ final class NumberedRunsWriter: @unchecked Sendable {
     private struct State {
         /// Where the last row was offered: the next is often of the same prefix.
         var node: UInt32 = 0
-        var prefixCount = 0
-        /// Slots without room near by: look-ups of their prefixes end in the list.
-        var strays: [UInt64] = []
         /// Bytes taken since the last row.
         var bytes = 0
     }
 
-    private static let firstSlots = 64
     private static let firstRows = 2
     private static let segmentRowsMax = 1 << 14
 
-    init(arena: Arena, prefixLength: Int, seed: UInt64) {
+    init(arena: Arena, buckets: KeyBuckets, prefixLength: Int, seed: UInt64) {
         self.arena = arena
-        prefixes = SkipListWriter(arena: arena, seed: seed)
+        prefixes = SkipListWriter(arena: arena, buckets: buckets, seed: seed)
         state = .allocate(capacity: 1)
         state.initialize(to: State())
-        let root = arena.allocate(4)
-        runs = NumberedRuns(prefixLength: prefixLength, prefixes: prefixes.list, root: root)
-        let table = makeTable(slots: Self.firstSlots)
-        runs.atomic(root).initialize(to: Atomic(table))
+        runs = NumberedRuns(prefixLength: prefixLength, prefixes: prefixes.list)
     }
 
     deinit {
@@ -122,10 +115,7 @@ final class NumberedRunsWriter: @unchecked Sendable {
         state.pointee.bytes += withUnsafeBytes(of: run) { run in
             prefixes.insert(key: prefix, trailer: 0, value: run)
         }
-        let node = prefixes.newest
-        state.pointee.prefixCount += 1
-        enter(node, NumberedRuns.hash(prefix))
-        return node
+        return prefixes.newest
     }
 
     private func fillSegment(_ segment: UInt32, older: UInt32, place: Int, rows: Int) {
@@ -139,50 +129,5 @@ final class NumberedRunsWriter: @unchecked Sendable {
     private func allocate(_ bytes: Int) -> UInt32 {
         state.pointee.bytes &+= bytes
         return arena.allocate(bytes)
-    }
-
-    // MARK: Table
-
-    /// Enters a node of the list, and makes the table larger before it is half full.
-    private func enter(_ node: UInt32, _ hash: UInt32) {
-        let root = runs.atomic(runs.root)
-        let table = runs.memory(root.pointee.load(ordering: .relaxed))
-        let slots = Int(truncatingIfNeeded: table.load(as: UInt64.self)) + 1
-        let slot = UInt64(hash) &<< 32 | UInt64(node)
-        if state.pointee.prefixCount * 2 <= slots { return enter(slot, in: table) }
-        let larger = makeTable(slots: slots * 2)
-        let memory = runs.memory(larger)
-        let strays = state.pointee.strays
-        state.pointee.strays = []
-        for place in 0..<slots {
-            let old = runs.slots(table)[place].load(ordering: .relaxed)
-            if old != 0 { enter(old, in: memory) }
-        }
-        for stray in strays { enter(stray, in: memory) }
-        enter(slot, in: memory)
-        root.pointee.store(larger, ordering: .releasing)
-    }
-
-    private func enter(_ slot: UInt64, in table: UnsafeMutableRawPointer) {
-        let mask = table.load(as: UInt64.self)
-        var probe: UInt64 = 0
-        while probe < UInt64(NumberedRuns.probesMax) {
-            let place = runs.slots(table) + Int(truncatingIfNeeded: (slot &>> 32 &+ probe) & mask)
-            probe &+= 1
-            if place.pointee.load(ordering: .relaxed) == 0 {
-                place.pointee.store(slot, ordering: .releasing)
-                return
-            }
-        }
-        state.pointee.strays.append(slot)
-    }
-
-    private func makeTable(slots: Int) -> UInt32 {
-        let bytes = 8 + slots * 8
-        let table = allocate(bytes)
-        let memory = arena.pointer(table)
-        memory.initializeMemory(as: UInt8.self, repeating: 0, count: bytes)
-        memory.storeBytes(of: UInt64(slots - 1), as: UInt64.self)
-        return table
     }
 }

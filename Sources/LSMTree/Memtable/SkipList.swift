@@ -2,17 +2,27 @@ import Bytes
 import SortedTable
 import Synchronization
 
-/// Rows of one keyspace in memory, sorted as internal keys: user key ascending, newest first.
+/// Rows of one keyspace in memory: keys in ascending order, each with its versions, newest first.
 ///
 /// A skip list (Pugh, "Skip lists: a probabilistic alternative to balanced trees", 1990) whose
 /// nodes lie in an ``Arena``:
 ///
-///     0   u32  length of the user key
-///     4   u32  length of the value
-///     8   u32  previous node of level 0 (a hint until the row is published)
-///     12  u32  height
-///     16  u32  next node, one per level of the tower
-///     …        user key, 8-byte trailer (sequence << 8 | kind), value
+///     node      0   u32  length of the key << 4 | height
+///               4   u32  newest version (atomic)
+///               8   u32  previous node of level 0 (a hint until the row is published)
+///               12  u32  next node in the same bucket
+///               16  u32  next node, one per level of the tower
+///               …        key, oldest version
+///     version   0   u64  sequence << 8 | kind
+///               8   u32  the version before, 0 for the oldest
+///               12  u32  length of the value
+///               16       value
+///
+/// Every version has its key right before it, since a flush reads both as one internal key.
+///
+/// Only new keys and seeks search the list. Look-ups and new versions, such as those of heads and
+/// marks with every message, find their node through ``KeyBuckets``. Keys that were chosen to
+/// collide do no harm: after ``chainMax`` nodes of a bucket, the list is searched.
 ///
 /// One writer inserts; any number of readers walk without a lock. A node is linked with a
 /// releasing store after it is complete, and followed with an acquiring load. A reader only trusts
@@ -28,15 +38,18 @@ import Synchronization
 struct SkipList: @unchecked Sendable {
     static let heightMax = 12
     static let linksOffset = 16
+    static let versionBytes = 16
+    static let chainMax = 16
 
     /// The arena's; it outlives the list's readers.
     let chunks: UnsafeMutablePointer<UnsafeMutableRawPointer?>
     let head: UInt32
+    let buckets: KeyBuckets.Share
 
     @inline(__always)
     func memory(_ node: UInt32) -> UnsafeMutableRawPointer { Arena.pointer(chunks, node) }
 
-    /// Levels in use, kept in the head where other nodes have the length of their value.
+    /// Levels in use, kept in the head where other nodes have their newest version.
     @inline(__always)
     var height: UnsafeMutablePointer<Atomic<UInt32>> {
         (memory(head) + 4).assumingMemoryBound(to: Atomic<UInt32>.self)
@@ -47,26 +60,29 @@ struct SkipList: @unchecked Sendable {
     @inline(__always)
     func userKey(_ node: UInt32) -> UnsafeRawBufferPointer {
         let base = memory(node)
-        let tower = Int(base.load(fromByteOffset: 12, as: UInt32.self)) &* 4
-        let count = Int(base.load(as: UInt32.self))
-        return UnsafeRawBufferPointer(start: base + (Self.linksOffset &+ tower), count: count)
+        let sizes = Int(base.load(as: UInt32.self))
+        let start = base + (Self.linksOffset &+ (sizes & 15) &* 4)
+        return UnsafeRawBufferPointer(start: start, count: sizes &>> 4)
+    }
+
+    /// The node's newest version at or below `sequence`, or 0.
+    @inline(__always)
+    func version(of node: UInt32, at sequence: SequenceNumber) -> UInt32 {
+        var version = link(node, at: 4).pointee.load(ordering: .acquiring)
+        while version != 0, trailer(version) &>> 8 > sequence {
+            version = memory(version).loadUnaligned(fromByteOffset: 8, as: UInt32.self)
+        }
+        return version
     }
 
     @inline(__always)
-    func trailer(_ node: UInt32) -> UInt64 {
-        let key = userKey(node)
-        let raw = UnsafeRawBufferPointer(start: key.baseAddress, count: key.count &+ 8)
-        return UInt64(littleEndian: raw.loadUnaligned(fromByteOffset: key.count, as: UInt64.self))
-    }
+    func trailer(_ version: UInt32) -> UInt64 { memory(version).loadUnaligned(as: UInt64.self) }
 
     @inline(__always)
-    func value(_ node: UInt32) -> UnsafeRawBufferPointer {
-        let base = memory(node)
-        let tower = Int(base.load(fromByteOffset: 12, as: UInt32.self)) &* 4
-        let keyCount = Int(base.load(as: UInt32.self))
-        let count = Int(base.load(fromByteOffset: 4, as: UInt32.self))
-        let start = base + (Self.linksOffset &+ tower &+ keyCount &+ 8)
-        return UnsafeRawBufferPointer(start: start, count: count)
+    func value(_ version: UInt32) -> UnsafeRawBufferPointer {
+        let base = memory(version)
+        let count = Int(base.loadUnaligned(fromByteOffset: 12, as: UInt32.self))
+        return UnsafeRawBufferPointer(start: base + Self.versionBytes, count: count)
     }
 
     @inline(__always)
@@ -122,13 +138,35 @@ struct SkipList: @unchecked Sendable {
     @inline(__always)
     func last() -> UInt32 { previous(head) }
 
-    /// The newest row of `key` at or below `sequence`, or 0.
-    func find(_ key: UnsafeRawBufferPointer, at sequence: SequenceNumber) -> UInt32 {
-        var node = next(lastBefore(key))
-        while node != 0, KeyOrder.compare(userKey(node), key) == 0 {
-            if trailer(node) &>> 8 <= sequence { return node }
-            node = next(node)
+    /// The node of `key`, or 0.
+    @inline(__always)
+    func node(_ key: UnsafeRawBufferPointer) -> UInt32 { node(key, in: buckets[key]) }
+
+    /// The same, for a caller that has the key's bucket.
+    func node(
+        _ key: UnsafeRawBufferPointer, in bucket: UnsafeMutablePointer<Atomic<UInt32>>
+    ) -> UInt32 {
+        var node = bucket.pointee.load(ordering: .acquiring)
+        for _ in 0..<Self.chainMax {
+            if node == 0 || KeyOrder.compare(userKey(node), key) == 0 { return node }
+            node = memory(node).load(fromByteOffset: 12, as: UInt32.self)
         }
-        return 0
+        node = first(atOrAfter: key)
+        return node != 0 && KeyOrder.compare(userKey(node), key) == 0 ? node : 0
+    }
+
+    /// The first node whose key does not sort before `key`, or 0.
+    func first(atOrAfter key: UnsafeRawBufferPointer) -> UInt32 {
+        var node = next(lastBefore(key))
+        // The writer may have linked a smaller key here since the search passed.
+        while node != 0, KeyOrder.compare(userKey(node), key) < 0 { node = next(node) }
+        return node
+    }
+
+    /// The newest version of `key` at or below `sequence`, or 0.
+    @inline(__always)
+    func find(_ key: UnsafeRawBufferPointer, at sequence: SequenceNumber) -> UInt32 {
+        let node = isEmpty ? 0 : node(key)
+        return node == 0 ? 0 : version(of: node, at: sequence)
     }
 }

@@ -4,32 +4,29 @@ import Synchronization
 /// Adds rows to a ``SkipList``. One thread at a time.
 // Sendable: what the pointers lead to belongs to the one writer; the rest is immutable or atomic.
 final class SkipListWriter: @unchecked Sendable {
-    private static let recentCount = 2_048
     private static let slabBytes = 16 << 10
 
     private let arena: Arena
+    private let buckets: KeyBuckets
     let list: SkipList
     private let splice: UnsafeMutablePointer<UInt32>
-    /// For keys written lately, by their hash: its upper half, and the key's newest node.
-    private let recent: UnsafeMutablePointer<(tag: UInt32, node: UInt32)>
     /// What is left of the arena's pieces for nodes of height 1, 2, and more.
     private let slabs: UnsafeMutablePointer<(next: UInt32, room: Int)>
     private let random: UnsafeMutablePointer<UInt64>
 
-    init(arena: Arena, seed: UInt64) {
+    init(arena: Arena, buckets: KeyBuckets, seed: UInt64) {
         self.arena = arena
-        let bytes = SkipList.linksOffset + SkipList.heightMax * 4 + 8
+        self.buckets = buckets
+        let bytes = SkipList.linksOffset + SkipList.heightMax * 4
         let head = arena.allocate(bytes)
         arena.pointer(head).initializeMemory(as: UInt8.self, repeating: 0, count: bytes)
-        list = SkipList(chunks: arena.chunks, head: head)
+        list = SkipList(chunks: arena.chunks, head: head, buckets: buckets.makeShare())
         list.height.pointee.store(1, ordering: .releasing)
         splice = .allocate(capacity: SkipList.heightMax * 2)
         for level in 0..<SkipList.heightMax {
             splice[level * 2] = head
             splice[level * 2 + 1] = 0
         }
-        recent = .allocate(capacity: Self.recentCount)
-        recent.initialize(repeating: (0, 0), count: Self.recentCount)
         slabs = .allocate(capacity: 3)
         slabs.initialize(repeating: (0, 0), count: 3)
         random = .allocate(capacity: 1)
@@ -41,7 +38,6 @@ final class SkipListWriter: @unchecked Sendable {
 
     deinit {
         splice.deallocate()
-        recent.deallocate()
         slabs.deallocate()
         random.deallocate()
     }
@@ -50,22 +46,49 @@ final class SkipListWriter: @unchecked Sendable {
     func insert(
         key: UnsafeRawBufferPointer, trailer: UInt64, value: UnsafeRawBufferPointer
     ) -> Int {
+        let bucket = list.buckets[key]
+        let known = list.node(key, in: bucket)
+        let versionBytes = SkipList.versionBytes + value.count
+        if known != 0 {
+            let start = arena.allocate(key.count + versionBytes)
+            if let source = key.baseAddress {
+                list.memory(start).copyMemory(from: source, byteCount: key.count)
+            }
+            add(version: start + UInt32(key.count), to: known, trailer, value)
+            return key.count + versionBytes
+        }
         let tower = randomHeight()
-        let bytes = SkipList.linksOffset + tower * 4 + key.count + 8 + value.count
+        let keyOffset = SkipList.linksOffset + tower * 4
+        let bytes = keyOffset + key.count + versionBytes
         let node = allocate(bytes, tower: tower)
-        let older = noteNewest(node, of: key)
-        guard tower == 1, older != 0 else {
-            findSplice(key)
-            link(node, tower, key: key, trailer: trailer, value: value, between: splice)
-            return bytes
+        let base = list.memory(node)
+        base.storeBytes(of: UInt32(key.count << 4 | tower), as: UInt32.self)
+        base.storeBytes(of: 0, toByteOffset: 4, as: UInt32.self)
+        base.storeBytes(
+            of: bucket.pointee.load(ordering: .relaxed), toByteOffset: 12, as: UInt32.self)
+        if let source = key.baseAddress {
+            (base + keyOffset).copyMemory(from: source, byteCount: key.count)
         }
-        // Heads and marks are written again and again. They go right before their last version.
-        withUnsafeTemporaryAllocation(of: UInt32.self, capacity: 2) { pair in
-            (pair[0], pair[1]) = (list.previous(older), older)
-            guard let pair = splice[1] == older ? splice : pair.baseAddress else { return }
-            link(node, tower, key: key, trailer: trailer, value: value, between: pair)
-        }
+        add(version: node + UInt32(keyOffset + key.count), to: node, trailer, value)
+        findSplice(key)
+        link(node, tower)
+        bucket.pointee.store(node, ordering: .releasing)
         return bytes
+    }
+
+    /// Fills a version and makes it the node's newest.
+    private func add(
+        version: UInt32, to node: UInt32, _ trailer: UInt64, _ value: UnsafeRawBufferPointer
+    ) {
+        let (base, newest) = (list.memory(version), list.link(node, at: 4))
+        base.storeBytes(of: trailer, as: UInt64.self)
+        base.storeBytes(
+            of: newest.pointee.load(ordering: .relaxed), toByteOffset: 8, as: UInt32.self)
+        base.storeBytes(of: UInt32(value.count), toByteOffset: 12, as: UInt32.self)
+        if let source = value.baseAddress {
+            (base + SkipList.versionBytes).copyMemory(from: source, byteCount: value.count)
+        }
+        newest.pointee.store(version, ordering: .releasing)
     }
 
     /// Small nodes lie beside their equals in height, not among the rows of other keyspaces: the
@@ -82,34 +105,10 @@ final class SkipListWriter: @unchecked Sendable {
         return node
     }
 
-    /// Answers the node that was the key's newest until now; 0 when that is not known.
-    private func noteNewest(_ node: UInt32, of key: UnsafeRawBufferPointer) -> UInt32 {
-        let hash = Checksum.xxh3(key)
-        let slot = recent + (Int(truncatingIfNeeded: hash) & (Self.recentCount - 1))
-        let last = slot.pointee
-        slot.pointee = (UInt32(truncatingIfNeeded: hash >> 32), node)
-        let isSame = last.tag == slot.pointee.tag && last.node != 0
-        return isSame && KeyOrder.compare(list.userKey(last.node), key) == 0 ? last.node : 0
-    }
-
-    /// Fills a node and links it into a pair of neighbours on each level, whose first it becomes.
-    private func link(
-        _ node: UInt32, _ tower: Int, key: UnsafeRawBufferPointer, trailer: UInt64,
-        value: UnsafeRawBufferPointer, between splice: UnsafeMutablePointer<UInt32>
-    ) {
-        let base = arena.pointer(node)
-        base.storeBytes(of: UInt32(key.count), as: UInt32.self)
-        base.storeBytes(of: UInt32(value.count), toByteOffset: 4, as: UInt32.self)
+    /// Links a node between the splice's neighbours on each level, and makes it the first of them.
+    private func link(_ node: UInt32, _ tower: Int) {
+        let base = list.memory(node)
         base.storeBytes(of: splice[0], toByteOffset: 8, as: UInt32.self)
-        base.storeBytes(of: UInt32(tower), toByteOffset: 12, as: UInt32.self)
-        let payload = base + SkipList.linksOffset + tower * 4
-        if let source = key.baseAddress {
-            payload.copyMemory(from: source, byteCount: key.count)
-        }
-        (payload + key.count).storeBytes(of: trailer.littleEndian, as: UInt64.self)
-        if let source = value.baseAddress {
-            (payload + key.count + 8).copyMemory(from: source, byteCount: value.count)
-        }
         for level in 0..<tower {
             let offset = SkipList.linksOffset + level * 4
             base.storeBytes(of: splice[level * 2 + 1], toByteOffset: offset, as: UInt32.self)
