@@ -80,8 +80,8 @@ extension Tree {
         precondition(last < ingest.rowSequence - 1, "an ingest is not open for ever")
         let newest = ingest.rowSequence
         let tables = ingest.takeTables()
-        let empty = Memtable(options, firstSequence: last + 1)
-        let fresh = Memtable(options, firstSequence: newest + 1)
+        let empty = Memtable(options, firstSequence: last + 1, spares: spares)
+        let fresh = Memtable(options, firstSequence: newest + 1, spares: spares)
         state.withLock { state in
             freeze(&state, last: last, bytes: memtableState, next: empty) { _ in }
             let frozen = FrozenMemtable(

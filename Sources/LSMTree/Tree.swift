@@ -62,6 +62,7 @@ package final class Tree: Sendable {
     let store: TableStore
     let state: Mutex<State>
     let manifest: Manifest
+    let spares: SpareChunks
     let installLane: any Lane
     let compactionLane: any Lane
     let compactor = Compactor()
@@ -89,8 +90,9 @@ package final class Tree: Sendable {
         self.compactionLane = compactionLane
         self.onFailure = onFailure
         self.onCorruption = onCorruption
+        spares = SpareChunks(bytesMax: options.memtableBytes)
         published = Atomic(recovered.lastSequence)
-        let memtable = Memtable(options, firstSequence: recovered.lastSequence + 1)
+        let memtable = Memtable(options, firstSequence: recovered.lastSequence + 1, spares: spares)
         let view = View(active: memtable, frozen: [], keyspaces: recovered.keyspaces)
         let debt = CompactionPicker(options: options, horizon: 0)
             .debt(recovered.keyspaces.map(\.shape))
@@ -152,7 +154,7 @@ package final class Tree: Sendable {
         let wasWriting = isWriting.exchange(true, ordering: .acquiring)
         precondition(!wasWriting, "the thread that applies makes the cuts")
         let last = published.load(ordering: .relaxed)
-        let fresh = Memtable(options, firstSequence: last + 1)
+        let fresh = Memtable(options, firstSequence: last + 1, spares: spares)
         state.withLock { freeze(&$0, last: last, bytes: bytes, next: fresh, installed) }
         dropRetiredViews()
         isWriting.store(false, ordering: .releasing)

@@ -1,5 +1,3 @@
-import Platform
-
 /// Memory that only grows and is freed as a whole, addressed by 32-bit offsets.
 ///
 /// A memtable's nodes live here, so that nothing of them is visible to reference counting. The
@@ -18,6 +16,7 @@ final class Arena: @unchecked Sendable {
     /// Chunks by number; the memory is this arena's.
     let chunks: UnsafeMutablePointer<UnsafeMutableRawPointer?>
     private let writer: UnsafeMutablePointer<Writer>
+    private let spares: SpareChunks
 
     private struct Writer {
         var next: UInt32 = 0
@@ -26,7 +25,8 @@ final class Arena: @unchecked Sendable {
         var pieces: [UnsafeMutableRawBufferPointer] = []
     }
 
-    init() {
+    init(_ spares: SpareChunks) {
+        self.spares = spares
         chunks = .allocate(capacity: Self.chunksMax)
         chunks.initialize(repeating: nil, count: Self.chunksMax)
         writer = .allocate(capacity: 1)
@@ -35,7 +35,7 @@ final class Arena: @unchecked Sendable {
 
     deinit {
         for piece in writer.pointee.pieces {
-            if let base = piece.baseAddress { PageMemory.free(base, piece.count) }
+            if let base = piece.baseAddress { spares.giveBack(base, piece.count) }
         }
         writer.deinitialize(count: 1)
         writer.deallocate()
@@ -76,7 +76,7 @@ final class Arena: @unchecked Sendable {
         let first = writer.pointee.chunksUsed
         precondition(first + count < Self.chunksMax, "a memtable holds at most 4 GiB")
         let bytes = count * Self.chunkBytes
-        let piece = PageMemory.allocate(bytes)
+        let piece = spares.take(bytes)
         for index in 0..<count { chunks[first + index] = piece + index * Self.chunkBytes }
         writer.pointee.pieces.append(UnsafeMutableRawBufferPointer(start: piece, count: bytes))
         writer.pointee.chunksUsed = first + count

@@ -82,8 +82,11 @@ final class Memtable: Sendable {
     let firstSequence: SequenceNumber
     private let usedBytes = Atomic<Int>(0)
 
-    init(_ options: TreeOptions, firstSequence: SequenceNumber) {
-        let (arena, buckets) = (Arena(), KeyBuckets(memtableBytes: options.memtableBytes))
+    init(
+        _ options: TreeOptions, firstSequence: SequenceNumber,
+        spares: SpareChunks = SpareChunks(bytesMax: 0)
+    ) {
+        let (arena, buckets) = (Arena(spares), KeyBuckets(memtableBytes: options.memtableBytes))
         parts = options.keyspaces.enumerated().map { place, options in
             Part(options, arena: arena, buckets: buckets, seed: UInt64(place))
         }
