@@ -88,6 +88,10 @@ final class SimulatedFile: File {
         }
     }
 
+    func allocatedBytes() throws(DiskError) -> UInt64 {
+        fileSystem.state.withLock { $0.isReserving } ? try size() : 0
+    }
+
     func truncate(_ size: UInt64) throws(DiskError) {
         try checkWritable("ftruncate")
         let target = Int(clamping: size)

@@ -88,6 +88,11 @@ extension SimulatedFileSystem {
         state.withLock { $0.capacity = bytes }
     }
 
+    /// With false, files report no allocated bytes, as where preallocating reserves nothing.
+    package func setReserving(_ isReserving: Bool) {
+        state.withLock { $0.isReserving = isReserving }
+    }
+
     /// Syncs of files whose paths end so return at once and make nothing durable; an empty ending
     /// means all files, and directories too. Nil: the disk is honest again.
     package func setLying(about ending: String?) {

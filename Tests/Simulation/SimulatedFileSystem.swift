@@ -24,6 +24,7 @@ package final class SimulatedFileSystem: FileSystem {
         var faults: [DiskFault] = []
         var generator: SplitMix64
         var capacity = SimulatedFileSystem.unlimited
+        var isReserving = true
         var hook: (@Sendable (DiskEvent) -> Void)?
         /// Syncs of files whose names end so return without doing anything.
         var lyingEnding: String?

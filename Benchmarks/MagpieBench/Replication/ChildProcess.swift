@@ -114,7 +114,6 @@ struct ServerMeter {
     var othersCPUSeconds: Double { machineCPUSeconds - cpuSeconds - clientCPUSeconds }
 
     /// What is left to do of starting and signing in must not count for the first measurement.
-    /// Magpie, for one, reserves room on the disk, a piece each second.
     static func waitUntilQuiet(_ meter: () -> ServerMeter) {
         _ = Pause.until(40) {
             let before = meter().cpuSeconds

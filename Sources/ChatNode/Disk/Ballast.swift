@@ -3,9 +3,9 @@ import Platform
 
 /// A file that only takes room, so that there is some to give when the disk is full.
 ///
-/// It is really written, with bytes that no file system folds away, and gets its name when it is
-/// durable: a file of that name and the right size is whole. One that is not is removed at the
-/// start. Belongs to the disk lane.
+/// Its room is reserved without writing. Only where the file system reserves nothing is it filled,
+/// with bytes that do not compress. It gets its name when it is durable: a file of that name and
+/// the right size is whole. One that is not is removed at the start. Belongs to the disk lane.
 // Confined: `open` uses it before the lane has jobs, then only jobs of the disk lane do.
 final class Ballast: @unchecked Sendable {
     private static let name = "ballast"
@@ -16,7 +16,9 @@ final class Ballast: @unchecked Sendable {
     private let directory: String
     private let size: UInt64
     private var part: (any File)?
-    /// Bytes that are written.
+    /// The file system has failed to reserve room once, and is not trusted with it again.
+    private var isFilled = false
+    /// Bytes that it holds.
     private(set) var bytes: UInt64 = 0
 
     /// Finds what there is in the data directory.
@@ -47,7 +49,7 @@ final class Ballast: @unchecked Sendable {
         bytes = 0
     }
 
-    /// Writes on, at most `count` bytes; the last of them make it whole. When that fails the part
+    /// Grows by at most `count` bytes; the last of them make it whole. When that fails the part
     /// is given up.
     func write(_ count: UInt64) throws(DiskError) {
         do throws(DiskError) {
@@ -63,13 +65,17 @@ final class Ballast: @unchecked Sendable {
         let file: any File
         if let part { file = part } else { file = try files.open(path(Self.partName), .create) }
         part = file
+        try file.preallocate(end)
+        if !isFilled, try file.allocatedBytes() >= end { bytes = end }
         while bytes < end {
+            isFilled = true
             let chunk = Self.noise(Int(min(UInt64(Self.chunkBytes), end - bytes)), at: bytes)
             try file.write(chunk, at: bytes)
             bytes += UInt64(chunk.count)
         }
-        guard bytes == size else { return }
+        // One sync of the whole file would hold up those of the log for as long as it takes.
         try file.sync()
+        guard bytes == size else { return }
         file.close()
         part = nil
         try files.renameDurably(path(Self.partName), to: path(Self.name))

@@ -125,10 +125,18 @@ package protocol File: AnyObject, Sendable {
     func sync() throws(DiskError)
     /// Reserves space so that later writes inside `size` need none; grows the file to `size`.
     func preallocate(_ size: UInt64) throws(DiskError)
+    /// Bytes of the disk that belong to the file. Some file systems, such as ZFS, accept
+    /// ``preallocate(_:)`` and reserve nothing.
+    func allocatedBytes() throws(DiskError) -> UInt64
     /// Cuts or extends the file.
     func truncate(_ size: UInt64) throws(DiskError)
     /// Closes the descriptor; later calls fail with `.closed`. Closing twice is fine.
     func close()
+}
+
+extension File {
+    /// A file in memory has no holes.
+    package func allocatedBytes() throws(DiskError) -> UInt64 { try size() }
 }
 
 /// A held lock on a data directory.

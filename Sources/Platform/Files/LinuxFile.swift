@@ -18,12 +18,18 @@ final class LinuxFile: File {
 
     deinit { close() }
 
-    func size() throws(DiskError) -> UInt64 {
+    func size() throws(DiskError) -> UInt64 { UInt64(clamping: try status().st_size) }
+
+    func allocatedBytes() throws(DiskError) -> UInt64 {
+        UInt64(clamping: try status().st_blocks) * 512
+    }
+
+    private func status() throws(DiskError) -> stat {
         try enter("fstat")
         defer { leave() }
         var status = stat()
         try LinuxCall.checking("fstat", path) { fstat(descriptor, &status) }
-        return UInt64(clamping: status.st_size)
+        return status
     }
 
     func read(

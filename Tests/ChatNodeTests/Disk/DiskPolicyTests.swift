@@ -115,9 +115,18 @@ struct BallastTests {
         while ballast.bytes < 700_000 { try ballast.write(300_000) }
     }
 
-    @Test("It is written with bytes that do not compress, found again, and given up")
+    @Test("It takes its room without a write where the file system reserves it")
+    func reserved() throws {
+        let disk = SimulatedFileSystem()
+        try write(ballast(disk))
+        #expect(disk.usedBytes >= 700_000)
+        #expect(disk.contents("/data/ballast") == [UInt8](repeating: 0, count: 700_000))
+    }
+
+    @Test("Elsewhere it is written with bytes that do not compress, found again, and given up")
     func life() throws {
         let disk = SimulatedFileSystem()
+        disk.setReserving(false)
         try write(ballast(disk))
         let bytes = try #require(disk.contents("/data/ballast"))
         #expect(bytes.count == 700_000 && disk.paths == ["data/ballast"])
@@ -151,14 +160,18 @@ struct BallastTests {
         #expect(disk.contents("/data/ballast")?.count == 700_000)
     }
 
-    @Test("A power cut at any operation of writing or giving up leaves a whole one or none")
-    func powerCuts() throws {
+    @Test(
+        "A power cut at any operation of writing or giving up leaves a whole one or none",
+        arguments: [false, true])
+    func powerCuts(isReserving: Bool) throws {
         let clean = SimulatedFileSystem()
+        clean.setReserving(isReserving)
         try write(ballast(clean))
         try ballast(clean).giveUp()
         for index in 0..<clean.operationCount {
             for moment in CrashPlan.Moment.allCases {
                 let disk = SimulatedFileSystem(seed: UInt64(index))
+                disk.setReserving(isReserving)
                 disk.plan(CrashPlan(index: index, moment: moment, seed: UInt64(index)))
                 do {
                     let first = try ballast(disk)
@@ -172,7 +185,7 @@ struct BallastTests {
                 let found = try ballast(disk)
                 #expect([0, 700_000].contains(found.bytes), "\(index) \(moment)")
                 #expect(disk.contents("/data/ballast.part") == nil, "\(index) \(moment)")
-                if found.bytes > 0 {
+                if found.bytes > 0, !isReserving {
                     let bytes = try #require(disk.contents("/data/ballast"))
                     #expect(bytes.suffix(4).contains { $0 != 0 }, "it was durable as a whole")
                 }
