@@ -26,7 +26,7 @@ struct GoalResults {
         case .chatDedup: 1.5
         case .chatExpiry: 3
         case .readwhilewriting: 2
-        case .restart: 1
+        case .restart, .openTables: 1
         case _ where plain.contains(workload): 1
         default: nil
         }

@@ -67,16 +67,20 @@ struct RestartRun<Engine: StorageEngine> {
         let opened = Meter.now()
         try engine.awaitRecovery()
         var keys = PlainKeys()
-        let found = try keys.with(UInt64(scale.tables) * 500) { try engine.get($0) }
+        // A table has about 1,000 rows, in every engine, so this step passes over none.
+        for number in stride(from: 0, to: UInt64(scale.tables) * 1_000, by: 800) {
+            guard try keys.with(number, { try engine.get($0) }) != nil else {
+                throw EngineError("\(kind.rawValue): a key is missing")
+            }
+        }
         let read = Meter.now()
-        guard found != nil else { throw EngineError("\(kind.rawValue): a key is missing") }
         let reading = meter.reading
         let files = Meter.tables(in: place).count
         var measurement = Measurement(
             .openTables, kind.rawValue, operations: files, reading,
             seconds: Double(read &- start) / 1e9)
         measurement.details["ms to open"] = Double(opened &- start) / 1e6
-        measurement.details["ms to first read"] = Double(read &- start) / 1e6
+        measurement.details["ms to read from all"] = Double(read &- start) / 1e6
         measurement.details["tables"] = Double(files)
         return measurement
     }

@@ -46,7 +46,7 @@ enum Workload: String, CaseIterable, Sendable {
     case chatExpirySpace = "chat-expiry-space"
     /// From opening to the first page, after kill -9 with a memtable full of messages.
     case restart
-    /// From opening to the first look-up, with many tables.
+    /// From opening until each of many tables has answered a look-up.
     case openTables = "open-tables"
 
     /// The workloads of a list after commas; `all` stands for each.
