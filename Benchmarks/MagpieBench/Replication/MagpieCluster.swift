@@ -19,6 +19,10 @@ final class MagpieCluster: ReplicaCluster, @unchecked Sendable {
 
     var servers: [Int32] { nodes?.servers ?? [] }
 
+    var searchProbe: SearchProbe? {
+        nodes.map { SearchProbe(nodes: $0, user: users[0], loop: setting.loop) }
+    }
+
     /// Settings in words.
     static func settings(groups: Int, members: Int, shards: Int?) -> String {
         """

@@ -22,8 +22,14 @@ protocol ReplicaCluster: AnyObject {
     /// Compares what is stored with what was sent: messages 1…`last`, of which those in `open` were
     /// never acknowledged. `survivor` is a server that runs.
     func verify(last: UInt64, open: Set<UInt64>, survivor: Int) throws -> Verdict
+    /// Measures how soon a message can be found; nil for an engine without search.
+    var searchProbe: SearchProbe? { get }
     /// Stops what still runs.
     func stop()
+}
+
+extension ReplicaCluster {
+    var searchProbe: SearchProbe? { nil }
 }
 
 /// What stands of the messages that were acknowledged.

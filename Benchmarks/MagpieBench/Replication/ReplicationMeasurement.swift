@@ -7,7 +7,7 @@ struct LoadMeasurement: Sendable {
     let p50Us: Double
     let p99Us: Double
     let p999Us: Double
-    /// All servers'.
+    /// All servers', until they have come to rest after the window.
     let cpuSeconds: Double
     /// The load generator's.
     let clientCPUSeconds: Double
@@ -20,6 +20,8 @@ struct LoadMeasurement: Sendable {
     let residentBytes: UInt64
     let errors: Int
     let reason: String
+    /// The longest time from an acknowledgement until a search found the message.
+    var findableSeconds: Double?
 
     var rate: Double { seconds > 0 ? Double(acknowledged) / seconds : 0 }
 

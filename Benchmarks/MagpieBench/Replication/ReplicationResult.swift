@@ -39,6 +39,8 @@ struct LoadResult: Encodable, Sendable {
     let deviceFlushesPerMessage: Spread
     /// Memory of the three servers at the end.
     let residentBytes: Spread
+    /// The longest time from an acknowledgement until a search found the message, in any run.
+    let findableSeconds: Double?
     /// Refusals and broken connections, all runs.
     let errors: Int
     let error: String?
@@ -62,6 +64,7 @@ struct LoadResult: Encodable, Sendable {
         deviceBytesPerMessage = Spread(runs.map { $0.cost(Double($0.deviceBytes)) })
         deviceFlushesPerMessage = Spread(runs.map { $0.cost(Double($0.deviceFlushes)) })
         residentBytes = Spread(runs.map { Double($0.residentBytes) })
+        findableSeconds = runs.compactMap(\.findableSeconds).max()
         errors = runs.reduce(0) { $0 + $1.errors }
         error = runs.first { $0.errors > 0 }?.reason
     }

@@ -16,6 +16,7 @@ final class ReplicationRun {
     private let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
     private let progress: Progress
     private var starts = 0
+    private var probes = 0
 
     /// The servers' data goes below `root`.
     init(_ options: ReplicationCommand, in root: String) throws {
@@ -119,7 +120,7 @@ final class ReplicationRun {
             let before = ServerMeter(servers: cluster.servers, directory: root)
             let start = Meter.now()
             try loop.submit { generator.beginWindow() }.wait()
-            Pause.seconds(options.seconds)
+            let findable = try waitOutWindow(probing: cluster.searchProbe)
             let window = try loop.submit { generator.endWindow() }.wait()
             let seconds = Double(Meter.now() &- start) / 1e9
             let after = ServerMeter(servers: cluster.servers, directory: root)
@@ -133,6 +134,9 @@ final class ReplicationRun {
                     "\(cluster.engine.rawValue) stopped answering at \(inFlight) in flight: "
                         + window.reason)
             }
+            // Indexing, merges and flushes that the window left behind count, too.
+            ServerMeter.waitUntilQuiet { ServerMeter(servers: cluster.servers, directory: root) }
+            let rested = ServerMeter(servers: cluster.servers, directory: root)
             all.append(
                 LoadMeasurement(
                     engine: cluster.engine, inFlight: inFlight, seconds: seconds,
@@ -140,15 +144,27 @@ final class ReplicationRun {
                     p50Us: window.latencies.microseconds(at: 50),
                     p99Us: window.latencies.microseconds(at: 99),
                     p999Us: window.latencies.microseconds(at: 99.9),
-                    cpuSeconds: after.cpuSeconds - before.cpuSeconds,
+                    cpuSeconds: rested.cpuSeconds - before.cpuSeconds,
                     clientCPUSeconds: after.clientCPUSeconds - before.clientCPUSeconds,
                     otherCPUSeconds: after.othersCPUSeconds - before.othersCPUSeconds,
                     deviceBytes: after.device.bytes - before.device.bytes,
                     deviceFlushes: after.device.flushes - before.device.flushes,
                     residentBytes: after.residentBytes, errors: window.errors,
-                    reason: window.reason))
+                    reason: window.reason, findableSeconds: findable))
         }
         return all
+    }
+
+    /// Probes every three seconds, and returns the longest time until a message was found.
+    private func waitOutWindow(probing probe: SearchProbe?) throws -> Double? {
+        let (start, steps) = (Meter.now(), Int((options.seconds / 3).rounded(.up)))
+        var times: [Double] = []
+        for step in 1...max(1, steps) {
+            OpenLoop.sleep(until: start + UInt64(min(options.seconds, Double(3 * step)) * 1e9))
+            probes += 1
+            if let probe { times.append(try probe.secondsUntilFound(probes)) }
+        }
+        return times.max()
     }
 
     // MARK: Kill

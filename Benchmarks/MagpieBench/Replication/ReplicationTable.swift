@@ -41,6 +41,9 @@ struct ReplicationTable {
                 number($0.deviceBytesPerMessage.median) + " / "
                     + String(format: "%.2f", $0.deviceFlushesPerMessage.median)
             }
+            lines += section("Longest time until a search finds a new message, in seconds") {
+                $0.findableSeconds.map(decimals) ?? "-"
+            }
             lines += section("Resident MiB of the three servers") {
                 number($0.residentBytes.median / 1_048_576)
             }
