@@ -33,7 +33,9 @@ final class SegmentPool: Sendable {
         var failure: DiskError?
     }
 
-    private static let fillBytes = 1 << 20
+    /// Linux caches a file in units as large as the writes that filled it, and each small append
+    /// and sync then works through a whole unit.
+    private static let fillBytes = 16 << 10
     /// Wiped of a reused file in any case: the block where its new header goes.
     private static let firstBlockBytes = 4096
 

@@ -13,7 +13,8 @@ enum BareDisk {
     ) throws -> Measurement {
         let file = try LinuxFileSystem().open(path, .create)
         defer { file.close() }
-        let zeros = [UInt8](repeating: 0, count: 1 << 20)
+        // The pieces are as small as the log's, since larger ones make each sync slower.
+        let zeros = [UInt8](repeating: 0, count: 16 << 10)
         for offset in stride(from: 0, to: fileBytes, by: zeros.count) {
             try file.write(zeros, at: UInt64(offset))
         }
