@@ -120,10 +120,11 @@ let package = Package(
         .systemLibrary(name: "CXXHash"),
         .systemLibrary(name: "CCrypto"),
         .systemLibrary(name: "CZlib"),
+        .systemLibrary(name: "CLinux"),
 
         // Rank 0
         library("Bytes", ["CLZ4", "CXXHash"]),
-        library("Platform", ["Bytes"]),
+        library("Platform", ["Bytes", "CLinux"]),
         library("RaftCore", ["Bytes"]),
         // Rank 1
         library("ChatModel", ["Bytes"]),

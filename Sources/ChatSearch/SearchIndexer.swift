@@ -84,8 +84,8 @@ package final class SearchIndexer: @unchecked Sendable {
         self.figures = figures
         self.hasRoom = hasRoom
         self.notice = notice
-        lane = scheduler.lane("search")
-        mergeLane = scheduler.lane("search-merge")
+        lane = scheduler.backgroundLane("search")
+        mergeLane = scheduler.backgroundLane("search-merge")
         batch = .init(applied: [LogIndex](repeating: 0, count: shards.all.count))
         self.shards = shards.all.compactMap { shard in
             shards.slots(of: shard).map { slots in

@@ -25,8 +25,8 @@ extension Tree {
         onFailure: @escaping @Sendable (TreeError) -> Void,
         onCorruption: @escaping @Sendable (TreeError) -> Void = { _ in }
     ) throws(TreeError) -> Tree {
-        let installLane = scheduler.lane("tree-install")
-        let compactionLane = scheduler.lane("tree-compact")
+        let installLane = scheduler.backgroundLane("tree-install")
+        let compactionLane = scheduler.backgroundLane("tree-compact")
         let graveyard = Graveyard(
             fileSystem: fileSystem, directory: directory, lane: installLane)
         let store = TableStore(

@@ -20,7 +20,7 @@ enum House {
     /// The table, by rank.
     static let rooms: [String: Room] = [
         "Bytes": room(0, [], ["CLZ4", "CXXHash"]),
-        "Platform": room(0, [], ["Glibc"]),
+        "Platform": room(0, [], ["CLinux", "Glibc"]),
         "RaftCore": room(0),
         "Archive": room(1, ["Platform"], ["CZlib"]),
         "BlobStore": room(1, ["Platform"]),

@@ -123,6 +123,9 @@ package protocol File: AnyObject, Sendable {
     /// Makes all written bytes and the size durable (fdatasync). A failure is never retried: the
     /// caller must stop trusting the file.
     func sync() throws(DiskError)
+    /// Starts writing a range to the disk, and promises nothing. A large file that leaves all its
+    /// bytes to ``sync()`` holds up the log's syncs for as long as that takes.
+    func startWriteback(_ count: Int, at offset: UInt64)
     /// Reserves space so that later writes inside `size` need none; grows the file to `size`.
     func preallocate(_ size: UInt64) throws(DiskError)
     /// Bytes of the disk that belong to the file. Some file systems, such as ZFS, accept
@@ -137,6 +140,9 @@ package protocol File: AnyObject, Sendable {
 extension File {
     /// A file in memory has no holes.
     package func allocatedBytes() throws(DiskError) -> UInt64 { try size() }
+
+    /// A file in memory has no disk to write to.
+    package func startWriteback(_ count: Int, at offset: UInt64) {}
 }
 
 /// A held lock on a data directory.

@@ -1,3 +1,4 @@
+import CLinux
 import Glibc
 import Synchronization
 
@@ -87,6 +88,12 @@ final class LinuxFile: File {
         try enter("fdatasync")
         defer { leave() }
         try LinuxCall.checking("fdatasync", path) { fdatasync(descriptor) }
+    }
+
+    func startWriteback(_ count: Int, at offset: UInt64) {
+        guard (try? enter("sync_file_range")) != nil else { return }
+        defer { leave() }
+        linux_start_writeback(descriptor, Int64(clamping: offset), Int64(count))
     }
 
     func preallocate(_ size: UInt64) throws(DiskError) {

@@ -5,6 +5,10 @@ package protocol Scheduler: Sendable {
     /// becomes the thread's name (at most 15 bytes are shown by Linux).
     func lane(_ name: String) -> any Lane
 
+    /// The same for long work that no request waits for. Its thread lets others that wake up run
+    /// first, but keeps its full share of the processors, so that it cannot starve.
+    func backgroundLane(_ name: String) -> any Lane
+
     /// The same for lanes that a commit passes one after the other: they may share threads, see
     /// ``Lane/handOver(_:)``. One that never blocks may also run on event loops.
     func hotLane(_ name: String, mayBlock: Bool) -> any Lane
@@ -19,6 +23,9 @@ package protocol Scheduler: Sendable {
 }
 
 extension Scheduler {
+    /// A lane as any other.
+    package func backgroundLane(_ name: String) -> any Lane { lane(name) }
+
     /// A lane as any other.
     package func hotLane(_ name: String, mayBlock: Bool) -> any Lane { lane(name) }
 

@@ -1,3 +1,4 @@
+import CLinux
 import Glibc
 
 /// Threads of the operating system: one for every lane, but hot lanes share theirs.
@@ -10,6 +11,13 @@ package struct ThreadScheduler: Scheduler {
     /// By pthread_create. Stops the process when the system has no thread to give.
     package func lane(_ name: String) -> any Lane {
         ThreadLane(name: name)
+    }
+
+    /// Linux lets a waking thread displace one with a longer time slice; the usual is up to 3 ms.
+    package func backgroundLane(_ name: String) -> any Lane {
+        let lane = ThreadLane(name: name)
+        lane.submit { linux_schedule_as_batch(4_000_000) }
+        return lane
     }
 
     /// As ``lane(_:)``; see ``SharedThreads``.

@@ -4,6 +4,8 @@ internal import Platform
 /// The bytes of a segment on their way to its file: cut into pieces, each with its checksum. Holds
 /// one piece.
 struct SegmentOutput {
+    private static let writebackBytes = UInt64(4 * SegmentFormat.pieceBytes)
+
     private let file: any File
     private let fileID: UInt64
     private var piece: [UInt8] = []
@@ -36,6 +38,9 @@ struct SegmentOutput {
         let bytes = piece
         let file = file
         try SearchError.atDisk { () throws(DiskError) in try file.write(bytes, at: offset) }
+        if count % Self.writebackBytes == 0 {
+            file.startWriteback(Int(Self.writebackBytes), at: count - Self.writebackBytes)
+        }
         piece.removeAll(keepingCapacity: true)
     }
 

@@ -99,6 +99,7 @@ private final class CancellableFile: File {
         try file.read(into: target, at: offset)
     }
     func sync() throws(DiskError) { try file.sync() }
+    func startWriteback(_ count: Int, at offset: UInt64) { file.startWriteback(count, at: offset) }
     func preallocate(_ size: UInt64) throws(DiskError) { try file.preallocate(size) }
     func truncate(_ size: UInt64) throws(DiskError) { try file.truncate(size) }
     func close() { file.close() }

@@ -74,6 +74,7 @@ struct BlockOutput: ~Copyable {
             let bytes = UnsafeRawBufferPointer(
                 start: pending.base + done, count: min(piece, pending.count - done))
             do { try file.write(bytes, at: writtenBytes) } catch { throw .disk(error) }
+            file.startWriteback(bytes.count, at: writtenBytes)
             digest = TableFormat.digest(bytes, after: digest)
             writtenBytes += UInt64(bytes.count)
             done += bytes.count

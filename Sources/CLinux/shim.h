@@ -1,0 +1,30 @@
+// These calls of Linux are missing from Swift's Glibc module. All are hints, and may fail.
+#include <stdint.h>
+#include <sys/syscall.h>
+
+long syscall(long number, ...);
+
+// Starts writing a range of a file to the disk. SYNC_FILE_RANGE_WRITE alone does not wait, and so
+// leaves errors for the next fdatasync to report. See sync_file_range(2).
+static inline void linux_start_writeback(int descriptor, int64_t offset, int64_t count) {
+    const unsigned write = 2;
+    syscall(SYS_sync_file_range, descriptor, offset, count, write);
+}
+
+// Gives the calling thread the policy SCHED_BATCH and, from Linux 6.12 on, a time slice. It keeps
+// its nice value, and any policy that an operator chose. See sched_setattr(2).
+static inline void linux_schedule_as_batch(uint64_t slice_ns) {
+    const uint32_t normal = 0, batch = 3;
+    struct {
+        uint32_t size, policy;
+        uint64_t flags;
+        int32_t nice;
+        uint32_t priority;
+        uint64_t runtime, deadline, period;
+    } attributes = {0};
+    if (syscall(SYS_sched_getattr, 0, &attributes, sizeof attributes, 0) != 0) return;
+    if (attributes.policy != normal) return;
+    attributes.policy = batch;
+    attributes.runtime = slice_ns;
+    syscall(SYS_sched_setattr, 0, &attributes, 0);
+}
