@@ -50,27 +50,30 @@ enum BitPacking {
 
     /// Appends a run.
     static func appendRun(
-        _ numbers: UnsafeBufferPointer<UInt64>, width: Int, to bytes: inout [UInt8]
+        _ numbers: UnsafeBufferPointer<some FixedWidthInteger & UnsignedInteger>, width: Int,
+        to bytes: inout [UInt8]
     ) {
         if width == 0 { return }
         if width == 64 {
             for number in numbers {
-                withUnsafeBytes(of: number.littleEndian) { bytes.append(contentsOf: $0) }
+                withUnsafeBytes(of: UInt64(number).littleEndian) { bytes.append(contentsOf: $0) }
             }
             return
         }
-        var held: UInt64 = 0
-        var bits = 0
-        for number in numbers {
-            held |= number &<< UInt64(bits)
-            bits += width
-            while bits >= 8 {
-                bytes.append(UInt8(truncatingIfNeeded: held))
-                held >>= 8
-                bits -= 8
+        let count = runBytes(count: numbers.count, width: width)
+        // Each number stores a whole word, of which the next one overwrites what is not final.
+        withUnsafeTemporaryAllocation(byteCount: count + 8, alignment: 8) { run in
+            var (held, bits, offset) = (UInt64(0), 0, 0)
+            for number in numbers {
+                held |= UInt64(number) &<< bits
+                bits &+= width
+                run.storeBytes(of: held.littleEndian, toByteOffset: offset, as: UInt64.self)
+                offset &+= bits &>> 3
+                held &>>= bits & ~7
+                bits &= 7
             }
+            bytes.append(contentsOf: UnsafeRawBufferPointer(rebasing: run[..<count]))
         }
-        if bits > 0 { bytes.append(UInt8(truncatingIfNeeded: held)) }
     }
 
     /// Appends 128 numbers in lanes: 16 × width bytes.
@@ -89,9 +92,8 @@ enum BitPacking {
                     words[place + 4] |= numbers[index] &>> (32 &- shift)
                 }
             }
-            for word in words {
-                withUnsafeBytes(of: word.littleEndian) { bytes.append(contentsOf: $0) }
-            }
+            for place in words.indices { words[place] = words[place].littleEndian }
+            bytes.append(contentsOf: UnsafeRawBufferPointer(words))
         }
     }
 

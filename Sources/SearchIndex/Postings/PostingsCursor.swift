@@ -40,8 +40,12 @@ struct PostingsCursor {
     /// The block that ``bound(at:)`` last looked at.
     var shallow = 0
 
-    /// At the first document. The reader must outlive the cursor.
-    init(_ postings: TermPostings, in reader: SegmentReader) {
+    /// At the first document. The reader must outlive the cursor, and no other cursor may use
+    /// `memory` meanwhile.
+    init(
+        _ postings: TermPostings, in reader: SegmentReader,
+        memory: PostingsMemory = PostingsMemory()
+    ) {
         documents = postings.documents
         list = postings.list
         bytes = postings.bytes
@@ -52,7 +56,7 @@ struct PostingsCursor {
         let isCut = wanted > 0 && head > postings.bytes
         blocks = isCut ? 0 : wanted
         skips = postings.list + SegmentFormat.listHeadBytes
-        memory = PostingsMemory()
+        self.memory = memory
         numbers = memory.numbers
         details = postings.list
         if isCut { endAsCorrupt() } else { load(0) }

@@ -3,8 +3,8 @@ internal import Bytes
 /// Builds one list of postings after another, with reused buffers. A list is held whole until its
 /// end is known, because its skips stand in front of it.
 struct PostingsWriter {
-    private var documents = [UInt32](repeating: 0, count: 128)
-    private var frequencies = [UInt32](repeating: 0, count: 128)
+    private var documents = InlineArray<128, UInt32>(repeating: 0)
+    private var frequencies = InlineArray<128, UInt32>(repeating: 0)
     private var positions: [UInt32] = []
     private var held = 0
     private var count = 0
@@ -45,14 +45,13 @@ struct PostingsWriter {
             widest |= documents[index]
         }
         let documentWidth = BitPacking.width(of: widest)
-        documents.withUnsafeBufferPointer { numbers in
+        documents.span.withUnsafeBufferPointer { numbers in
             guard let base = numbers.baseAddress else { return }
             BitPacking.appendLanes(base, width: documentWidth, to: &blocks)
         }
         if blockBound.frequency > 1 { appendFrequencies() }
-        let wide = positions.map(UInt64.init)
-        let positionWidth = BitPacking.runWidth(of: wide.max() ?? 0)
-        wide.withUnsafeBufferPointer {
+        let positionWidth = BitPacking.width(of: positions.reduce(0, |))
+        positions.withUnsafeBufferPointer {
             BitPacking.appendRun($0, width: positionWidth, to: &blocks)
         }
         skips.write(fixed: previous)
@@ -71,7 +70,7 @@ struct PostingsWriter {
     }
 
     private mutating func appendFrequencies() {
-        let above = frequencies.reduce(0) { $0 + ($1 > 1 ? 1 : 0) }
+        let above = frequencies.indices.count { frequencies[$0] > 1 }
         blocks.append(UInt8(above))
         for index in 0..<BitPacking.laneNumbers where frequencies[index] > 1 {
             blocks.append(UInt8(index))

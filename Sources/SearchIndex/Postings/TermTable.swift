@@ -66,7 +66,17 @@ struct TermTable {
                     rebasing: bytes[
                         Int(starts[Int(number)])..<Int(starts[Int(number) + 1])])
             }
-            return (0..<UInt32(hashes.count)).sorted { Bytewise.compare(word($0), word($1)) < 0 }
+            // The first eight bytes, as a number, decide nearly all comparisons.
+            var heads = (0..<UInt32(hashes.count)).map { number in
+                let start = word(number).prefix(8)
+                let head = start.reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
+                return (head: head << (64 - 8 * start.count), number: number)
+            }
+            heads.sort {
+                $0.head != $1.head
+                    ? $0.head < $1.head : Bytewise.compare(word($0.number), word($1.number)) < 0
+            }
+            return heads.map(\.number)
         }
     }
 }

@@ -185,25 +185,27 @@ package struct SegmentBuilder: Sendable {
         _ kept: [Int], to writer: inout SegmentWriter
     ) throws(SearchError) {
         let (dealt, starts) = deal(kept)
-        var positions: [UInt32] = []
+        let wordsMax = kept.reduce(0) { max($0, events[$1].words) }
+        var positions = UnsafeMutableBufferPointer<UInt32>.allocate(capacity: wordsMax)
+        defer { positions.deallocate() }
         for term in terms.sorted() {
             var at = starts[Int(term)]
             let end = starts[Int(term) + 1]
             if at == end { continue }
             while at < end {
                 let document = dealt[at] >> 32
-                positions.removeAll(keepingCapacity: true)
+                var count = 0
                 var isAscending = true
                 while at < end, dealt[at] >> 32 == document {
-                    let position = UInt32(truncatingIfNeeded: dealt[at])
-                    isAscending = isAscending && (positions.last ?? 0) <= position
-                    positions.append(position)
+                    positions[count] = UInt32(truncatingIfNeeded: dealt[at])
+                    if count > 0, positions[count - 1] > positions[count] { isAscending = false }
+                    count += 1
                     at += 1
                 }
-                if !isAscending { positions.sort() }
-                positions.withUnsafeBufferPointer {
-                    writer.append(document: UInt32(document), positions: $0)
-                }
+                if !isAscending { positions[..<count].sort() }
+                writer.append(
+                    document: UInt32(document),
+                    positions: UnsafeBufferPointer(rebasing: positions[..<count]))
             }
             let result = terms.withBytes(term) { word in
                 Result { () throws(SearchError) in try writer.endTerm(word) }

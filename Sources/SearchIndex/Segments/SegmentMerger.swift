@@ -136,19 +136,24 @@ package struct SegmentMerger {
         var iterators = inputs.map { TermIterator($0.reader) }
         var isLive: [Bool] = []
         for index in iterators.indices { isLive.append(try iterators[index].advance()) }
+        var postings = PostingsMerger(inputs.map(\.reader), numbers: numbers)
+        var (sharers, term) = ([Int](), [UInt8]())
         while true {
-            var sharers: [Int] = []
+            sharers.removeAll(keepingCapacity: true)
             for index in iterators.indices where isLive[index] {
                 guard let first = sharers.first else {
-                    sharers = [index]
+                    sharers.append(index)
                     continue
                 }
                 let order = Self.compare(iterators[index].term, iterators[first].term)
-                if order < 0 { sharers = [index] } else if order == 0 { sharers.append(index) }
+                if order < 0 { sharers.removeAll(keepingCapacity: true) }
+                if order <= 0 { sharers.append(index) }
             }
             guard let first = sharers.first else { return }
-            try writePostings(sharers.map { ($0, iterators[$0].postings) }, to: &writer)
-            let term = iterators[first].term
+            for index in sharers { postings.add(iterators[index].postings, of: index) }
+            try postings.write(to: &writer)
+            term.removeAll(keepingCapacity: true)
+            term += iterators[first].term
             let result = term.withUnsafeBytes { raw in
                 Result { () throws(SearchError) in try writer.endTerm(raw) }
             }
@@ -165,49 +170,6 @@ package struct SegmentMerger {
 
     private static func compare(_ left: [UInt8], _ right: [UInt8]) -> Int {
         left.withUnsafeBytes { a in right.withUnsafeBytes { b in Bytewise.compare(a, b) } }
-    }
-
-    /// Writes the postings of one term out of the inputs that have it.
-    private func writePostings(
-        _ lists: [(input: Int, postings: TermPostings)], to writer: inout SegmentWriter
-    ) throws(SearchError) {
-        var cursors = lists.map { list in
-            MergeCursor(
-                input: list.input,
-                cursor: PostingsCursor(list.postings, in: inputs[list.input].reader))
-        }
-        // A cursor's document above its index: the least is found without a branch.
-        func head(_ index: Int) -> UInt64 {
-            UInt64(cursors[index].settle(numbers)) << 32 | UInt64(index)
-        }
-        var heads = cursors.indices.map(head)
-        while true {
-            let least = heads.reduce(UInt64.max) { min($0, $1) }
-            let (document, index) = (UInt32(least >> 32), Int(least & 0xFFFF_FFFF))
-            if document == Self.gone { break }
-            writer.append(document: document, positions: cursors[index].cursor.positions())
-            cursors[index].cursor.next()
-            heads[index] = head(index)
-        }
-        for cursor in cursors where cursor.cursor.isCorrupt {
-            throw inputs[cursor.input].reader.corruptLists
-        }
-    }
-
-    /// A list of one input.
-    private struct MergeCursor {
-        let input: Int
-        var cursor: PostingsCursor
-
-        /// Moves to a document that lives on, and answers its new number.
-        mutating func settle(_ numbers: [[UInt32]]) -> UInt32 {
-            while cursor.document != PostingsCursor.end {
-                let number = numbers[input][Int(cursor.document)]
-                if number != SegmentMerger.gone { return number }
-                cursor.next()
-            }
-            return SegmentMerger.gone
-        }
     }
 }
 
