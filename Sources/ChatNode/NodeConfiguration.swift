@@ -49,8 +49,9 @@ package struct NodeConfiguration: Sendable {
     package var cluster: ClusterConfiguration?
     /// Shards beside the meta shard, should this node found a cluster.
     package var dataShards: UInt32 = 16
-    /// Changes that a shard's search index holds in memory before it makes them durable.
-    package var searchTailEventsMax = 2_048
+    /// Changes that a shard's search index holds in memory before it makes them durable. With many
+    /// shards each holds fewer.
+    package var searchTailEventsMax = 8_192
     /// By which rules it can go; tests lower it to that of an older program.
     package var newestLevel = ShardLevel.newest
     /// The clockwork of consensus: heartbeats every two ticks, elections after 12 to 24 without.

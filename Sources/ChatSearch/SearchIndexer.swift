@@ -87,12 +87,13 @@ package final class SearchIndexer: @unchecked Sendable {
         lane = scheduler.backgroundLane("search")
         mergeLane = scheduler.backgroundLane("search-merge")
         batch = .init(applied: [LogIndex](repeating: 0, count: shards.all.count))
+        let share = max(SearchLimits.tailShareMin, tailEventsMax / Int(shards.dataShards))
         self.shards = shards.all.compactMap { shard in
             shards.slots(of: shard).map { slots in
                 SearchShard(
                     shard, slots: slots, directory: "\(directory)/\(shard)",
                     files: fileSystem, position: store.position(of: shard)?.index ?? 0,
-                    tailEventsMax: tailEventsMax)
+                    tailEventsMax: min(tailEventsMax, share))
             }
         }
         box = InputBox(limit: SearchLimits.searchesMax, lane: lane)

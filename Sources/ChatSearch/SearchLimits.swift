@@ -10,7 +10,9 @@ package enum SearchLimits {
     static let delay = Duration.milliseconds(100)
     /// Changes that a shard's index holds in memory while it cannot make them durable; above it the
     /// index is made anew.
-    static let heldEventsMax = 8_192
+    static let heldEventsMax = 16_384
+    /// The shards divide the changes that may wait in memory, but each may hold this many.
+    static let tailShareMin = 2_048
     /// So many changes are prepared for searches once and for all; fewer again with what follows.
     static let stageEvents = 128
     /// Bytes of those changes.
