@@ -105,15 +105,18 @@ extension Tree {
         let places = KeyspacePlaces(store.options)
         var keyspaces = store.options.keyspaces.map { _ in KeyspaceLevels() }
         var added: [[(level: Int, table: TableHandle)]] = keyspaces.map { _ in [] }
-        for item in contents.listed {
+        let listed = contents.listed
+        let tables: [TableHandle]
+        do throws(TableError) {
+            tables = try store.open(listed.map(\.summary))
+        } catch {
+            throw TreeError(error)
+        }
+        for (item, table) in zip(listed, tables) {
             guard let place = places.find(item.summary.keyspace) else {
                 throw .unknownKeyspace(item.summary.keyspace)
             }
-            do throws(TableError) {
-                added[place].append((item.level, try store.open(item.summary)))
-            } catch {
-                throw TreeError(error)
-            }
+            added[place].append((item.level, table))
         }
         for place in keyspaces.indices {
             if let disorder = keyspaces[place].addChecked(added[place]) {

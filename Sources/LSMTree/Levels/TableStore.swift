@@ -4,6 +4,9 @@ import Synchronization
 
 /// Makes, opens and removes the tree's files.
 final class TableStore: Sendable {
+    /// The end of a table, with its root and about its last index and filter.
+    private static let endBytes: UInt64 = 16 << 10
+
     let fileSystem: any FileSystem
     let directory: String
     let options: TreeOptions
@@ -65,8 +68,21 @@ final class TableStore: Sendable {
             graveyard: graveyard)
     }
 
-    /// Opens a table that the manifest lists.
-    func open(_ summary: TableSummary) throws(TableError) -> TableHandle {
+    /// Opens the tables that the manifest lists. The disk is asked for the ends of all files before
+    /// the first is read, so that a cold start does not wait for them one by one.
+    func open(_ summaries: [TableSummary]) throws(TableError) -> [TableHandle] {
+        try zip(summaries, summaries.map(openFile)).map { summary, file throws(TableError) in
+            let handle = try open(summary, file)
+            guard handle.reader.properties == summary.properties else {
+                throw .corrupt(
+                    file: file.path, offset: 0, expected: "the properties in the manifest",
+                    found: "others")
+            }
+            return handle
+        }
+    }
+
+    private func openFile(_ summary: TableSummary) throws(TableError) -> any File {
         let file: any File
         let size: UInt64
         do throws(DiskError) {
@@ -84,13 +100,9 @@ final class TableStore: Sendable {
                 file: file.path, offset: 0, expected: "\(summary.bytes) bytes",
                 found: "\(size) bytes")
         }
-        let handle = try open(summary, file)
-        if handle.reader.properties != summary.properties {
-            throw .corrupt(
-                file: file.path, offset: 0, expected: "the properties in the manifest",
-                found: "others")
-        }
-        return handle
+        let count = min(size, Self.endBytes)
+        file.prefetch(Int(count), at: size - count)
+        return file
     }
 
     /// Removes a file that nobody needs; one that stays is removed at the next open.

@@ -115,6 +115,8 @@ package protocol File: AnyObject, Sendable {
     /// Reads up to `target.count` bytes at `offset`; fewer only at the end of the file.
     func read(into target: UnsafeMutableRawBufferPointer, at offset: UInt64) throws(DiskError)
         -> Int
+    /// Says that a range will be read soon, so that the disk can fetch many ranges at once.
+    func prefetch(_ count: Int, at offset: UInt64)
     /// The bytes of the file as they are now, to be read at any place. The file must not change
     /// while they are in use; it may be closed and unlinked.
     func map() throws(DiskError) -> MappedBytes
@@ -143,6 +145,9 @@ extension File {
 
     /// A file in memory has no disk to write to.
     package func startWriteback(_ count: Int, at offset: UInt64) {}
+
+    /// A file in memory has no disk to read from.
+    package func prefetch(_ count: Int, at offset: UInt64) {}
 }
 
 /// A held lock on a data directory.

@@ -51,6 +51,12 @@ final class LinuxFile: File {
         return done
     }
 
+    func prefetch(_ count: Int, at offset: UInt64) {
+        guard (try? enter("fadvise")) != nil else { return }
+        defer { leave() }
+        posix_fadvise(descriptor, off_t(clamping: offset), count, POSIX_FADV_WILLNEED)
+    }
+
     func map() throws(DiskError) -> MappedBytes {
         try enter("mmap")
         defer { leave() }
