@@ -73,10 +73,16 @@ func tests(
         resources: copies.map { .copy($0) }, swiftSettings: unoptimized)
 }
 
+/// A folder with the `include` and `lib` of a newer RocksDB than the system's. Tools/bench sets it.
+let rocksDB = Context.environment["MAGPIE_ROCKSDB"]
+
 /// Engines to compare with, linked into the benchmarks only where their headers are installed.
-let peers = [("CRocksDB", "/usr/include/rocksdb/c.h"), ("CLevelDB", "/usr/include/leveldb/c.h")]
-    .filter { FileManager.default.fileExists(atPath: $0.1) }
-    .map(\.0)
+let peers = [
+    ("CRocksDB", "\(rocksDB ?? "/usr")/include/rocksdb/c.h"),
+    ("CLevelDB", "/usr/include/leveldb/c.h"),
+]
+.filter { FileManager.default.fileExists(atPath: $0.1) }
+.map(\.0)
 
 let package = Package(
     name: "magpie",
@@ -390,3 +396,14 @@ let package = Package(
         tests("Tidy", []),
     ] + peers.map { .systemLibrary(name: $0, path: "Benchmarks/\($0)") }
 )
+
+if let rocksDB {
+    // The program names RocksDB's C++ library itself. Otherwise Swift's runtime would load the
+    // system's first, which is too old.
+    let lib = "\(rocksDB)/lib"
+    let links = ["-rpath", lib, "\(lib)/libstdc++.so.6"].flatMap { ["-Xlinker", $0] }
+    for target in package.targets where target.name.hasPrefix("MagpieBench") {
+        target.swiftSettings?.append(.unsafeFlags(["-Xcc", "-I\(rocksDB)/include"]))
+        target.linkerSettings?.append(.unsafeFlags(["-L", lib] + links))
+    }
+}

@@ -35,7 +35,7 @@ enum EngineKind: String, CaseIterable, Sendable {
     var missingAdvice: String? {
         let library = isRocksDB ? "librocksdb-dev" : "libleveldb-dev"
         guard version == nil else { return nil }
-        return "\(rawValue) is not linked: install \(library) and build again"
+        return "\(rawValue) is not linked: use Tools/bench, or install \(library) and build again"
     }
 
     /// Name and version of what is measured; nil when the engine is not linked.
@@ -56,11 +56,12 @@ enum EngineKind: String, CaseIterable, Sendable {
             "production defaults: write buffers 4 x 32 MiB, cache 64 MiB, blocks 8 KiB, filters "
                 + "10 bits, lz4, log segments 8 MiB; every turn of the log synced, also in fills"
         case .rocksdb:
-            "stock: write buffers 2 x 64 MiB, cache 64 MiB, snappy, no filter, checksums verified"
+            "stock: write buffers 2 x 64 MiB, cache 64 MiB, default compression, no filter, "
+                + "checksums verified"
         case .rocksdbTuned:
             "tuned: write buffers 2 x 64 MiB, cache 64 MiB with index and filters in it (level 0 "
                 + "pinned), lz4 below the top two levels, dynamic level bytes, full filter 10 "
-                + "bits, format 5, bytes_per_sync 1 MiB, 2 background jobs, pipelined write, 4 "
+                + "bits, bytes_per_sync 1 MiB, 2 background jobs, pipelined write, 4 "
                 + "recycled logs, prefix extractor and bounds on pages"
         case .leveldb:
             "write buffers 2 x 64 MiB, cache 64 MiB, snappy, filter 10 bits, checksums verified"

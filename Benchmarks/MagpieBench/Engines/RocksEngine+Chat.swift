@@ -55,10 +55,13 @@
 
         func compact() { rocksdb_compact_range(database, nil, 0, nil, 0) }
 
-        /// The context belongs to the thread and counts at RocksDB's default level.
+        /// The context belongs to the thread. Newer versions count nothing by default, and have no
+        /// figure here, because counting would slow them down.
         var blockReads: UInt64? {
             guard let context = rocksdb_perfcontext_create() else { return nil }
             defer { rocksdb_perfcontext_destroy(context) }
+            let comparisons = Int32(rocksdb_user_key_comparison_count)
+            guard rocksdb_perfcontext_metric(context, comparisons) > 0 else { return nil }
             return rocksdb_perfcontext_metric(context, Int32(rocksdb_block_read_count))
         }
     }

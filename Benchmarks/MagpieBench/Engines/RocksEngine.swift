@@ -74,7 +74,6 @@
         ) {
             rocksdb_block_based_options_set_filter_policy(
                 table, rocksdb_filterpolicy_create_bloom_full(10))
-            rocksdb_block_based_options_set_format_version(table, 5)
             rocksdb_block_based_options_set_cache_index_and_filter_blocks(table, 1)
             rocksdb_block_based_options_set_pin_l0_filter_and_index_blocks_in_cache(table, 1)
             var compression = [Int32](repeating: Int32(rocksdb_lz4_compression), count: Int(levels))

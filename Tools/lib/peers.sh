@@ -1,0 +1,75 @@
+# Finds the programs and libraries that Tools/bench compares Magpie with. Sourced after setup.sh.
+#
+# Debian's RocksDB and Redis are years old and it has no SeaweedFS, so conda-forge comes first.
+# Only links to single files are used: a whole prefix would also replace the lz4, zlib and OpenSSL
+# that Magpie runs with in production.
+
+peers_folder=$root/.build-peers
+conda_advice="put micromamba on PATH, or name a conda prefix that has it in MAGPIE_PEERS"
+
+# conda_prefix PACKAGE FILE: prints a prefix that holds FILE, and installs PACKAGE if it must.
+conda_prefix() {
+    local prefix=${MAGPIE_PEERS:-$peers_folder/conda/$1}
+    if [ ! -e "$prefix/$2" ] && [ -z "${MAGPIE_PEERS:-}" ] && command -v micromamba >/dev/null; then
+        say "Installing $1 from conda-forge into ${prefix#"$root"/}"
+        micromamba create -y -q -p "$prefix" --override-channels -c conda-forge "$1" >&2 || rm -rf "$prefix"
+    fi
+    [ -e "$prefix/$2" ] && realpath "$prefix"
+}
+
+# try_packages PACKAGE...: installs Debian's packages, and goes on without them if that fails.
+try_packages() { (install_packages "$@") || say "Missing: $*. To get them: sudo apt-get install $*"; }
+
+# Exports MAGPIE_ROCKSDB, the folder in which Package.swift finds conda-forge's RocksDB.
+link_conda_rocksdb() {
+    local prefix folder=$peers_folder/rocksdb
+    prefix=$(conda_prefix rocksdb include/rocksdb/c.h) || return 1
+    # Another version gets another folder, so that SwiftPM sees new flags and links again.
+    folder+=-$(realpath "$prefix/lib/librocksdb.so" | sed 's/.*\.so\.//')
+    mkdir -p "$folder/include" "$folder/lib"
+    ln -sfn "$prefix/include/rocksdb" "$folder/include/rocksdb"
+    ln -sf "$prefix"/lib/librocksdb.so* "$folder/lib"
+    local name
+    for name in $(ldd "$prefix/lib/librocksdb.so" | awk '$2 == "=>" && $1 !~ /^lib(lz4|z)\./ { print $1 }'); do
+        [ ! -e "$prefix/lib/$name" ] || ln -sf "$prefix/lib/$name" "$folder/lib"
+    done
+    export MAGPIE_ROCKSDB=$folder
+}
+
+# link_conda_program PACKAGE PROGRAM: puts conda-forge's PROGRAM on PATH.
+link_conda_program() {
+    local prefix
+    rm -f "$peers_folder/bin/$2"
+    prefix=$(conda_prefix "$1" "bin/$2") || return 1
+    mkdir -p "$peers_folder/bin"
+    ln -s "$prefix/bin/$2" "$peers_folder/bin"
+    export PATH=$peers_folder/bin:$PATH
+}
+
+get_storage_peers() {
+    if ! link_conda_rocksdb; then
+        say "Taking Debian's older RocksDB. For the newest, $conda_advice."
+        try_packages librocksdb-dev
+    fi
+    try_packages libleveldb-dev
+}
+
+get_search_peers() {
+    try_packages python3-xapian python3-venv
+    { [ -x .venv-search/bin/pip ] || /usr/bin/python3 -m venv .venv-search; } &&
+        { .venv-search/bin/python3 -c 'import tantivy' 2>/dev/null || .venv-search/bin/pip install -q tantivy==0.27.0 >&2; } ||
+        say "Missing: tantivy. To get it: python3 -m venv .venv-search && .venv-search/bin/pip install tantivy"
+}
+
+get_presence_peers() {
+    if link_conda_program valkey-server valkey-server || command -v valkey-server >/dev/null; then return; fi
+    say "Taking Debian's Redis. For Valkey, $conda_advice."
+    command -v redis-server >/dev/null || try_packages redis-server
+}
+
+get_blobs_peers() {
+    try_packages nginx wrk
+    export PATH=$PATH:/usr/sbin
+    link_conda_program seaweedfs weed || command -v weed >/dev/null ||
+        say "Missing: SeaweedFS. To get it, $conda_advice."
+}
