@@ -132,14 +132,19 @@ export class Socket extends EventTarget {
         return reject(new Problem(0, { code: "too_large" }));
       const timer = setTimeout(() => this.drop(), ANSWER_WAIT);
       this.answers.set(id, { resolve, reject, timer });
-      this.ws.send(text);
+      this.send(text);
     });
     return nodes.watch(answer);
   }
 
   // Sends a frame that wants no answer; lost when offline.
   tell(frame) {
-    if (this.isReady) this.ws.send(JSON.stringify(frame));
+    if (this.isReady) this.send(JSON.stringify(frame));
+  }
+
+  // A socket that is closing takes no frame. Its close event follows, and ends all requests.
+  send(text) {
+    if (this.ws.readyState === WebSocket.OPEN) this.ws.send(text);
   }
 
   beat() {
