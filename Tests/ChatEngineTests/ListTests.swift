@@ -36,4 +36,22 @@ import Testing
             .changeMembers(conversation: group, by: users[0], users: [users[1]], role: nil))
         #expect(try world.ask.changed(group, asker: users[1])?.unread == 0)
     }
+
+    @Test("A list has each conversation once, whether or not the user's shard has heard of it")
+    func ownWrites() throws {
+        var world = World { $0.changedMax = 70 }
+        let users = Make.users(2)
+        world.level = .discreet
+        var all = try (1...5).map { try world.group(users, number: $0) }
+        world.level = .careful
+        all += try (6...10).map { try world.group(users, number: $0) }
+        try world.workOff()
+        all += try (11...300).map { try world.group(users, number: $0) }
+        #expect(try world.ask.conversations(ever: users[1]) == all.sorted())
+        var parts = [try world.ask.changes(for: users[1], since: .start)]
+        while let last = parts.last?.last {
+            parts.append(try world.ask.changes(for: users[1], since: .start, after: last))
+        }
+        #expect(parts.flatMap(\.changed).map(\.conversation) == all.sorted())
+    }
 }

@@ -189,6 +189,8 @@ struct Applier {
         if isForAll { rows.put(.work, KeySchema.work(conversation, .feeds), head.change) }
         for user in users {
             rows.put(.work, KeySchema.work(conversation, .feeds, user), head.change)
+            guard level >= .careful else { continue }
+            set(ShardTable.joined.key(user.bytes + conversation.bytes, in: shard), true)
         }
         if isForAll || !users.isEmpty { events.append(.unlisted(conversation)) }
     }

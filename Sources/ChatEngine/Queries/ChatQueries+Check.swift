@@ -7,7 +7,7 @@ extension ChatQueries {
     /// all do.
     package func feedProblem(of user: UserID) throws -> String? {
         var problem: String?
-        try scanList(of: user) { conversation, row in
+        try view.scanFeedRows(of: user) { conversation, row in
             guard let member = try view.anyMember(conversation, user) else {
                 problem = "the list of \(user) names \(conversation), which has no such member"
                 return false

@@ -43,12 +43,12 @@ extension ChatQueries {
 
     /// The row in the list comes later than its cause, so it counts as a change of its own.
     private func hasChanged(
-        _ conversation: ConversationID, _ row: FeedRow, for user: UserID, _ known: KnownTurns
+        _ conversation: ConversationID, _ row: ListRow, for user: UserID, _ known: KnownTurns
     ) throws -> Bool {
         if known.lacks(row.turn, of: user.slot) { return true }
         let slot = conversation.slot
         guard known.isBehind(in: slot) else { return false }
-        if row.leftSeq == nil, known.lacks(try view.head(conversation)?.turn ?? 0, of: slot) {
+        if !row.hasLeft, known.lacks(try view.head(conversation)?.turn ?? 0, of: slot) {
             return true
         }
         let marks: MarkRow? = try view.row(.conversations, KeySchema.marks(conversation, user))

@@ -80,28 +80,6 @@ extension ChatQueries {
         return places
     }
 
-    /// Others can add a user to any number of groups, so a question looks at no more than these.
-    static var listMax: Int { 50_000 }
-
-    /// Visits the conversations that a user belongs or belonged to, ascending by id.
-    func scanList(
-        of user: UserID, after last: ConversationID? = nil, limit: Int = listMax,
-        _ body: (ConversationID, FeedRow) throws -> Bool
-    ) throws {
-        var left = limit
-        let prefix = KeySchema.list(user)
-        guard let upper = OrderedKey.successor(ofPrefix: prefix) else { return }
-        let lower = last.map { KeySchema.feed(user, $0) + [0] } ?? prefix
-        try view.scan(.feeds, from: lower, to: upper, isReversed: false) { key, value in
-            guard let conversation = ConversationID(bytes: key.dropFirst(prefix.count)) else {
-                throw EngineError.corruptRow(
-                    keyspace: Keyspace.feeds.rawValue, key: [UInt8](key), found: "a key's length")
-            }
-            left -= 1
-            return try body(conversation, try view.row(.feeds, key, value: value)) && left > 0
-        }
-    }
-
     /// The next conversations of some slots, whoever is in them, ascending. Each costs a seek.
     package func conversations(
         in slots: ClosedRange<Slot>, after last: ConversationID?, limit: Int

@@ -35,6 +35,8 @@ enum ShardTable: UInt8 {
     case retained = 24
     /// Conversation: those that are exempt from it.
     case exempt = 25
+    /// User, conversation: those that are in the user's list, or on their way there.
+    case joined = 28
 
     // Only in the meta shard:
 
@@ -111,7 +113,7 @@ extension RowView {
         return found.map(\.id)
     }
 
-    private func rows<Kind>(
+    func rows<Kind>(
         from lower: [UInt8], to upper: [UInt8], limit: Int
     ) throws -> [TableRow<Kind>] {
         var found: [TableRow<Kind>] = []
