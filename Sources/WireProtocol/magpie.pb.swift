@@ -1424,6 +1424,12 @@ nonisolated struct WireConversation: @unchecked Sendable {
     set {_uniqueStorage()._expiredSeq = newValue}
   }
 
+  /// Orders the list: the time of the newest message, or of the caller's joining or leaving.
+  var activeAtMs: UInt64 {
+    get {_storage._activeAtMs}
+    set {_uniqueStorage()._activeAtMs = newValue}
+  }
+
   /// Absent in a plain conversation.
   var encryption: WireEncryption {
     get {_storage._encryption ?? WireEncryption()}
@@ -5668,7 +5674,7 @@ nonisolated extension WireRelation: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Conversation"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}kind\0\u{1}title\0\u{1}avatar\0\u{3}member_count\0\u{1}members\0\u{1}role\0\u{1}head\0\u{1}m\0\u{1}floor\0\u{1}unread\0\u{1}delivered\0\u{1}read\0\u{1}marks\0\u{1}last\0\u{3}last_at_ms\0\u{1}retention\0\u{1}encryption\0\u{1}left\0\u{3}open_history\0\u{1}pins\0\u{1}open\0\u{3}admins_only\0\u{1}mine\0\u{3}avatar_url\0\u{1}description\0\u{3}retention_max\0\u{3}expired_seq\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}kind\0\u{1}title\0\u{1}avatar\0\u{3}member_count\0\u{1}members\0\u{1}role\0\u{1}head\0\u{1}m\0\u{1}floor\0\u{1}unread\0\u{1}delivered\0\u{1}read\0\u{1}marks\0\u{1}last\0\u{3}last_at_ms\0\u{1}retention\0\u{1}encryption\0\u{1}left\0\u{3}open_history\0\u{1}pins\0\u{1}open\0\u{3}admins_only\0\u{1}mine\0\u{3}avatar_url\0\u{1}description\0\u{3}retention_max\0\u{3}expired_seq\0\u{3}active_at_ms\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -5698,6 +5704,7 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _retention: WireRetention? = nil
     var _retentionMax: WireRetention? = nil
     var _expiredSeq: UInt64 = 0
+    var _activeAtMs: UInt64 = 0
     var _encryption: WireEncryption? = nil
 
       // This property is used as the initial default value for new instances of the type.
@@ -5736,6 +5743,7 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
       _retention = source._retention
       _retentionMax = source._retentionMax
       _expiredSeq = source._expiredSeq
+      _activeAtMs = source._activeAtMs
       _encryption = source._encryption
     }
   }
@@ -5783,6 +5791,7 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 26: try { try decoder.decodeSingularStringField(value: &_storage._description_p) }()
         case 27: try { try decoder.decodeSingularMessageField(value: &_storage._retentionMax) }()
         case 28: try { try decoder.decodeSingularUInt64Field(value: &_storage._expiredSeq) }()
+        case 29: try { try decoder.decodeSingularUInt64Field(value: &_storage._activeAtMs) }()
         default: break
         }
       }
@@ -5879,6 +5888,9 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
       if _storage._expiredSeq != 0 {
         try visitor.visitSingularUInt64Field(value: _storage._expiredSeq, fieldNumber: 28)
       }
+      if _storage._activeAtMs != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._activeAtMs, fieldNumber: 29)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -5915,6 +5927,7 @@ nonisolated extension WireConversation: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._retention != rhs_storage._retention {return false}
         if _storage._retentionMax != rhs_storage._retentionMax {return false}
         if _storage._expiredSeq != rhs_storage._expiredSeq {return false}
+        if _storage._activeAtMs != rhs_storage._activeAtMs {return false}
         if _storage._encryption != rhs_storage._encryption {return false}
         return true
       }

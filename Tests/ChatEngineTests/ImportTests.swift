@@ -79,4 +79,16 @@ import Testing
         #expect(try world.run(.people(.account(bob, .takeOver(credential: [2])))).code == .notFound)
         #expect(try world.ask.credential(bob) == [1])
     }
+
+    @Test mutating func olderHistoryMovesAConversationNeitherUpNorDown() throws {
+        let sent = try world.send("today", by: ann, to: group)
+        for number: UInt64 in [2, 1] {
+            let rename = Command.setTitle(conversation: group, by: ann, title: "\(number)")
+            for command in [rename, .imported(group, .messages([message(number, "old")]))] {
+                world.nowMs += 10
+                try world.run(command)
+                #expect(try world.ask.conversation(group, asker: bob)?.activeAtMs == sent.atMs)
+            }
+        }
+    }
 }

@@ -54,4 +54,20 @@ import Testing
         }
         #expect(parts.flatMap(\.changed).map(\.conversation) == all.sorted())
     }
+
+    @Test("No number of other entries lifts a conversation", arguments: [1, 2, 3] as [UInt8])
+    func quietEntries(level: UInt8) throws {
+        var world = World()
+        world.level = ShardLevel(rawValue: level)
+        let users = Make.users(2)
+        let group = try world.group(users)
+        var activeAtMs = world.nowMs
+        for round in 0..<60 {
+            if round % 20 == 5 { activeAtMs = try world.send("x", by: users[0], to: group).atMs }
+            world.nowMs += 10
+            try world.run(.setTitle(conversation: group, by: users[0], title: "\(round)"))
+            let view = try #require(try world.ask.conversation(group, asker: users[1]))
+            #expect(view.activeAtMs == activeAtMs && view.lastAtMs == world.nowMs)
+        }
+    }
 }

@@ -4,7 +4,9 @@ from collections.abc import Callable
 
 import pytest
 from people import Site
+from playwright.sync_api import expect
 from rooms import Caller, Member
+from tabs import Tabs, row
 
 
 def founds(ada: Member, ben: Member) -> str:
@@ -66,3 +68,58 @@ def test_a_file_of_a_new_conversation_is_forwarded_at_once(sites: list[Site]) ->
     notes, file = ben.direct(ben), (ada.upload(b"a picture")["blob"], "bird.png")
     ada.say(ada.group(ben), "Look", file)
     assert ben.link(notes, ben.say(notes, "To keep", file))
+
+
+def test_only_messages_and_being_added_lift_a_conversation(sites: list[Site]) -> None:
+    """Whatever else happens in a quiet group, it stays below one with a newer message."""
+    ada, ben, eve = (Member(site) for site in sites)
+    quiet = ada.group(ben)
+    seq = ada.say(quiet, "Long ago")
+    busy = ada.group(ben, eve)
+    ada.say(busy, "News")
+    ben.await_listed(busy)
+    with ada.connect() as live:
+
+        def annotate(kind: str, **fields: str) -> None:
+            assert live.attempt(kind, conversation=quiet, target=str(seq), **fields) == "sent"
+
+        changes: dict[str, Callable[[], object]] = {
+            "title": lambda: ada.configure(quiet, title="Renamed"),
+            "description": lambda: ada.configure(quiet, description="About"),
+            "rule": lambda: ada.configure(quiet, openHistory=True),
+            "joining": lambda: ada.add(quiet, eve),
+            "role": lambda: ada.add(quiet, ben, "ADMIN"),
+            "leaving": lambda: eve.remove(quiet, eve),
+            "reaction": lambda: annotate("react", emoji="👍"),
+            "pin": lambda: annotate("pin"),
+            "edit": lambda: ada.edit(quiet, seq, "Longer ago"),
+            "erasure": lambda: ada.erase(quiet, seq),
+        }
+        for name, change in changes.items():
+            change()
+            assert ben.listed() == [busy, quiet], name
+    ada.add(quiet, eve)
+    assert (eve.listed(), ben.listed()) == ([quiet, busy], [busy, quiet])
+    ada.say(quiet, "Back")
+    assert ben.listed() == [quiet, busy]
+
+
+def test_the_web_client_keeps_that_order(site: Site, tabs: Tabs) -> None:
+    """While it is open, and after a reload."""
+    ada, ben = Member(site), Member(site)
+    old, quiet = ada.group(title="Old"), ada.group(ben, title="Quiet")
+    ada.say(quiet, "Long ago")
+    ada.say(ada.group(ben, title="Busy"), "News")
+    page = tabs.sign_in(ben)
+    rows = page.locator("#list li")
+    expect(rows).to_contain_text(["Busy", "Quiet"])
+    ada.configure(quiet, title="Renamed")
+    for _ in range(2):
+        expect(row(page, "Renamed")).to_be_visible()
+        assert "Busy" in rows.first.inner_text()
+        page.reload()
+    expect(rows).to_contain_text(["Busy", "Renamed"])
+    ada.add(old, ben)
+    expect(rows).to_contain_text(["Old", "Busy", "Renamed"])
+    ada.say(quiet, "Back")
+    expect(rows).to_contain_text(["Renamed", "Old", "Busy"])

@@ -237,7 +237,7 @@ def test_the_list_is_right_when_a_clock_was_put_right(site: Site, tabs: Tabs) ->
         for view in body.get("conversations", []) if is_wrong else []:
             if view["id"] == wrong:
                 late = str(int(view["lastAtMs"]) + 400 * 86_400_000)
-                view["lastAtMs"] = view["last"]["atMs"] = late
+                view["activeAtMs"] = view["lastAtMs"] = view["last"]["atMs"] = late
         route.fulfill(response=answer, json=body)
 
     page.route("**/v1/conversations?*", dated_ahead)

@@ -61,6 +61,8 @@ extension Applier {
         // a mark may have to stay before something unread, so each message says that it is old.
         let notesHistory = level >= .careful && head.m > imports.count
         var lastAtMs = min(head.lastAtMs, nowMs)
+        let newest = try rows.newestMessage(conversation, head)
+        imports.latestAtMs = min(head.seq == 0 ? head.lastAtMs : newest?.atMs ?? 0, nowMs)
         var leaving: [UserID] = []
         for message in messages where try rows.imported(conversation, message.author.cid) == nil {
             var content = message.content
@@ -77,6 +79,7 @@ extension Applier {
                 rows.put(.conversations, KeySchema.history(conversation, entry.seq), entry.from)
             }
             lastAtMs = max(lastAtMs, stampMs)
+            imports.latestAtMs = max(imports.latestAtMs, stampMs)
             if message.isFarewell, head.kind == .group { leaving.append(entry.from) }
         }
         guard head.seq >= first else { return }

@@ -12,15 +12,19 @@ struct ImportsRow: StoredRow {
     var indexedSeq: EntrySequence = 0
     /// The inner time of the newest message up to there.
     var newestMs: Milliseconds = 0
+    /// The latest time of any message up to `lastSeq`; 0 if that was not kept.
+    var latestAtMs: Milliseconds = 0
 
     static func read(_ reader: inout ByteReader) throws -> Self {
         ImportsRow(
             lastSeq: try reader.readVarint(), count: try reader.readVarint(),
-            indexedSeq: try reader.readVarint(), newestMs: try reader.readVarint())
+            indexedSeq: try reader.readVarint(), newestMs: try reader.readVarint(),
+            latestAtMs: try RowFormat.readRest(&reader) ?? 0)
     }
 
     func write(to writer: inout ByteWriter) {
         for number in [lastSeq, count, indexedSeq, newestMs] { writer.write(varint: number) }
+        if latestAtMs > 0 { writer.write(varint: latestAtMs) }
     }
 }
 

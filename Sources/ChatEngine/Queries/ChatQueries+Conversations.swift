@@ -25,12 +25,13 @@ extension ChatQueries {
         let sight = try view.sight(of: member, in: conversation, head)
         // The head's time stands still for an expiry, and for an import of older messages.
         let last = sight.hasLeft ? state.last : nil
+        let times = try times(of: conversation, head)
         var whole = ConversationView(
             kind: head.kind, title: sight.title, memberCount: sight.memberCount, members: members,
             role: member.role, state: state,
-            lastAtMs: try last?.atMs
-                ?? times(of: conversation, head).shown(head.lastAtMs, of: head.seq),
+            lastAtMs: last?.atMs ?? times.shown(head.lastAtMs, of: head.seq),
             isHistoryOpen: member.left == nil && head.openSince != nil, pins: try pins(in: sight))
+        whole.activeAtMs = try activeAtMs(conversation, head, member, times)
         whole.isOpen = member.left == nil && head.isOpen
         whole.isAdminsOnly = member.left == nil && head.isAdminsOnly
         if member.left == nil, head.kind == .group {

@@ -2,7 +2,7 @@ import Bytes
 package import ChatModel
 import LSMTree
 
-/// The list of a user's conversations, the one with the newest entry first.
+/// The list of a user's conversations, the one with the newest message first.
 extension ChatQueries {
     /// A place in the list.
     private struct Place: Comparable {
@@ -65,16 +65,11 @@ extension ChatQueries {
                 (member.left != nil) == haveLeft, let head = try view.head(conversation),
                 isListed(head, member)
             else { return true }
-            var (atMs, seq) = (head.lastAtMs, head.seq)
-            if let left = member.left {
-                (atMs, seq) = (try view.existingEntry(conversation, left.seq).entry.atMs, left.seq)
-            }
             let shard = shard(conversation.slot)
             let stamp = try stamps[shard] ?? view.row(.meta, KeySchema.stamp(shard: shard))
             stamps[shard] = stamp
-            places.append(
-                Place(
-                    atMs: ShownTimes(stamp, head).shown(atMs, of: seq), conversation: conversation))
+            let atMs = try activeAtMs(conversation, head, member, ShownTimes(stamp, head))
+            places.append(Place(atMs: atMs, conversation: conversation))
             return true
         }
         return places

@@ -133,6 +133,8 @@ package struct ConversationView: Equatable, Sendable {
     package var state: ChangedView
     /// Stamp of the newest entry.
     package var lastAtMs: Milliseconds
+    /// The time by which the asker's list is ordered; 0 from a server that does not tell it.
+    package var activeAtMs: Milliseconds = 0
     /// Whoever joins may read what was said since this was switched on.
     package var isHistoryOpen: Bool
     /// Everyone but guests can find, read and join it.

@@ -23,7 +23,7 @@ final class Conversations: ConversationPort {
         }
     }
 
-    /// The asker's conversations, or the groups that they left; the one with the newest entry
+    /// The asker's conversations, or the groups that they left; the one with the newest message
     /// first.
     func conversations(
         for identity: Identity, haveLeft: Bool, cursor: String?, limit: Int,

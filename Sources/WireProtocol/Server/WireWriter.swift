@@ -40,6 +40,7 @@ struct WireWriter {
         wire.marks = view.state.marks.map(mark)
         if let last = view.state.last { wire.last = entry(last) }
         wire.lastAtMs = view.lastAtMs
+        wire.activeAtMs = view.activeAtMs
         wire.left = view.state.hasLeft
         wire.openHistory = view.isHistoryOpen
         wire.pins = view.pins

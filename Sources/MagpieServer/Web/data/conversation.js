@@ -83,9 +83,10 @@ export class Conversation {
     });
   }
 
-  // An expiry does not move a conversation up the list, nor an import of older messages down.
+  // Only messages lift a conversation here; the server tells when the user joined or left. An
+  // import of older messages does not move it down.
   get lastAtMs() {
-    return Math.max(this.last && !this.last.expiry ? this.last.atMs : 0, this.activeAtMs);
+    return Math.max(this.last?.message ? this.last.atMs : 0, this.activeAtMs);
   }
   get isGroup() {
     return this.kind === "GROUP";
@@ -171,7 +172,10 @@ export class Conversation {
     }
     if (view.encryption) this.store.wantEncryption();
     this.apply(view);
-    this.activeAtMs = number(view.lastAtMs);
+    this.activeAtMs = Math.max(
+      number(view.activeAtMs ?? view.lastAtMs),
+      number(view.head) < this.head ? this.activeAtMs : 0,
+    );
     if (this.formerDraft) this.keepFormerDraft();
     if (number(view.expiredSeq) > this.expiredSeq)
       this.expire({ expiry: { upTo: view.expiredSeq } });
