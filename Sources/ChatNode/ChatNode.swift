@@ -1,5 +1,5 @@
 package import BlobStore
-import ChatEngine
+package import ChatEngine
 package import ChatMedia
 import ChatModel
 import ChatSearch
@@ -64,6 +64,9 @@ package final class ChatNode: Sendable {
 
     /// Rows and log.
     package var store: ShardStore { storage.store }
+
+    /// Users' lists in memory, which the simulator compares with the rows.
+    package var lists: ListCache { shards.lists }
 
     /// The bytes of files.
     package var blobs: BlobStore { storage.blobs }

@@ -37,12 +37,15 @@ final class NodeBuilder {
 
     lazy var shards = Shards(
         store: store, map: storage.opening.shards, clock: seams.clock, limits: limits, tails: tails,
-        work: quotas.work, disk: admission, lanes: lanes, meters: meters, notice: notice)
+        lists: lists, work: quotas.work, disk: admission, lanes: lanes, meters: meters,
+        notice: notice)
     lazy var names = Names(secret: storage.formation.names, key: storage.formation.key)
     lazy var signingKey = SigningKey(storage.formation.key)
     private lazy var signer = SignedLinks(key: signingKey, clock: seams.clock)
     private lazy var quotas = Quotas(configuration, clock: seams.clock)
     private lazy var tails = TailCache(bytesMax: configuration.memoryBudget / 16)
+    private lazy var lists = ListCache(
+        shards: storage.opening.shards, bytesMax: configuration.memoryBudget / 32)
     private lazy var admission = DiskAdmission(disk: storage.disk, tree: store.tree)
 
     // MARK: Accounts and people

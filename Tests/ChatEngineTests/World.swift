@@ -14,6 +14,8 @@ struct World {
     /// Bytes of all batches so far, as a chain.
     var written: UInt64 = 0
     let limits: Limits
+    /// Copies of a world would share it, so only a test that makes none sets it.
+    var lists: ListCache?
 
     init(_ change: (inout Limits) -> Void = { _ in }) {
         var limits = Limits()
@@ -22,7 +24,9 @@ struct World {
         engine = ChatEngine(shard: 3, limits: limits)
     }
 
-    var ask: ChatQueries<MemoryRows> { ChatQueries(rows, limits: limits, shard: { _ in 3 }) }
+    var ask: ChatQueries<MemoryRows> {
+        ChatQueries(rows, limits: limits, lists: lists, shard: { _ in 3 })
+    }
 
     /// Applies commands as one batch; and once more on an engine without caches, which must come to
     /// the same bytes, results and number of events.
@@ -41,6 +45,7 @@ struct World {
         #expect(
             applied.events.map { "\(Told($0))" } == again.events.map { "\(Told($0))" },
             sourceLocation: sourceLocation)
+        lists?.note(applied, of: 1)
         rows.apply(applied.batch)
         written = Checksum.xxh3(bytes, seed: written)
         events = applied.events

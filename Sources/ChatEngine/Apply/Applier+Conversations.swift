@@ -189,7 +189,7 @@ extension Applier {
         }
         let isShared = head.isSmall(limits)
         let audience = isShared ? try audience(conversation) : nil
-        if !isShared { after.turn = takeTurn() }
+        if !isShared { after.turn = takeTurn(for: conversation) }
         rows.put(after, of: user, in: conversation)
         let mark = MarkView(user: user, delivered: after.delivered, read: after.read)
         events.append(.mark(conversation, mark, audience: audience))

@@ -11,7 +11,7 @@ extension Applier {
         if let before, touch.change <= before.change { return .done }
         let after = FeedRow(
             head: touch.head, m: touch.m, change: touch.change, leftSeq: touch.leftSeq,
-            turn: takeTurn())
+            turn: takeTurn(for: user))
         if level >= .discreet {
             rows.put(.feeds, key, after)
         } else {

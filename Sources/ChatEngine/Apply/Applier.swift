@@ -21,6 +21,8 @@ struct Applier {
     /// The shard's turn before the batch, and now.
     private let lastTurn: Turn
     private(set) var turn: Turn
+    /// The conversations and users for which the batch took its turn.
+    var turned: [RecentTurns.Key] = []
     var audiences: ConversationCache<Audience>
     var events: [Event] = []
     /// For bytes that are only hashed.
@@ -157,9 +159,14 @@ struct Applier {
         return entry
     }
 
-    /// The turn to write into a row that feeds look at.
-    mutating func takeTurn() -> Turn {
-        if level >= .discreet { turn = lastTurn + 1 }
+    /// The turn to write into a row that feeds look at. Whatever changes a conversation or a
+    /// user's list must name it here, or a ``ListCache`` would pass over it.
+    @discardableResult
+    mutating func takeTurn<Kind>(for id: Identifier<Kind>) -> Turn {
+        if level >= .discreet {
+            turn = lastTurn + 1
+            turned.append(RecentTurns.Key(id))
+        }
         return turn
     }
 
@@ -170,7 +177,7 @@ struct Applier {
             return
         }
         var marks = try marks(conversation, user, member)
-        marks.turn = takeTurn()
+        marks.turn = takeTurn(for: conversation)
         rows.put(marks, of: user, in: conversation)
     }
 
@@ -183,7 +190,7 @@ struct Applier {
         cameOrWent users: [UserID] = [], isQuiet: Bool = false
     ) {
         head.change += 1
-        if !isQuiet { head.turn = takeTurn() }
+        if !isQuiet { head.turn = takeTurn(for: conversation) }
         rows.put(head, of: conversation)
         let isForAll = feedsAll(head) || before.map(feedsAll) ?? false
         if isForAll { rows.put(.work, KeySchema.work(conversation, .feeds), head.change) }
@@ -191,6 +198,7 @@ struct Applier {
             rows.put(.work, KeySchema.work(conversation, .feeds, user), head.change)
             guard level >= .careful else { continue }
             set(ShardTable.joined.key(user.bytes + conversation.bytes, in: shard), true)
+            takeTurn(for: user)
         }
         if isForAll || !users.isEmpty { events.append(.unlisted(conversation)) }
     }

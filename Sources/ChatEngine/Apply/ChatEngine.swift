@@ -50,6 +50,7 @@ package struct ChatEngine {
         var results: [CommandResult] = []
         results.reserveCapacity(batch.commands.count)
         applier.events.reserveCapacity(batch.commands.count)
+        applier.turned.reserveCapacity(batch.commands.count)
         try batch.commands.visit { bytes in
             results.append(try applier.apply(try Self.decode(bytes, at: results.count)))
         }
@@ -61,7 +62,7 @@ package struct ChatEngine {
         return Applied(
             batch: rows.batch(), results: results, events: applier.events,
             innerMs: stamp.innerMs, level: stamp.level, turn: stamp.turn,
-            hasOtherTimes: stamp.hasOtherTimes(than: last))
+            hasOtherTimes: stamp.hasOtherTimes(than: last), turned: applier.turned)
     }
 
     /// Forgets what was cached: after rows came in another way than through ``apply(_:view:)``, or
@@ -96,4 +97,6 @@ package struct Applied: Sendable {
     package var turn: Turn
     /// A clock was put right: much that was written before has quite another time now.
     package var hasOtherTimes: Bool
+    /// What the batch took its turn for; empty if it took none.
+    var turned: [RecentTurns.Key]
 }

@@ -1,10 +1,9 @@
 package import ChatModel
 
-/// What must be true between rows of different partitions once all work is done. The simulator asks
-/// at the end of a run.
+/// Checks of users' lists, for tests and the simulator.
 extension ChatQueries {
     /// The first row of a user's list that does not agree with its conversation, in words; nil when
-    /// all do.
+    /// all do, as they must once all work is done.
     package func feedProblem(of user: UserID) throws -> String? {
         var problem: String?
         try view.scanFeedRows(of: user) { conversation, row in
@@ -20,5 +19,41 @@ extension ChatQueries {
             return problem == nil
         }
         return problem
+    }
+
+    /// Where the ``ListCache`` gives another answer than the plain scan, in words; nil if nowhere.
+    package func cacheProblem(of user: UserID, since position: FeedPosition) throws -> String? {
+        let plain = Self(view, limits: limits, shard: shard)
+        let (found, due) = try (allChanges(user, position), plain.allChanges(user, position))
+        guard found == due else {
+            return "\(user) resumes at \(position.turns) with \(found), not \(due)"
+        }
+        for haveLeft in [false, true] {
+            let page = try conversations(of: user, limit: 2, haveLeft: haveLeft)
+            if try page != plain.conversations(of: user, limit: 2, haveLeft: haveLeft) {
+                return "the list of \(user) begins with \(page.items.map(\.state.conversation))"
+            }
+        }
+        return nil
+    }
+
+    /// Whether the ``ListCache`` lets a resume pass over a conversation although its shard has
+    /// changed. Only then does ``cacheProblem(of:since:)`` compare two different ways.
+    package func passesOverRows(of user: UserID, since position: FeedPosition) -> Bool {
+        guard let lists, let list = lists.list(of: user) else { return false }
+        return zip(list.parts.indices, position.turns).contains { index, turn in
+            let part = list.parts[index]
+            let difference = lists.recent[index].difference(turn, part.stamp.turn)
+            return turn < part.stamp.turn
+                && part.items.contains { !difference.mayInclude($0.conversation) }
+        }
+    }
+
+    private func allChanges(_ user: UserID, _ position: FeedPosition) throws -> [ConversationID] {
+        var parts = [try changes(for: user, since: position)]
+        while let last = parts.last?.last {
+            parts.append(try changes(for: user, since: position, after: last))
+        }
+        return parts.flatMap(\.changed).map(\.conversation)
     }
 }

@@ -12,20 +12,23 @@ package struct ChatQueries<View: RowView> {
     package let view: View
     let limits: Limits
     let tails: TailCache?
+    let lists: ListCache?
     let shard: (Slot) -> UInt16
 
     /// Questions to `view`.
     ///
     /// - Parameters:
     ///   - tails: newest pages of the same rows; nil: every page is looked up.
+    ///   - lists: users' lists of the same rows; nil: every list is scanned.
     ///   - shard: the one that owns a slot.
     package init(
-        _ view: View, limits: Limits = Limits(), tails: TailCache? = nil,
+        _ view: View, limits: Limits = Limits(), tails: TailCache? = nil, lists: ListCache? = nil,
         shard: @escaping (Slot) -> UInt16 = { _ in 0 }
     ) {
         self.view = view
         self.limits = limits
         self.tails = tails
+        self.lists = lists
         self.shard = shard
     }
 

@@ -117,6 +117,7 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
             default: break
             }
         }
+        rows.lists.note(outcome, of: entry.shard)
         entry.write(outcome.batch, timeMs: outcome.innerMs, isErasing: isErasing)
         note(outcome.level)
         innerTimes.note(outcome.innerMs, of: entry.shard)

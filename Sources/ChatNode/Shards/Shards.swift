@@ -20,6 +20,8 @@ final class Shards: Sendable {
     /// Which shard holds which slots.
     let map: ShardMap
     let clock: any Clock
+    /// Users' lists in memory. Apply tells it of each batch.
+    let lists: ListCache
     private let store: ShardStore
     private let limits: Limits
     private let tails: TailCache
@@ -31,14 +33,15 @@ final class Shards: Sendable {
 
     init(
         store: ShardStore, map: ShardMap, clock: any Clock, limits: Limits, tails: TailCache,
-        work: WorkShares, disk: DiskAdmission, lanes: NodeLanes, meters: NodeMeters,
-        notice: @escaping @Sendable (String) -> Void
+        lists: ListCache, work: WorkShares, disk: DiskAdmission, lanes: NodeLanes,
+        meters: NodeMeters, notice: @escaping @Sendable (String) -> Void
     ) {
         self.store = store
         self.map = map
         self.clock = clock
         self.limits = limits
         self.tails = tails
+        self.lists = lists
         self.work = work
         self.disk = disk
         self.lanes = lanes
@@ -193,7 +196,7 @@ final class Shards: Sendable {
     > {
         do {
             let queries = Queries(
-                store.tree.snapshot(), limits: limits, tails: tails,
+                store.tree.snapshot(), limits: limits, tails: tails, lists: lists,
                 shard: { [map] in UInt16(map.shard(of: $0)) })
             if case .user(let user) = asker, try !queries.isActive(user) {
                 return .failure(.accountClosed)

@@ -11,7 +11,7 @@ package protocol ChangePort: Sendable {
 package protocol ConversationPort: Sendable {
     func conversation(
         _ id: ConversationID, for identity: Identity, answer: @escaping Answer<ConversationView>)
-    /// Those that the user belongs to, or the groups that they left; the one with the newest entry
+    /// Those that the user belongs to, or the groups that they left; the newest message comes
     /// first.
     func conversations(
         for identity: Identity, haveLeft: Bool, cursor: String?, limit: Int,

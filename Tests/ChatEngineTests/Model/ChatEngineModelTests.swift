@@ -35,6 +35,7 @@ import Testing
             limits.textBytes = 16
             limits.dedupMs = 400
         }
+        world.lists = ListCache(shards: ShardMap(dataShards: 1), bytesMax: 1 << 16)
         for file in CommandSource.files {
             let record = BlobRecord(
                 blob: file.blob, contentHash: [1], uploader: Make.user(99), type: "a/b", size: 1)
@@ -49,7 +50,9 @@ import Testing
             let hint: Comment = "seed \(seed), round \(round)"
             var commands = (0...source.number(0...11)).map { _ in source.command(model) }
             if encrypts { commands = commands.map { encryption.vary($0, model) } }
+            let (position, asker) = (try world.ask.feedPosition(), Make.users(7)[round % 7])
             try step(commands, &world, &model, hint)
+            #expect(try world.ask.cacheProblem(of: asker, since: position) == nil, hint)
             guard round % 10 == 9 else { continue }
             try world.workOff()
             for user in model.people.keys.sorted() { try doChores(of: user, &world, &model, hint) }

@@ -48,6 +48,7 @@ package enum ReachMark: String, Sendable, CaseIterable {
     case readAsGuest = "one who came and went read all that was theirs to read"
     case clocksJumped = "all wall clocks jumped at once"
     case resumed = "a client resumed elsewhere"
+    case resumedFromMemory = "a resume passed over a conversation without reading it"
     case gapPulled = "a client pulled a gap"
     case readRefused = "a read was refused"
     case searched = "a search found something"

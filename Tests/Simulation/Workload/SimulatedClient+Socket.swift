@@ -38,6 +38,7 @@ extension SimulatedClient {
         }
         connection?.slot = slot
         session.opens()
+        world.checkLists(of: user, since: position)
         let resume = epoch.map { Resume(epoch: $0, position: position, have: session.have) }
         transmit(ClientFrame(id: "auth", body: .auth(.token(device.token), resume: resume)))
     }

@@ -25,7 +25,7 @@ extension ChatQueries {
         var changes = FeedChanges(changed: [], position: try feedPosition(), isComplete: true)
         let known = KnownTurns(since, now: changes.position, shard: shard)
         var visitsLeft = Self.visitsMax
-        try scanList(of: user, after: last, limit: .max) { conversation, row in
+        try scanCandidates(of: user, after: last, known) { conversation, row in
             changes.isComplete = changes.changed.count < limits.changedMax && visitsLeft > 0
             guard changes.isComplete else { return false }
             (changes.last, visitsLeft) = (conversation, visitsLeft - 1)
@@ -39,6 +39,31 @@ extension ChatQueries {
         }
         if changes.isComplete { changes.last = nil }
         return changes
+    }
+
+    /// Visits a user's list, less the conversations that the cache knows to be unchanged.
+    private func scanCandidates(
+        of user: UserID, after last: ConversationID?, _ turns: KnownTurns,
+        _ body: (ConversationID, ListRow) throws -> Bool
+    ) throws {
+        // Without turns, as at level 1, each part of the changes would read the whole list anew.
+        guard let lists, !turns.now.contains(0) else {
+            return try scanList(of: user, after: last, limit: .max, body)
+        }
+        let list = try currentList(of: user)
+        lists.keep(list, of: user)
+        let ownTurn = turns.turn(of: user.slot)
+        guard list.count < Self.listMax, ownTurn > 0 else {
+            return try scanList(of: user, after: last, limit: .max, body)
+        }
+        for (index, part) in list.parts.enumerated() {
+            let difference = lists.recent[index].difference(turns.known[index], turns.now[index])
+            for item in part.items
+            where item.row.turn > ownTurn || difference.mayInclude(item.conversation) {
+                if let last, item.conversation <= last { continue }
+                guard try body(item.conversation, item.row) else { return }
+            }
+        }
     }
 
     /// The row in the list comes later than its cause, so it counts as a change of its own.
@@ -58,8 +83,8 @@ extension ChatQueries {
 
 /// A client's position beside that of the rows.
 private struct KnownTurns {
-    private let known: [Turn]
-    private let now: [Turn]
+    let known: [Turn]
+    let now: [Turn]
     private let index: (Slot) -> Int
 
     /// A position that these rows never had counts as the start.
@@ -72,9 +97,12 @@ private struct KnownTurns {
         index = { Int(shard($0) - first) }
     }
 
+    /// The turn that the client knows of a slot's shard.
+    func turn(of slot: Slot) -> Turn { known[index(slot)] }
+
     /// Level 1 counts no turns: whoever knows none of a shard knows nothing of it.
     func lacks(_ turn: Turn, of slot: Slot) -> Bool {
-        let known = known[index(slot)]
+        let known = self.turn(of: slot)
         return known == 0 || turn > known
     }
 

@@ -1,0 +1,96 @@
+import ChatModel
+import LSMTree
+
+/// A user's list as one snapshot has it, with as much of its order as was asked for so far.
+struct KeptList: Sendable {
+    /// What is known of a conversation's place in the order.
+    enum Standing {
+        /// Its rows are still to be read, or it is not shown.
+        case unknown
+        /// The user is a member, and the time is the head's: the true one is not later.
+        case estimated
+        case present
+        case left
+    }
+
+    struct Item {
+        let conversation: ConversationID
+        let row: ListRow
+        var standing = Standing.unknown
+        var atMs: Milliseconds = 0
+    }
+
+    /// The conversations of one data shard, ascending, and the shard's stamp in the snapshot.
+    struct Part {
+        var stamp: StampRow
+        var items: [Item] = []
+
+        /// Goes over to another snapshot, and forgets the places that may differ there.
+        mutating func move(to other: StampRow, _ difference: RecentTurns.Difference) {
+            // A corrected clock changes times without taking a turn.
+            let difference = other.falls == stamp.falls ? difference : .anything
+            stamp = other
+            for index in items.indices
+            where items[index].standing != .unknown
+                && difference.mayInclude(items[index].conversation)
+            {
+                items[index].standing = .unknown
+            }
+        }
+
+        /// Takes over the places that another part of the same snapshot knows.
+        mutating func adoptPlaces(of other: Part) {
+            var known = other.items[...]
+            for index in items.indices {
+                let conversation = items[index].conversation
+                known = known.drop { $0.conversation < conversation }
+                guard let item = known.first, item.conversation == conversation else { continue }
+                (items[index].standing, items[index].atMs) = (item.standing, item.atMs)
+            }
+        }
+    }
+
+    var parts: [Part]
+
+    var count: Int { parts.reduce(0) { $0 + $1.items.count } }
+
+    /// About how much memory it takes in a cache.
+    var bytes: Int {
+        parts.reduce(96) { $0 + 96 + $1.items.capacity * MemoryLayout<Item>.stride }
+    }
+}
+
+extension ChatQueries {
+    /// A user's first ``listMax`` conversations in this snapshot. It reads the list's rows only if
+    /// the cache lacks them, or if the user may have joined or left something.
+    func currentList(of user: UserID) throws -> KeptList {
+        let stamps = try dataShards.map {
+            try view.row(.meta, KeySchema.stamp(shard: $0)) ?? StampRow()
+        }
+        guard let lists, var kept = lists.list(of: user) else {
+            return try readList(of: user, stamps)
+        }
+        var hasSameRows = true
+        for (index, stamp) in stamps.enumerated() {
+            let turn = kept.parts[index].stamp.turn
+            let difference = lists.recent[index].difference(turn, stamp.turn)
+            if difference.mayInclude(user) { hasSameRows = false }
+            kept.parts[index].move(to: stamp, difference)
+        }
+        if hasSameRows { return kept }
+        var list = try readList(of: user, stamps)
+        for (index, part) in kept.parts.enumerated() { list.parts[index].adoptPlaces(of: part) }
+        return list
+    }
+
+    private func readList(of user: UserID, _ stamps: [StampRow]) throws -> KeptList {
+        var list = KeptList(parts: stamps.map { KeptList.Part(stamp: $0) })
+        let first = shard(Slot(rawValue: 0))
+        try scanList(of: user) { conversation, row in
+            let item = KeptList.Item(conversation: conversation, row: row)
+            list.parts[Int(shard(conversation.slot) - first)].items.append(item)
+            return true
+        }
+        return list
+    }
+}

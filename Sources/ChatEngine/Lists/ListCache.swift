@@ -1,0 +1,32 @@
+import ChatModel
+import Synchronization
+
+/// Lets a list or a resume read the rows of only those conversations that it shows, or that have
+/// changed. It never changes an answer. See docs/decisions/0044-lists-in-memory.md.
+///
+/// Apply knows nothing of the lists that are kept here: it only writes to its shard's
+/// ``RecentTurns``. A reader takes a copy of a list, brings that to the turns of its own snapshot,
+/// and puts it back. So it does not matter in which order readers finish.
+package final class ListCache: Sendable {
+    /// One for each data shard, in their order.
+    let recent: [RecentTurns]
+    private let lists: Mutex<GenerationCache<UserID, KeptList>>
+
+    /// A cache of about `bytesMax` bytes. An eighth of them holds recent turns.
+    package init(shards: ShardMap, bytesMax: Int) {
+        let count = Int(shards.dataShards)
+        recent = (0..<count).map { _ in RecentTurns(bytes: bytesMax / 8 / count) }
+        lists = Mutex(GenerationCache(budget: bytesMax / 8 * 7) { $0.bytes })
+    }
+
+    /// Notes a batch. Call it before the rows are written: a reader whose snapshot is ahead of the
+    /// cache has to read everything.
+    package func note(_ applied: Applied, of shard: UInt32) {
+        guard shard != ShardMap.meta, !applied.turned.isEmpty else { return }
+        recent[Int(shard) - 1].note(applied.turned, in: applied.turn)
+    }
+
+    func list(of user: UserID) -> KeptList? { lists.withLock { $0.get(user) } }
+
+    func keep(_ list: KeptList, of user: UserID) { lists.withLock { $0.set(user, list) } }
+}

@@ -1,0 +1,46 @@
+import ChatModel
+
+/// A place in the order of a list. Greater places come first.
+struct ListPlace: Comparable {
+    let atMs: Milliseconds
+    let conversation: ConversationID
+
+    init(_ item: KeptList.Item) { (atMs, conversation) = (item.atMs, item.conversation) }
+
+    init?(cursor: String) {
+        let parts = cursor.split(separator: "_")
+        guard parts.count == 2, let atMs = Milliseconds(parts[0], radix: 36),
+            let conversation = ConversationID(String(parts[1]))
+        else { return nil }
+        (self.atMs, self.conversation) = (atMs, conversation)
+    }
+
+    var cursor: String { String(atMs, radix: 36) + "_\(conversation)" }
+
+    static func < (one: Self, other: Self) -> Bool {
+        one.atMs != other.atMs ? one.atMs < other.atMs : one.conversation < other.conversation
+    }
+}
+
+/// Keeps the greatest places below a cursor, so that a page need not sort the whole list.
+struct BestPlaces {
+    /// The greatest comes first.
+    private(set) var places: [ListPlace] = []
+    private let countMax: Int
+    private let cursor: ListPlace?
+
+    init(countMax: Int, below cursor: ListPlace?) {
+        (self.countMax, self.cursor) = (countMax, cursor)
+    }
+
+    /// False if neither this place nor a lower one can get in.
+    func hasRoom(for place: ListPlace) -> Bool {
+        places.count < countMax || place > places[countMax - 1]
+    }
+
+    mutating func offer(_ place: ListPlace) {
+        guard hasRoom(for: place), cursor.map({ place < $0 }) ?? true else { return }
+        if places.count == countMax { places.removeLast() }
+        places.insert(place, at: places.firstIndex { $0 < place } ?? places.count)
+    }
+}

@@ -1,0 +1,52 @@
+import ChatEngine
+import ChatModel
+import LSMTree
+import Testing
+
+@Suite struct ListCostTests {
+    /// Counts the rows that are read.
+    private final class CountedRows: RowView {
+        private let rows: MemoryRows
+        private(set) var count = 0
+
+        init(_ rows: MemoryRows) { self.rows = rows }
+
+        func get(_ keyspace: Keyspace, _ key: [UInt8]) throws -> [UInt8]? {
+            count += 1
+            return try rows.get(keyspace, key)
+        }
+
+        func scan(
+            _ keyspace: Keyspace, from lower: [UInt8], to upper: [UInt8], isReversed: Bool,
+            _ body: (UnsafeRawBufferPointer, UnsafeRawBufferPointer) throws -> Bool
+        ) throws {
+            try rows.scan(keyspace, from: lower, to: upper, isReversed: isReversed) {
+                count += 1
+                return try body($0, $1)
+            }
+        }
+    }
+
+    @Test("A resume and a page read as many rows for 200 conversations as for 10")
+    func rowsRead() throws {
+        #expect(try rowsRead(conversations: 200) == rowsRead(conversations: 10))
+    }
+
+    private func rowsRead(conversations: UInt64) throws -> Int {
+        var world = World()
+        world.lists = ListCache(shards: ShardMap(dataShards: 1), bytesMax: 1 << 20)
+        let (user, stranger) = (Make.user(1), Make.user(2))
+        let groups = try (1...conversations).map { try world.group([user], number: $0) }
+        for group in groups { try world.send("x", by: user, to: group) }
+        try world.workOff()
+        _ = try world.ask.conversations(of: user, limit: 5)
+        let position = try world.ask.feedPosition()
+        try world.send("news", by: user, to: groups[0])
+        try world.send("noise", by: stranger, to: world.group([stranger], number: 999))
+        let rows = CountedRows(world.rows)
+        let ask = ChatQueries(rows, lists: world.lists, shard: { _ in 3 })
+        #expect(try ask.changes(for: user, since: position).changed.count == 1)
+        #expect(try ask.conversations(of: user, limit: 5).items[0].state.conversation == groups[0])
+        return rows.count
+    }
+}
