@@ -55,6 +55,19 @@ import Testing
             try changed(world, for: users[1], since: early.position).map(\.conversation) == [group])
     }
 
+    @Test("A return to a group is a change before the row in the list has heard of it")
+    func returning() throws {
+        var world = World()
+        let group = try world.group(Array(users[..<2]))
+        try world.run(
+            .changeMembers(conversation: group, by: users[0], users: [users[1]], role: nil))
+        try world.workOff()
+        let away = try world.ask.feedPosition()
+        try world.run(
+            .changeMembers(conversation: group, by: users[0], users: [users[1]], role: .member))
+        #expect(try changed(world, for: users[1], since: away).map(\.hasLeft) == [false])
+    }
+
     @Test("A removal is listed although the position already covers the row in the list")
     func earlyRow() throws {
         var world = World()

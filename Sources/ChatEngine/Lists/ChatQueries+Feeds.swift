@@ -73,7 +73,10 @@ extension ChatQueries {
         if known.lacks(row.turn, of: user.slot) { return true }
         let slot = conversation.slot
         guard known.isBehind(in: slot) else { return false }
-        if !row.hasLeft, known.lacks(try view.head(conversation)?.turn ?? 0, of: slot) {
+        // The user may have returned before the row has heard of it.
+        if known.lacks(try view.head(conversation)?.turn ?? 0, of: slot),
+            try !row.hasLeft || isMember(user, of: conversation)
+        {
             return true
         }
         let marks: MarkRow? = try view.row(.conversations, KeySchema.marks(conversation, user))
