@@ -17,6 +17,7 @@ struct MagpieBench: ParsableCommand {
         subcommands: [
             StorageCommand.self, ReplicationCommand.self, SearchCommand.self, ChatCommand.self,
             FeedsCommand.self, DiskProbeCommand.self, VictimCommand.self, SearchDriverCommand.self,
+            GrowthCommand.self,
         ])
 }
 

@@ -1,7 +1,7 @@
 import ArgumentParser
 import Glibc
 
-/// The options that `chat` and `feeds` share.
+/// The options that `chat`, `feeds` and `growth` share.
 struct ServerOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(

@@ -38,7 +38,7 @@ final class LoadGenerator: @unchecked Sendable {
         var attempt = 0
     }
 
-    private let cluster: any ReplicaCluster
+    private let cluster: any LinkSource
     private let loop: any EventLoop
     /// After which silence a message is sent again.
     private let resendAfter: Duration
@@ -58,7 +58,7 @@ final class LoadGenerator: @unchecked Sendable {
 
     /// The first message follows `lastNumber`: numbers are not used twice in a cluster's life.
     init(
-        _ cluster: any ReplicaCluster, on loop: any EventLoop, connections: Int,
+        _ cluster: any LinkSource, on loop: any EventLoop, connections: Int,
         resendAfter: Duration, after lastNumber: UInt64
     ) {
         self.cluster = cluster

@@ -1,10 +1,18 @@
 import NIOCore
 
+/// Makes the connections of a ``LoadGenerator``.
+protocol LinkSource: AnyObject {
+    /// The connection number `index` of a run, at its `attempt`th server.
+    func makeLink(
+        _ index: Int, attempt: Int, on loop: any EventLoop, report: @escaping (LinkEvent) -> Void
+    ) -> Link
+}
+
 /// Three servers of one engine, started for a run and stopped after it.
 ///
 /// Called from the command's thread, which it may block; only `makeLink` is called on the event
 /// loop.
-protocol ReplicaCluster: AnyObject {
+protocol ReplicaCluster: LinkSource {
     /// The engine's name in the results.
     var engine: ReplicationEngine { get }
     /// The servers' processes, in order.
@@ -14,11 +22,6 @@ protocol ReplicaCluster: AnyObject {
     func start() throws
     /// Which server leads, or leads most.
     func leader() throws -> Int
-    /// The connection number `index` of a run, at its `attempt`th server.
-    func makeLink(
-        _ index: Int, attempt: Int, on loop: any EventLoop, report: @escaping (LinkEvent) -> Void
-    )
-        -> Link
     /// Compares what is stored with what was sent: messages 1…`last`, of which those in `open` were
     /// never acknowledged. `survivor` is a server that runs.
     func verify(last: UInt64, open: Set<UInt64>, survivor: Int) throws -> Verdict

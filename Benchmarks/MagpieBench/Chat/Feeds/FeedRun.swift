@@ -1,8 +1,4 @@
-import ChatModel
-import Foundation
-import MagpieClient
 import NIOCore
-import WireProtocol
 
 /// The medians of one request.
 struct FeedResult: Encodable, Sendable {
@@ -13,114 +9,120 @@ struct FeedResult: Encodable, Sendable {
     let bytes: Double
     /// Conversations in the answer.
     let listed: Double
+    /// Others wrote so many messages a second meanwhile.
+    var othersRate = 0.0
 }
 
-/// Measures the requests of a user who comes back, on a running node.
-struct FeedRun: Sendable {
+/// Measures the requests of users who come back, on one node with one data shard.
+final class FeedRun {
     /// Conversations that get a message while the user is away.
     static let changes = 5
+    /// Others write to so many groups.
+    static let othersGroups = 1_000
+    private static let startsMax = 3
 
-    let pool: HTTPClient
-    let port: Int
-    let loop: any EventLoop
-    let repetitions: Int
+    private let start: () throws -> MagpieNodes
+    private let port: Int
+    private let loop: any EventLoop
+    private let repetitions: Int
+    private var nodes: MagpieNodes
+    /// One for each size, with a position at which they know everything.
+    private var users: [(reader: FeedReader, cursor: FeedLink.Cursor)] = []
 
-    /// Creates a user with so many conversations, and measures.
-    func perform(conversations count: Int) throws -> [FeedResult] {
-        func median(_ request: String, _ one: () throws -> FeedLink.Exchange) throws -> FeedResult {
-            let all = try (0..<repetitions).map { _ in
+    /// Calls `start` for each start of the node, which must keep its data.
+    init(
+        port: Int, loop: any EventLoop, repetitions: Int, start: @escaping () throws -> MagpieNodes
+    ) throws {
+        (self.port, self.loop, self.repetitions, self.start) = (port, loop, repetitions, start)
+        nodes = try start()
+    }
+
+    /// Gives a row for each request, with a result for each size, and stops the node.
+    func perform(sizes: [Int]) throws -> [[FeedResult]] {
+        defer { nodes.stop() }
+        let progress = Progress(weights: sizes.map { Double($0 + 1_000) } + [5_000, 5_000])
+        defer { progress.end() }
+        for size in sizes {
+            progress.step("making \(size) conversations")
+            let reader = try FeedReader(
+                conversations: size, pool: nodes.pools[0], port: port, loop: loop)
+            users.append((reader, try reader.settledCursor()))
+        }
+        progress.step("requests while others write")
+        let others = try Writers(
+            count: 1, groups: Self.othersGroups, api: nodes.clients[0], port: port, loop: loop)
+        let rows = try others.write(inFlight: 1, during: whileOthersWrite)
+        progress.step("first requests after a start")
+        return try rows + [
+            afterStart("Resume, nothing changed") { try $0.visit($1).resume },
+            afterStart("First page of the list") { reader, _ in try reader.list() },
+        ]
+    }
+
+    private typealias Request = (FeedReader, FeedLink.Cursor) throws -> FeedLink.Exchange
+
+    private func whileOthersWrite(_ load: Writers.Load) throws -> [[FeedResult]] {
+        func row(_ name: String, _ request: Request) throws -> [FeedResult] {
+            var results: [FeedResult] = []
+            let (window, seconds) = try load.window {
+                results = try medians(name, of: repetitions, request)
+            }
+            for index in results.indices {
+                results[index].othersRate = Double(window.acknowledged) / seconds
+            }
+            return results
+        }
+        var rows = try [
+            row("Ping") { try $0.visit($1).ping },
+            row("Resume, nothing changed") { try $0.visit($1).resume },
+        ]
+        for (reader, _) in users {
+            for group in reader.groups.prefix(Self.changes) { try reader.receive(in: group) }
+        }
+        rows.append(
+            try row("Resume, \(Self.changes) conversations changed") { try $0.visit($1).resume })
+        var count = 0
+        for (name, limit) in [("First page of the list", nil), ("First 10 of the list", 10)] {
+            rows.append(
+                try row(name) { reader, _ in
+                    // The order must differ from that of the request before.
+                    count += 1
+                    try reader.receive(in: reader.groups[count / users.count % reader.groups.count])
+                    return try reader.list(limit: limit)
+                })
+        }
+        users = try users.map { ($0.reader, try $0.reader.visit($0.cursor).resume.cursor) }
+        // A position that is still the newest at the start would spare a resume its reads.
+        _ = try load.window { Pause.seconds(1) }
+        return rows
+    }
+
+    private func afterStart(_ name: String, _ request: Request) throws -> [FeedResult] {
+        try medians(name + ", after a start", of: min(repetitions, Self.startsMax)) {
+            nodes.stop()
+            nodes = try start()
+            var reader = $0
+            reader.pool = nodes.pools[0]
+            return try request(reader, $1)
+        }
+    }
+
+    /// The users take turns, so that a slow moment of the machine hits all alike.
+    private func medians(_ name: String, of count: Int, _ request: Request) throws -> [FeedResult] {
+        let rounds = try (0..<count).map { _ in
+            try users.map { user in
                 // The server finishes with the last socket meanwhile.
                 Pause.milliseconds(20)
-                return try one()
+                return try request(user.reader, user.cursor)
             }
+        }
+        return users.indices.map { index in
+            let all = rounds.map { $0[index] }
             return FeedResult(
-                conversations: count, request: request,
+                conversations: users[index].reader.groups.count, request: name,
                 medianMs: all.map { Double($0.nanoseconds) / 1e6 }.median,
                 bytes: all.map { Double($0.bytes) }.median,
                 listed: all.map { Double($0.conversations) }.median)
         }
-        let api = APIClient(pool, .binary)
-        let (reader, writer, groups) = try loop.wait {
-            let reader = try await api.register(named: "reader\(count)")
-            let writer = try await api.register(named: "writer\(count)")
-            let groups = try await (0..<count).map(atOnce: 32) { _ in
-                let group = try await api.createGroup(with: [writer.user], token: reader.token)
-                try await write(to: group, token: writer.token)
-                return group
-            }
-            return (reader.token, writer.token, groups)
-        }
-        let cursor = try settledCursor(reader)
-        let unchanged = try median("Resume, nothing changed") { try visit(reader, cursor).resume }
-        try loop.wait {
-            for group in groups.prefix(Self.changes) { try await write(to: group, token: writer) }
-        }
-        let newest = try settledCursor(reader)
-        return try [
-            unchanged,
-            median("Resume, \(Self.changes) conversations changed") {
-                try visit(reader, cursor).resume
-            },
-            median("First page of the list") { try loop.wait { try await list(reader) } },
-            median("Ping") { try visit(reader, newest).ping },
-        ]
-    }
-
-    private func write(to group: ConversationID, token: String) async throws {
-        struct Sent: Decodable {}
-        let text = String(decoding: Bodies.body(0), as: UTF8.self)
-        let body = #"{"cid":"\#(UUID().uuidString.lowercased())","text":"\#(text)"}"#
-        let _: Sent = try await pool.post("/v1/conversations/\(group)/entries", body, token: token)
-    }
-
-    /// Feeds follow messages with a delay, so this waits until the user's stands still.
-    private func settledCursor(_ token: String) throws -> FeedLink.Cursor {
-        var cursor = try visit(token, nil).ping.cursor
-        let isSettled = try Pause.until(60) {
-            Pause.seconds(2)
-            let before = cursor
-            cursor = try visit(token, before).ping.cursor
-            return cursor.feed == before.feed
-        }
-        guard isSettled else { throw EngineError("the feed still moves after a minute") }
-        return cursor
-    }
-
-    /// Connects, signs in, pings and leaves.
-    private func visit(
-        _ token: String, _ cursor: FeedLink.Cursor?
-    ) throws -> (resume: FeedLink.Exchange, ping: FeedLink.Exchange) {
-        let exchanges = loop.makePromise(of: (FeedLink.Exchange, FeedLink.Exchange).self)
-        do {
-            _ = try Control.ask(port: port, on: loop, seconds: 60) {
-                FeedLink(.json, port: port, seed: 1, report: $0)
-            } _: { link, answer in
-                link.authenticate(token, resume: cursor) { resume in
-                    link.ping { ping in
-                        exchanges.succeed((resume, ping))
-                        answer(.success(ByteBuffer()))
-                    }
-                }
-            }
-        } catch {
-            exchanges.fail(EngineError("magpie: \(error)"))
-        }
-        return try exchanges.futureResult.wait()
-    }
-
-    private func list(_ token: String) async throws -> FeedLink.Exchange {
-        struct Page: Decodable {
-            struct Conversation: Decodable {}
-
-            let conversations: [Conversation]
-        }
-        let start = Meter.now()
-        let reply = try await pool.call(HTTPCall("GET", "/v1/conversations", token: token))
-        let nanoseconds = Meter.now() - start
-        guard reply.status == 200 else { throw EngineError("the list answers \(reply.status)") }
-        let page = try JSONDecoder().decode(Page.self, from: Data(reply.body))
-        return FeedLink.Exchange(
-            nanoseconds: nanoseconds, bytes: reply.body.count,
-            conversations: page.conversations.count)
     }
 }

@@ -10,7 +10,8 @@ struct FeedsCommand: ParsableCommand {
         discussion: """
             Starts one node of Magpie, gives a user conversations with one message each, and \
             prints the median time and bytes of a resume, of the first page of the conversation \
-            list, and of a ping, all in JSON.
+            list, and of a ping, all in JSON. Others write to the same shard meanwhile. Then it \
+            restarts the node, and measures the first resume and the first list.
 
             Examples:
               magpie-bench feeds
@@ -37,37 +38,30 @@ struct FeedsCommand: ParsableCommand {
     func run() throws {
         try servers.printLines { root in
             let loop = MultiThreadedEventLoopGroup.singleton.any()
-            let nodes = try MagpieNodes(
-                try servers.program(), count: 1, directory: root, port: servers.port, loop: loop)
-            defer { nodes.stop() }
-            let sizes = try sizes().distinct
-            let progress = Progress(weights: sizes.map { Double($0 + 1_000) })
-            defer { progress.end() }
-            let run = FeedRun(
-                pool: nodes.pools[0], port: servers.port, loop: loop, repetitions: repetitions)
-            let results = try sizes.map { size in
-                progress.step("\(size) conversations")
-                return try run.perform(conversations: size)
+            let run = try FeedRun(port: servers.port, loop: loop, repetitions: repetitions) {
+                try MagpieNodes(
+                    try servers.program(), count: 1, shards: 1, directory: root,
+                    port: servers.port, loop: loop)
             }
-            return servers.json ? try results.joined().map(JSONLine.of) : Self.table(results)
+            let rows = try run.perform(sizes: try sizes().distinct)
+            return servers.json ? try rows.joined().map(JSONLine.of) : Self.table(rows)
         }
     }
 
-    /// A column for each size.
-    private static func table(_ results: [[FeedResult]]) -> [String] {
-        let head = results.map {
-            "\(ResultTable.number(Double($0[0].conversations))) conversations"
+    /// A column for each size, and the time of the last size over that of the first.
+    private static func table(_ rows: [[FeedResult]]) -> [String] {
+        let sizes = rows[0].map { "\(ResultTable.number(Double($0.conversations))) conversations" }
+        let head = ["ms / bytes / conversations listed"] + sizes + ["Ratio", "Others' messages/s"]
+        let lines = rows.map { row -> [String] in
+            let cells = row.map { result in
+                [
+                    ResultTable.figure(result.medianMs, digits: 2),
+                    ResultTable.number(result.bytes), ResultTable.number(result.listed),
+                ].joined(separator: " / ")
+            }
+            let ratio = ResultTable.figure(row[row.count - 1].medianMs / row[0].medianMs, digits: 1)
+            return [row[0].request] + cells + [ratio, ResultTable.number(row[0].othersRate)]
         }
-        let rows = results[0].indices.map { row in
-            [results[0][row].request]
-                + results.map { column in
-                    let result = column[row]
-                    return [
-                        ResultTable.figure(result.medianMs, digits: 2),
-                        ResultTable.number(result.bytes), ResultTable.number(result.listed),
-                    ].joined(separator: " / ")
-                }
-        }
-        return ResultTable.aligned([["ms / bytes / conversations listed"] + head] + rows)
+        return ResultTable.aligned([head] + lines)
     }
 }
