@@ -34,8 +34,9 @@ package struct BlobStoreOptions: Sendable {
 /// A name is kept once. A read gives exactly the bytes that were written, or an error.
 /// All methods may be called from any thread that may block on the disk.
 ///
-/// Threads that finish short blobs at the same time share a sync: each writes its record under the
-/// lock of `state`, then takes `syncing`; whoever gets it first syncs for all that have written.
+/// Short blobs share syncs. Each is appended to the shared volume and stays invisible until a sync
+/// covers it; the first thread to take `syncing` syncs for all that are written. The locks are taken
+/// in the order `syncing`, `appending`, `state`.
 package final class BlobStore: Sendable {
     /// While a file of this name lies in the store's directory, the owner removes no blob for want
     /// of a row that names it. A repair of the tables writes it.
@@ -84,6 +85,9 @@ package final class BlobStore: Sendable {
     let state: Mutex<State>
     /// Held while something is synced: so no sync can hide the failure of another.
     private let syncing = Mutex(())
+    /// Held while the shared volume grows or is sealed. Readers need only `state`, so they never
+    /// wait for a write.
+    private let appending = Mutex(())
     /// What the start could not read, below what was durable.
     package let corruption: [BlobCorruption]
 
@@ -150,14 +154,11 @@ package final class BlobStore: Sendable {
         try inSync { () throws(BlobError) in try syncAndMark() }
     }
 
-    /// Keeps a short blob, durably; where it stands.
-    func keep(_ bytes: [UInt8], as hash: BlobHash) throws(BlobError) -> BlobLocation {
-        let location = try write(bytes, as: hash, replacing: nil)
-        // Whoever comes first syncs for all.
+    /// Returns once a short blob that was written to `location` is durable.
+    func sync(_ hash: BlobHash, at location: BlobLocation) throws(BlobError) {
         try inSync { () throws(BlobError) in
             if self.location(hash) != location { try syncShared() }
         }
-        return location
     }
 
     /// Appends a short blob to the shared volume, unless it is here already and is not to be moved.
@@ -165,15 +166,15 @@ package final class BlobStore: Sendable {
         _ bytes: [UInt8], as hash: BlobHash, replacing replaced: BlobLocation?
     ) throws(BlobError) -> BlobLocation {
         while true {
-            let location = try state.withLock { (state) throws(BlobError) -> BlobLocation? in
-                if state.isDead { throw .dead }
-                if replaced == nil {
+            let location = try appending.withLock { (_) throws(BlobError) -> BlobLocation? in
+                let (known, volume) = try state.withLock { (state) throws(BlobError) in
+                    if state.isDead { throw .dead }
                     let pending = state.unsynced.first { $0.hash == hash && $0.replaced == nil }
-                    if let known = state.index.sound(hash) ?? pending?.location { return known }
+                    return (state.index.sound(hash) ?? pending?.location, state.shared)
                 }
-                guard let location = try append(bytes, hash, &state) else { return nil }
-                state.unsynced.append(Unsynced(hash: hash, location: location, replaced: replaced))
-                return location
+                if let known, replaced == nil { return known }
+                guard let volume, hasRoom(volume) else { return nil }
+                return try append(bytes, as: hash, replacing: replaced, to: volume)
             }
             if let location { return location }
             try seal { !hasRoom($0) }
@@ -185,17 +186,17 @@ package final class BlobStore: Sendable {
         !volume.isSealed && volume.end < options.volumeBytes
     }
 
-    /// Nil when there is no shared volume with room.
+    /// Writes a record at the end of the shared volume. `appending` is held.
     private func append(
-        _ bytes: [UInt8], _ hash: BlobHash, _ state: inout State
-    ) throws(BlobError) -> BlobLocation? {
-        guard var volume = state.shared, hasRoom(volume) else { return nil }
+        _ bytes: [UInt8], as hash: BlobHash, replacing replaced: BlobLocation?, to volume: Volume
+    ) throws(BlobError) -> BlobLocation {
         let length = UInt64(bytes.count)
         let header = BlobRecordHeader(
             kind: .blob, length: length, mark: volume.durableEnd, hash: hash)
         var record = header.encode(salt: volume.salt, offset: volume.end)
+        record.reserveCapacity(Int(BlobFormat.recordBytes(length)))
         VolumePage.append(
-            bytes, salt: volume.salt, offset: volume.end + UInt64(BlobFormat.headerBytes),
+            bytes[...], salt: volume.salt, offset: volume.end + UInt64(BlobFormat.headerBytes),
             to: &record)
         let padding = Int(BlobFormat.recordBytes(length)) - record.count
         record.append(contentsOf: repeatElement(0, count: padding))
@@ -203,23 +204,30 @@ package final class BlobStore: Sendable {
             try volume.file.write(record, at: volume.end)
         } catch {
             // A part may stand behind the end; it must go before anything else is written there.
-            if (try? volume.file.truncate(volume.end)) == nil { state.isDead = true }
+            if (try? volume.file.truncate(volume.end)) == nil {
+                state.withLock { $0.isDead = true }
+            }
             throw .disk(error)
         }
         let location = BlobLocation(volume: volume.id, offset: volume.end, length: length)
-        volume.end += UInt64(record.count)
-        volume.blobEnd = volume.end
-        volume.markedEnd = volume.durableEnd
-        state.shared = volume
+        let end = volume.end + UInt64(record.count)
+        state.withLock { state in
+            state.shared?.end = end
+            state.shared?.blobEnd = end
+            state.shared?.markedEnd = header.mark
+            state.unsynced.append(Unsynced(hash: hash, location: location, replaced: replaced))
+        }
         return location
     }
 
     /// Makes the shared volume durable and stops writing to it, if it `isDone`.
     func seal(if isDone: (Volume) -> Bool) throws(BlobError) {
         try inSync { () throws(BlobError) in
-            let isSealed = state.withLock { state in
-                if let volume = state.shared, isDone(volume) { state.shared?.isSealed = true }
-                return state.shared?.isSealed == true
+            let isSealed = appending.withLock { _ in
+                state.withLock { state in
+                    if let volume = state.shared, isDone(volume) { state.shared?.isSealed = true }
+                    return state.shared?.isSealed == true
+                }
             }
             guard isSealed else { return }
             do throws(BlobError) {
@@ -264,9 +272,10 @@ package final class BlobStore: Sendable {
         try syncShared()
     }
 
+    /// `syncing` is held.
     private func writeMark() throws(BlobError) {
-        try state.withLock { (state) throws(BlobError) in
-            guard var volume = state.shared,
+        try appending.withLock { (_) throws(BlobError) in
+            guard var volume = state.withLock({ $0.shared }),
                 volume.markedEnd < volume.blobEnd, volume.durableEnd >= volume.blobEnd
             else { return }
             let record = BlobRecordHeader(
@@ -275,7 +284,7 @@ package final class BlobStore: Sendable {
             try onDisk { () throws(DiskError) in try volume.file.write(bytes, at: volume.end) }
             volume.markedEnd = volume.durableEnd
             volume.end += UInt64(bytes.count)
-            state.shared = volume
+            state.withLock { [volume] in $0.shared = volume }
         }
     }
 

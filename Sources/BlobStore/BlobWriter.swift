@@ -19,6 +19,8 @@ package final class BlobWriter: Sendable {
     private enum Target {
         case memory
         case file(Streamed)
+        /// The blob stands in the shared volume, and waits for a sync.
+        case staged(BlobLocation)
         case ended
     }
 
@@ -52,7 +54,10 @@ package final class BlobWriter: Sendable {
     /// Takes the next bytes.
     package func append(_ bytes: UnsafeRawBufferPointer) throws(BlobError) {
         try state.withLock { (state) throws(BlobError) in
-            if case .ended = state.target { throw .finished }
+            switch state.target {
+            case .staged, .ended: throw .finished
+            case .memory, .file: break
+            }
             let maximum = store.options.blobBytesMax
             if UInt64(bytes.count) > maximum - min(maximum, state.length) {
                 end(&state)
@@ -62,7 +67,7 @@ package final class BlobWriter: Sendable {
             while !rest.isEmpty {
                 let piece = rest.prefix(BlobFormat.pageBytes * Self.flushPages)
                 rest = rest.dropFirst(piece.count)
-                state.buffer.append(contentsOf: piece)
+                state.buffer.append(contentsOf: UnsafeRawBufferPointer(rebasing: piece))
                 state.length += UInt64(piece.count)
                 do throws(BlobError) {
                     try spill(&state)
@@ -82,14 +87,32 @@ package final class BlobWriter: Sendable {
         try result.get()
     }
 
+    /// Writes a short blob to the shared volume without waiting for a sync. The next
+    /// ``finish(as:)`` of any short blob then syncs for all that are staged. A staged blob may come
+    /// into the store even if it is abandoned.
+    ///
+    /// - Returns: false for a long blob, which has a file and a sync of its own.
+    package func stage(as hash: BlobHash) throws(BlobError) -> Bool {
+        try state.withLock { (state) throws(BlobError) in
+            guard case .memory = state.target else { return false }
+            let bytes = exchange(&state.buffer, with: [])
+            state.target = .ended
+            state.target = .staged(try store.write(bytes, as: hash, replacing: nil))
+            return true
+        }
+    }
+
     /// Makes the blob durable under `hash`, which is the caller's word for its bytes. When the
     /// store has the blob already, that one stays and these bytes go.
     package func finish(as hash: BlobHash) throws(BlobError) -> BlobLocation {
-        try state.withLock { (state) throws(BlobError) in
+        _ = try stage(as: hash)
+        return try state.withLock { (state) throws(BlobError) in
             defer { end(&state) }
             switch state.target {
-            case .ended: throw .finished
-            case .memory: return try store.keep(state.buffer, as: hash)
+            case .memory, .ended: throw .finished
+            case .staged(let location):
+                try store.sync(hash, at: location)
+                return location
             case .file(let streamed): return try finish(streamed, &state, hash)
             }
         }
@@ -107,7 +130,7 @@ package final class BlobWriter: Sendable {
     ) throws(BlobError) -> BlobLocation {
         let length = state.length
         var tail: [UInt8] = []
-        VolumePage.append(state.buffer, salt: streamed.salt, offset: streamed.end, to: &tail)
+        VolumePage.append(state.buffer[...], salt: streamed.salt, offset: streamed.end, to: &tail)
         let offset = BlobFormat.firstRecord
         let size = offset + BlobFormat.recordBytes(length)
         let written = streamed.end + UInt64(tail.count)
@@ -141,7 +164,7 @@ package final class BlobWriter: Sendable {
         var pages: [UInt8] = []
         pages.reserveCapacity(whole + whole / BlobFormat.pageBytes * BlobFormat.checksumBytes)
         VolumePage.append(
-            Array(state.buffer[..<whole]), salt: streamed.salt, offset: streamed.end, to: &pages)
+            state.buffer[..<whole], salt: streamed.salt, offset: streamed.end, to: &pages)
         try onDisk { () throws(DiskError) in try streamed.file.write(pages, at: streamed.end) }
         streamed.end += UInt64(pages.count)
         state.buffer.removeFirst(whole)

@@ -49,7 +49,9 @@ enum VolumePage {
     }
 
     /// Appends the pages of `bytes`, the first at `offset`, with their checksums.
-    static func append(_ bytes: [UInt8], salt: UInt64, offset: UInt64, to target: inout [UInt8]) {
+    static func append(
+        _ bytes: ArraySlice<UInt8>, salt: UInt64, offset: UInt64, to target: inout [UInt8]
+    ) {
         bytes.withUnsafeBytes { raw in
             var start = 0
             var place = offset

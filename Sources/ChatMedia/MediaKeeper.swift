@@ -118,6 +118,7 @@ package final class MediaKeeper: Sendable {
     /// Answers once a majority of the nodes has synced a file that is durable here.
     package func spread(_ record: BlobRecord, answer: @escaping Answer<Void>) {
         guard stock.claim(record.name) else { return answer(.failure(Self.damaged)) }
+        if site.cluster.isAlone { return answer(.success(())) }
         site.lane.submit { [offers] in offers.offer(record, answer: answer) }
     }
 

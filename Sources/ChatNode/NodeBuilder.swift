@@ -108,7 +108,7 @@ final class NodeBuilder {
     private lazy var attachments = Attachments(
         shards: shards, innerTimes: innerTimes, holdMs: configuration.media.holdMs, limits: limits)
     private lazy var uploadWriter = UploadWriter(
-        blobs: storage.blobs, lanes: lanes.blobs, shards: shards, media: media, disk: admission,
+        blobs: storage.blobs, lanes: lanes, shards: shards, media: media, disk: admission,
         quota: quotas.media, signer: signer, bytesMax: limits.mediaBytes, random: random,
         fail: storage.opening.fail)
     lazy var uploads = Uploads(

@@ -15,6 +15,9 @@ final class NodeLanes: Sendable {
     let hashers: FairLanes
     /// Writes uploads.
     let blobs: LanePool
+    /// These sync uploads. A short file does not queue behind the megabytes of a long one.
+    let shortSyncs: LanePool
+    let longSyncs: LanePool
     let searchers: FairLanes
     /// Runs the long reads of retention and backups.
     let upkeep: LanePool
@@ -32,6 +35,10 @@ final class NodeLanes: Sendable {
             scheduler: scheduler)
         blobs = LanePool(
             name: "blob", count: 2, limit: NodeLimits.blobJobsMax, scheduler: scheduler)
+        shortSyncs = LanePool(
+            name: "blob-short", count: 1, limit: NodeLimits.blobJobsMax, scheduler: scheduler)
+        longSyncs = LanePool(
+            name: "blob-long", count: 2, limit: NodeLimits.blobJobsMax, scheduler: scheduler)
         searchers = FairLanes(
             name: "search-read", count: configuration.readLanes, limit: SearchLimits.searchesMax,
             isSerial: configuration.limits.isRateLimited, scheduler: scheduler)
@@ -44,6 +51,8 @@ final class NodeLanes: Sendable {
         readers.stop()
         searchers.stop()
         blobs.stop()
+        shortSyncs.stop()
+        longSyncs.stop()
         upkeep.stop()
     }
 }

@@ -80,6 +80,59 @@ import Testing
         }
     }
 
+    private static func stage(_ number: UInt64, in store: BlobStore) throws -> BlobWriter {
+        let writer = try store.begin()
+        try writer.append(BlobWorld.bytes(number, length(number)))
+        _ = try writer.stage(as: BlobWorld.hash(number))
+        return writer
+    }
+
+    @Test(
+        "A crash at every operation keeps what was finished by another blob's sync",
+        arguments: CrashPlan.Moment.allCases)
+    func sharedSyncs(_ moment: CrashPlan.Moment) throws {
+        let numbers = Array(0..<20 as Range<UInt64>)
+        for seed in 0..<3 * Self.seedsMax {
+            for index in 0... {
+                let disk = SimulatedFileSystem()
+                disk.plan(CrashPlan(index: index, moment: moment, seed: seed ^ UInt64(index) &* 7))
+                var finished: [UInt64] = []
+                do {
+                    let store = try BlobWorld.open(disk, options: Self.options)
+                    var writers: [BlobWriter] = []
+                    for number in numbers {
+                        // Up to four are staged ahead, also across the end of a volume.
+                        for next in numbers.prefix(Int(number) + 4).dropFirst(writers.count) {
+                            writers.append(try Self.stage(next, in: store))
+                        }
+                        _ = try writers[Int(number)].finish(as: BlobWorld.hash(number))
+                        finished.append(number)
+                    }
+                } catch {}
+                disk.powerCycle(seed: seed &+ UInt64(index))
+                try Self.check(
+                    try BlobWorld.open(disk, options: Self.options), finished: finished,
+                    among: numbers, "operation \(index) \(moment) seed \(seed)")
+                if finished == numbers { break }
+            }
+        }
+    }
+
+    @Test("Staged blobs are invisible until one sync shows them all", arguments: [false, true])
+    func oneSync(fails: Bool) throws {
+        let disk = SimulatedFileSystem()
+        let store = try BlobWorld.open(disk, options: Self.options)
+        let numbers: [UInt64] = [1, 2, 4]
+        let writers = try numbers.map { try Self.stage($0, in: store) }
+        #expect(store.count == 0)
+        if fails { disk.inject(DiskFault([.sync], .inputOutput, on: ".volume")) }
+        let before = disk.operationCount
+        let kept = zip(writers, numbers).compactMap { try? $0.finish(as: BlobWorld.hash($1)) }
+        // A second sync would succeed, although the first has lost the pages.
+        #expect(kept.count == (fails ? 0 : 3) && store.count == kept.count)
+        #expect(fails || disk.operationCount == before + 1)
+    }
+
     @Test("Any flipped bit gives exact bytes, a missing blob or a precise error")
     func bitFlips() throws {
         let disk = SimulatedFileSystem()

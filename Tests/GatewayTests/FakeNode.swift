@@ -456,8 +456,8 @@ final class FakeUpload: UploadPort {
         Task { answer(.success(())) }
     }
 
-    func finish(answer: @escaping Answer<BlobView>) {
-        let content = bytes.withLock { $0 }
+    func finish(with last: [UInt8], answer: @escaping Answer<BlobView>) {
+        let content = bytes.withLock { $0 + last }
         let id = BlobID(
             high: 0x0042_0000_0000_8000, low: 0x8000_0000_0000_0000 | UInt64(content.count))
         node.state.withLock { $0.blobs[id] = (type, content) }

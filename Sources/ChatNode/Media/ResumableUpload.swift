@@ -159,7 +159,8 @@ final class ResumableUpload: @unchecked Sendable {
                 try sink.append(readPart(index))
                 return assemble(sink, from: index + 1)
             }
-            let made = try sink.finish(as: blob, by: terms.user)
+            let made = try sink.stage(as: blob, by: terms.user).record
+            try sink.sync(made)
             record = made
             writer.publish(made, answer: end)
         }

@@ -29,16 +29,12 @@ final class Upload: UploadPort {
     func append(_ bytes: [UInt8], answer: @escaping Answer<Void>) {
         writer.onBlobLane(orRefuse: answer) { [self] in
             guard !isOver.load(ordering: .relaxed) else { throw Self.over }
-            let total = sink.sentBytes + UInt64(bytes.count)
-            try writer.requireAllowed(size: total)
-            try reservation.grow(to: total)
-            try writer.requireRoom(for: UInt64(bytes.count))
-            try sink.append(bytes)
+            try take(bytes)
             answer(.success(()))
         }
     }
 
-    func finish(answer: @escaping Answer<BlobView>) {
+    func finish(with last: [UInt8], answer: @escaping Answer<BlobView>) {
         let end: Answer<BlobView> = { [seat, reservation] result in
             seat.giveBack()
             reservation.release()
@@ -46,10 +42,26 @@ final class Upload: UploadPort {
         }
         writer.onBlobLane(orRefuse: end) { [self] in
             guard !isOver.exchange(true, ordering: .relaxed) else { throw Self.over }
-            let blob = writer.newBlobID()
-            let record = try sink.finish(as: blob, by: reservation.user)
-            writer.publish(record, answer: end) { [writer] in writer.blobs.remove(record.name) }
+            do {
+                if !last.isEmpty { try take(last) }
+            } catch {
+                sink.abandon()
+                throw error
+            }
+            let (record, sharesSync) = try sink.stage(as: writer.newBlobID(), by: reservation.user)
+            writer.onSyncLane(isShared: sharesSync, orRefuse: end) { [self] in
+                try sink.sync(record)
+                writer.publish(record, answer: end) { [writer] in writer.blobs.remove(record.name) }
+            }
         }
+    }
+
+    private func take(_ bytes: [UInt8]) throws {
+        let total = sink.sentBytes + UInt64(bytes.count)
+        try writer.requireAllowed(size: total)
+        try reservation.grow(to: total)
+        try writer.requireRoom(for: UInt64(bytes.count))
+        try sink.append(bytes)
     }
 
     func abandon() {

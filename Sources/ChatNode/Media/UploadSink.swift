@@ -34,9 +34,21 @@ final class UploadSink: @unchecked Sendable {
         try write(filter.take(bytes))
     }
 
-    /// Makes the file durable on this node; a refusal leaves nothing.
-    func finish(as blob: BlobID, by user: UserID) throws -> BlobRecord {
-        defer { writer.abandon() }
+    /// Checks and writes the whole file; a refusal leaves nothing. ``sync(_:)`` must follow.
+    func stage(as blob: BlobID, by user: UserID) throws -> (record: BlobRecord, sharesSync: Bool) {
+        do {
+            let record = try finish(as: blob, by: user)
+            return (record, try writer.stage(as: record.name))
+        } catch {
+            writer.abandon()
+            throw error
+        }
+    }
+
+    /// Makes the staged file durable on this node.
+    func sync(_ record: BlobRecord) throws { _ = try writer.finish(as: record.name) }
+
+    private func finish(as blob: BlobID, by user: UserID) throws -> BlobRecord {
         try write(filter.finish())
         if let claimed = request.contentHash, claimed != sentDigest.finish() {
             throw ServiceError(.invalidArgument, "X-Content-SHA256: the content has another hash")
@@ -52,7 +64,6 @@ final class UploadSink: @unchecked Sendable {
             let size = PictureSize(of: head)
             (record.width, record.height) = (size?.width ?? 0, size?.height ?? 0)
         }
-        _ = try writer.finish(as: record.name)
         return record
     }
 

@@ -10,10 +10,14 @@ import ShardStore
 /// The steps that all uploads take, whether they come in one request or in many.
 ///
 /// A file is synced on this node, then on a majority of the nodes, and then the log learns of it.
+///
+/// Blob lanes hash and write. If they also waited for the last sync, no more uploads could share one
+/// than there are lanes. So a written file goes on to a sync lane. While that waits for the disk,
+/// more short files are written, and the sync of the first of them covers them all.
 final class UploadWriter: Sendable {
     /// The volumes of this node.
     let blobs: BlobStore
-    private let lanes: LanePool
+    private let lanes: NodeLanes
     private let shards: Shards
     private let media: MediaKeeper
     private let disk: DiskAdmission
@@ -24,7 +28,7 @@ final class UploadWriter: Sendable {
     private let fail: @Sendable (NodeFailure) -> Void
 
     init(
-        blobs: BlobStore, lanes: LanePool, shards: Shards, media: MediaKeeper, disk: DiskAdmission,
+        blobs: BlobStore, lanes: NodeLanes, shards: Shards, media: MediaKeeper, disk: DiskAdmission,
         quota: MediaQuota, signer: SignedLinks, bytesMax: UInt64, random: any RandomSource,
         fail: @escaping @Sendable (NodeFailure) -> Void
     ) {
@@ -153,25 +157,40 @@ final class UploadWriter: Sendable {
         at key: Int? = nil, orRefuse answer: @escaping Answer<Value>,
         _ body: @escaping @Sendable () throws -> Void
     ) {
-        let job: LanePool.Job = { [self] in
+        let job = job(body, orRefuse: answer)
+        let isQueued = key.map { lanes.blobs.run(at: $0, job) } ?? lanes.blobs.run(job)
+        if !isQueued { shards.refuse(answer, .overloaded) }
+    }
+
+    /// Runs `body` on the lane that syncs the shared volume, or on one of those for long files.
+    func onSyncLane<Value>(
+        isShared: Bool, orRefuse answer: @escaping Answer<Value>,
+        _ body: @escaping @Sendable () throws -> Void
+    ) {
+        let pool = isShared ? lanes.shortSyncs : lanes.longSyncs
+        if !pool.run(job(body, orRefuse: answer)) { shards.refuse(answer, .overloaded) }
+    }
+
+    private func job<Value>(
+        _ body: @escaping @Sendable () throws -> Void, orRefuse answer: @escaping Answer<Value>
+    ) -> LanePool.Job {
+        { [self] in
             do {
                 try body()
             } catch {
                 answer(.failure(blobFailure(error)))
             }
         }
-        let isQueued = key.map { lanes.run(at: $0, job) } ?? lanes.run(job)
-        if !isQueued { shards.refuse(answer, .overloaded) }
     }
 
     /// Runs `job` after a second, when the lanes may have room again.
     func retryLater(_ job: @escaping @Sendable () -> Void) { shards.later(after: .seconds(1), job) }
 
     /// Removes what a sink has written. If the lanes are full, the end of its writer does it.
-    func abandon(_ sink: UploadSink) { _ = lanes.run { sink.abandon() } }
+    func abandon(_ sink: UploadSink) { _ = lanes.blobs.run { sink.abandon() } }
 
     /// What a client is told when an upload fails.
-    private func blobFailure(_ error: any Error) -> ServiceError {
+    func blobFailure(_ error: any Error) -> ServiceError {
         if let error = error as? ServiceError { return error }
         if let error = error as? BlobError {
             if case .tooLong = error { return tooLarge }

@@ -28,10 +28,12 @@ final class Uploads: UploadsPort {
         _ request: UploadRequest, by identity: Identity, answer: @escaping Answer<any UploadPort>
     ) {
         writer.admit(request, by: identity, orRefuse: answer) { [self] reservation in
-            writer.onBlobLane(orRefuse: answer) { [self] in
+            do {
                 let seat = try seats.take(by: identity.user)
                 let sink = try UploadSink(request, into: writer.blobs)
                 answer(.success(Upload(writer, sink, seat, reservation)))
+            } catch {
+                answer(.failure(writer.blobFailure(error)))
             }
         }
     }

@@ -30,18 +30,20 @@ extension Routes {
         let port = try await answer {
             node.uploads.beginUpload(announced, by: identity, answer: $0)
         }
+        let last: [UInt8]
         do {
-            try await Self.receiving { try await pour(request, into: port) }
+            last = try await Self.receiving { try await pour(request, into: port) }
         } catch {
             port.abandon()
             throw error
         }
-        let view = try await answer { port.finish(answer: $0) }
+        let view = try await answer { port.finish(with: last, answer: $0) }
         return reply(request, .created) { $0.upload(view) }
     }
 
-    /// Streams the body to the node; its answers are the back pressure.
-    private func pour(_ request: Request, into port: any UploadPort) async throws {
+    /// Streams the body to the node, whose answers are the back pressure. Returns the last bytes,
+    /// which fill no piece.
+    private func pour(_ request: Request, into port: any UploadPort) async throws -> [UInt8] {
         var total: UInt64 = 0
         var piece: [UInt8] = []
         for try await buffer in request.body {
@@ -53,8 +55,7 @@ extension Routes {
             piece = []
             try await answer { port.append(full, answer: $0) }
         }
-        let rest = piece
-        if !rest.isEmpty { try await answer { port.append(rest, answer: $0) } }
+        return piece
     }
 
     private static func tooLarge(_ limits: Limits) -> ServiceError {

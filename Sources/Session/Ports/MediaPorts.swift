@@ -39,8 +39,8 @@ package struct UploadRequest: Sendable {
 package protocol UploadPort: AnyObject, Sendable {
     /// Adds bytes; the answer is the back pressure.
     func append(_ bytes: [UInt8], answer: @escaping Answer<Void>)
-    /// Makes the upload durable and registers it.
-    func finish(answer: @escaping Answer<BlobView>)
+    /// Adds the last bytes, makes the upload durable and registers it.
+    func finish(with last: [UInt8], answer: @escaping Answer<BlobView>)
     /// Forgets it.
     func abandon()
 }

@@ -42,7 +42,7 @@ import Testing
         let begun = world.call(node) { $0.ports.uploads.beginUpload(request, by: ann, answer: $1) }
         let port = try #require(begun).get()
         try #require(world.call(node) { port.append(bytes, answer: $1) }).get()
-        return try #require(world.call(node) { port.finish(answer: $1) }).get().blob
+        return try #require(world.call(node) { port.finish(with: [], answer: $1) }).get().blob
     }
 
     private func stored(_ blob: BlobID, on node: NodeNumber) -> [UInt8]? {

@@ -164,7 +164,7 @@ final class SimulatedNode {
             call { $0.ports.uploads.beginUpload(request, by: identity, answer: $1) }
         ).get()
         try #require(call { port.append(bytes, answer: $1) }).get()
-        return try #require(call { port.finish(answer: $1) }).get()
+        return try #require(call { port.finish(with: [], answer: $1) }).get()
     }
 
     func search(_ query: SearchQuery, for identity: Identity) throws -> SearchView {

@@ -51,7 +51,7 @@ final class FileUpload: @unchecked Sendable {
                 guard case .success(let port) = begun else { return answer(.failure(.diskIsFull)) }
                 port.append(bytes) { appended in
                     guard case .failure(let error) = appended else {
-                        return port.finish(answer: answer)
+                        return port.finish(with: [], answer: answer)
                     }
                     port.abandon()
                     answer(.failure(error))
