@@ -35,7 +35,7 @@ package struct BlobStoreOptions: Sendable {
 /// All methods may be called from any thread that may block on the disk.
 ///
 /// Short blobs share syncs. Each is appended to the shared volume and stays invisible until a sync
-/// covers it; the first thread to take `syncing` syncs for all that are written. The locks are taken
+/// covers it; the first thread to take `syncing` syncs for all that are written. Locks are taken
 /// in the order `syncing`, `appending`, `state`.
 package final class BlobStore: Sendable {
     /// While a file of this name lies in the store's directory, the owner removes no blob for want

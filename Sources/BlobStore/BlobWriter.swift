@@ -52,7 +52,7 @@ package final class BlobWriter: Sendable {
     package var length: UInt64 { state.withLock { $0.length } }
 
     /// Takes the next bytes.
-    package func append(_ bytes: UnsafeRawBufferPointer) throws(BlobError) {
+    package func append(_ bytes: [UInt8]) throws(BlobError) {
         try state.withLock { (state) throws(BlobError) in
             switch state.target {
             case .staged, .ended: throw .finished
@@ -67,7 +67,12 @@ package final class BlobWriter: Sendable {
             while !rest.isEmpty {
                 let piece = rest.prefix(BlobFormat.pageBytes * Self.flushPages)
                 rest = rest.dropFirst(piece.count)
-                state.buffer.append(contentsOf: UnsafeRawBufferPointer(rebasing: piece))
+                // An array that is made of a whole array shares its memory.
+                if state.buffer.isEmpty {
+                    state.buffer = Array(piece)
+                } else {
+                    state.buffer += piece
+                }
                 state.length += UInt64(piece.count)
                 do throws(BlobError) {
                     try spill(&state)
@@ -77,14 +82,6 @@ package final class BlobWriter: Sendable {
                 }
             }
         }
-    }
-
-    /// Takes the next bytes.
-    package func append(_ bytes: [UInt8]) throws(BlobError) {
-        let result = bytes.withUnsafeBytes { raw in
-            Result { () throws(BlobError) in try append(raw) }
-        }
-        try result.get()
     }
 
     /// Writes a short blob to the shared volume without waiting for a sync. The next
@@ -167,7 +164,7 @@ package final class BlobWriter: Sendable {
             state.buffer[..<whole], salt: streamed.salt, offset: streamed.end, to: &pages)
         try onDisk { () throws(DiskError) in try streamed.file.write(pages, at: streamed.end) }
         streamed.end += UInt64(pages.count)
-        state.buffer.removeFirst(whole)
+        state.buffer = Array(state.buffer[whole...])
         state.target = .file(streamed)
         state.writtenBytes += UInt64(whole)
         store.state.withLock { $0.uploadBytes += UInt64(whole) }

@@ -133,11 +133,18 @@ package final class MediaKeeper: Sendable {
     ) {
         precondition(range.count <= MediaFrame.pieceBytes, "a file is read in pieces")
         let isQueued = site.readers.run { [self] in
-            let name = site.blobs.name(of: record)
-            if let name, let bytes = site.read([name], range) { return answer(.success(bytes)) }
+            if let bytes = readHere(record, range) { return answer(.success(bytes)) }
             site.lane.submit { [self] in readFromPeers(record, range, answer) }
         }
         if !isQueued { site.lane.submit { answer(.failure(.overloaded)) } }
+    }
+
+    /// Runs `job` on a lane that reads files; false when too many wait, and then it never runs.
+    package func onReadLane(_ job: @escaping LanePool.Job) -> Bool { site.readers.run(job) }
+
+    /// Reads from this node's volumes, blocking on the disk; nil unless the bytes are here intact.
+    package func readHere(_ record: BlobRecord, _ range: Range<UInt64>) -> [UInt8]? {
+        site.blobs.name(of: record).flatMap { site.read([$0], range) }
     }
 
     private func readFromPeers(

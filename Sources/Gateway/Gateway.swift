@@ -20,7 +20,7 @@ package final class Gateway: Sendable {
     private let configuration: GatewayConfiguration
     private let group: any EventLoopGroup
     private let logger: Logger
-    private let reception: Reception
+    let reception: Reception
     private let running = Mutex((services: ServiceGroup?.none, isStopped: false))
 
     /// A gateway without a node yet; `opening` says in a few words what that waits for. `group`
@@ -45,11 +45,11 @@ package final class Gateway: Sendable {
         let routes = Routes(node: node, host: host, reception: reception, audit: audit)
         reception.open(
             Reception.House(
-                responder: routes.router().buildResponder(),
+                responder: routes.router().buildResponder(), node: node,
                 loops: SocketLoops(
                     group, node: node.sockets, host: host, configuration: configuration,
                     audit: audit),
-                host: host, publicURL: node.sockets.facts.publicURL, nodeURLs: nodeURLs))
+                host: host, nodeURLs: nodeURLs))
     }
 
     /// The policy that is in force.

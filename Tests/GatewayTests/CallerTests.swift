@@ -44,7 +44,7 @@ struct CallerTests {
         isSecure: Bool = false
     ) -> Caller {
         Caller(
-            peer: peer, isSecure: isSecure, host: "node:8080",
+            peer: IPAddress(peer), isSecure: isSecure, host: "node:8080",
             trusted: AddressRange.loopback + trusted.compactMap { AddressRange($0) },
             field: { name in fields.filter { $0.0 == name }.map(\.1) })
     }

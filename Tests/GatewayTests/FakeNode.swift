@@ -17,6 +17,10 @@ final class FakeNode: SocketPort, RegistrationPort, SignInPort, ProfilePort, Peo
         var entries: [Entry] = []
         var blobs: [BlobID: (type: String, bytes: [UInt8])] = [:]
         var abandoned = 0
+        /// Where the furthest read of a file ended, and from where on reads fail.
+        var readEnd: UInt64 = 0
+        var damagedFrom = UInt64.max
+        var closedBlobs = 0
         var networks: [String] = []
         var searches: [SearchQuery] = []
         /// How long users are to rest.
@@ -415,7 +419,10 @@ final class FakeNode: SocketPort, RegistrationPort, SignInPort, ProfilePort, Peo
         reply(answer, .failure(.diskIsFull))
     }
 
-    func openBlob(_ access: BlobAccess, answer: @escaping Answer<any BlobPort>) {
+    func openBlob(
+        _ access: BlobAccess, readAhead: UInt64,
+        answer: @escaping Answer<(port: any BlobPort, firstBytes: [UInt8])>
+    ) {
         let id: BlobID
         var expiry: Milliseconds?
         switch access {
@@ -429,9 +436,8 @@ final class FakeNode: SocketPort, RegistrationPort, SignInPort, ProfilePort, Peo
         guard let blob = state.withLock({ $0.blobs[id] }) else {
             return reply(answer, .failure(ServiceError(.notFound, "no such media")))
         }
-        reply(
-            answer,
-            .success(FakeBlob(id: id, type: blob.type, bytes: blob.bytes, expiresAtMs: expiry)))
+        let port = FakeBlob(self, id: id, type: blob.type, bytes: blob.bytes, expiresAtMs: expiry)
+        reply(answer, .success((port, Array(blob.bytes.prefix(Int(readAhead))))))
     }
 }
 
@@ -471,22 +477,4 @@ final class FakeUpload: UploadPort {
     }
 
     func abandon() { node.state.withLock { $0.abandoned += 1 } }
-}
-
-final class FakeBlob: BlobPort {
-    let view: BlobView
-    let expiresAtMs: Milliseconds?
-    private let bytes: [UInt8]
-
-    init(id: BlobID, type: String, bytes: [UInt8], expiresAtMs: Milliseconds?) {
-        view = BlobView(
-            blob: id, url: "", size: UInt64(bytes.count), type: type, contentHash: [])
-        self.bytes = bytes
-        self.expiresAtMs = expiresAtMs
-    }
-
-    func read(_ range: Range<UInt64>, answer: @escaping Answer<[UInt8]>) {
-        let part = Array(bytes[Int(range.lowerBound)..<Int(range.upperBound)])
-        Task { answer(.success(part)) }
-    }
 }

@@ -57,6 +57,8 @@ final class TestConnection {
 
     func close() { channel.close(promise: nil) }
 
+    func closeOutput() { channel.close(mode: .output, promise: nil) }
+
     /// Reads nothing more from the system until `resume`.
     func pause() async throws { try await channel.setOption(.autoRead, value: false).get() }
     func resume() async throws { try await channel.setOption(.autoRead, value: true).get() }

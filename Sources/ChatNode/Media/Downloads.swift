@@ -2,9 +2,12 @@ import ChatEngine
 import ChatMedia
 import ChatModel
 import Session
+import ShardStore
 
 /// Opens files for those who may read them.
 final class Downloads: DownloadPort {
+    typealias Opened = (port: any BlobPort, firstBytes: [UInt8])
+
     private let shards: Shards
     private let media: MediaKeeper
     private let signer: SignedLinks
@@ -17,12 +20,7 @@ final class Downloads: DownloadPort {
 
     /// Opens a blob for one with a signed URL, or for its uploader. The right follows from what
     /// shows it, as that is at this moment on any node.
-    func openBlob(_ access: BlobAccess, answer: @escaping Answer<any BlobPort>) {
-        let blob: BlobID
-        let freshness: Freshness
-        var place: MediaPlace?
-        var asker: UserID?
-        var expiresAtMs: Milliseconds?
+    func openBlob(_ access: BlobAccess, readAhead: UInt64, answer: @escaping Answer<Opened>) {
         switch access {
         case .signed(let link, let signature):
             guard signer.isGenuine(link, signature: signature),
@@ -32,26 +30,47 @@ final class Downloads: DownloadPort {
                     .permissionDenied, "the URL has expired or is not ours: read the entry again")
                 return shards.refuse(answer, error)
             }
-            (blob, place, expiresAtMs) = (link.blob, link.place, link.expiresAtMs)
-            freshness = shards.fresh(.slots([blob.slot, place?.slot].compactMap { $0 }))
-        case .user(let own, let identity):
-            (blob, asker) = (own, identity.user)
-            freshness = shards.fresh(own, for: identity)
-        }
-        shards.read(freshness, for: asker.map(Asker.user) ?? .node, answer) {
-            [self, place, asker, expiresAtMs] queries in
-            let none = ServiceError(.notFound, "no such blob")
-            guard let record = try queries.blob(blob), asker == nil || record.uploader == asker
-            else {
-                throw none
+            open(link, readAhead: readAhead, answer: answer)
+        case .user(let blob, let identity):
+            shards.read(.slots([blob.slot]), by: identity, answer) { [self] queries in
+                (try find(blob, for: identity.user, by: nil, in: queries), [])
             }
-            let name = try place.map { try queries.name(of: record, at: $0) }
-            guard try name.map({ $0 != nil }) ?? queries.mayLoad(asker, blob) else { throw none }
-            guard media.mayHave(record) else { throw MediaKeeper.damaged }
-            return OpenBlob(
-                media: media, record: record, view: signer.view(of: record, name: name ?? nil),
-                expiresAtMs: expiresAtMs)
         }
+    }
+
+    /// A link names no user who would wait for a turn on the read lanes. So one job reads its rows
+    /// and its first bytes, on a lane that reads files.
+    private func open(_ link: MediaLink, readAhead: UInt64, answer: @escaping Answer<Opened>) {
+        let slots = [link.blob.slot, link.place?.slot].compactMap { $0 }
+        shards.confirm(shards.fresh(.slots(slots))) { [self] error in
+            if let error { return shards.refuse(answer, error) }
+            let isQueued = media.onReadLane { [self] in
+                let found = shards.attempt { try find(link.blob, for: nil, by: link, in: $0) }
+                answer(
+                    found.map { blob in
+                        let first = 0..<min(readAhead, blob.record.size)
+                        return (blob, media.readHere(blob.record, first) ?? [])
+                    })
+            }
+            if !isQueued { shards.refuse(answer, .overloaded) }
+        }
+    }
+
+    private func find(
+        _ blob: BlobID, for asker: UserID?, by link: MediaLink?, in queries: Queries
+    ) throws -> OpenBlob {
+        let none = ServiceError(.notFound, "no such blob")
+        guard let record = try queries.blob(blob), asker == nil || record.uploader == asker else {
+            throw none
+        }
+        let place = link?.place
+        let name = try place.map { try queries.name(of: record, at: $0) }
+        guard try name.map({ $0 != nil }) ?? queries.mayLoad(asker, blob) else { throw none }
+        guard media.mayHave(record) else { throw MediaKeeper.damaged }
+        let view = BlobView(
+            blob: blob, url: "", size: record.size, type: record.type,
+            contentHash: record.contentHash, name: name ?? nil)
+        return OpenBlob(media: media, record: record, view: view, expiresAtMs: link?.expiresAtMs)
     }
 }
 

@@ -12,16 +12,18 @@ final class Upload: UploadPort {
     private let sink: UploadSink
     private let seat: UploadSeats.Seat
     private let reservation: MediaQuota.Reservation
+    private let isGuest: Bool
     private let isOver = Atomic(false)
 
     init(
         _ writer: UploadWriter, _ sink: UploadSink, _ seat: UploadSeats.Seat,
-        _ reservation: MediaQuota.Reservation
+        _ reservation: MediaQuota.Reservation, isGuest: Bool
     ) {
         self.writer = writer
         self.sink = sink
         self.seat = seat
         self.reservation = reservation
+        self.isGuest = isGuest
     }
 
     deinit { abandon() }
@@ -51,7 +53,9 @@ final class Upload: UploadPort {
             let (record, sharesSync) = try sink.stage(as: writer.newBlobID(), by: reservation.user)
             writer.onSyncLane(isShared: sharesSync, orRefuse: end) { [self] in
                 try sink.sync(record)
-                writer.publish(record, answer: end) { [writer] in writer.blobs.remove(record.name) }
+                writer.publish(record, mayBeGuest: isGuest, answer: end) { [writer] in
+                    writer.blobs.remove(record.name)
+                }
             }
         }
     }

@@ -11,7 +11,7 @@ import ShardStore
 ///
 /// A file is synced on this node, then on a majority of the nodes, and then the log learns of it.
 ///
-/// Blob lanes hash and write. If they also waited for the last sync, no more uploads could share one
+/// Blob lanes hash and write. If they waited for the last sync, no more uploads could share one
 /// than there are lanes. So a written file goes on to a sync lane. While that waits for the disk,
 /// more short files are written, and the sync of the first of them covers them all.
 final class UploadWriter: Sendable {
@@ -51,7 +51,7 @@ final class UploadWriter: Sendable {
     func admit<Value>(
         _ request: UploadRequest, by identity: Identity, times: UInt64 = 1,
         orRefuse answer: @escaping Answer<Value>,
-        _ next: @escaping @Sendable (MediaQuota.Reservation) -> Void
+        _ next: @escaping @Sendable (MediaQuota.Reservation, _ isGuest: Bool) -> Void
     ) {
         let size = request.size ?? 0
         if size > bytesMax { return shards.refuse(answer, tooLarge) }
@@ -63,21 +63,23 @@ final class UploadWriter: Sendable {
             return shards.refuse(answer, refusal)
         }
         guard disk.admits(upload: times * size) else { return shards.refuse(answer, .diskIsFull) }
-        refuseFormerGuest(identity.user, answer) { [self] in
-            reserve(size, for: identity, orRefuse: answer, next)
+        refuseFormerGuest(identity.user, answer) { [self] isGuest in
+            reserve(size, for: identity, orRefuse: answer) { next($0, isGuest) }
         }
     }
 
     /// A guest who is out of their group has nowhere to show a file. Only guests wait for the
     /// rows of that group.
     private func refuseFormerGuest<Value>(
-        _ user: UserID, _ answer: @escaping Answer<Value>, _ next: @escaping @Sendable () -> Void
+        _ user: UserID, _ answer: @escaping Answer<Value>,
+        _ next: @escaping @Sendable (_ isGuest: Bool) -> Void
     ) {
         shards.read(.any, for: .node, orRefuse: answer) {
             try $0.account(user).kind
         } then: { [shards] kind in
-            guard case .guest(let group, _) = kind else { return next() }
-            shards.read(shards.fresh(group), for: .node, unlessRefused(answer, next)) { queries in
+            guard case .guest(let group, _) = kind else { return next(false) }
+            let checked: Answer<Void> = unlessRefused(answer) { next(true) }
+            shards.read(shards.fresh(group), for: .node, checked) { queries in
                 guard try queries.formerGroup(ofGuest: user) != nil else { return }
                 throw ServiceError(
                     .permissionDenied, "a guest uploads only while they are in their group")
@@ -102,9 +104,10 @@ final class UploadWriter: Sendable {
     }
 
     /// Copies a file that is durable here to other nodes, and registers it. `discard` is called
-    /// before a refusal after which no record can come.
+    /// before a refusal after which no record can come. An account never becomes a guest, so
+    /// `mayBeGuest` is false for an uploader who was admitted as none.
     func publish(
-        _ record: BlobRecord, answer: @escaping Answer<BlobView>,
+        _ record: BlobRecord, mayBeGuest: Bool = true, answer: @escaping Answer<BlobView>,
         discard: @escaping @Sendable () -> Void = {}
     ) {
         let refused: Answer<Void> = { result in
@@ -119,7 +122,8 @@ final class UploadWriter: Sendable {
                 }
             }
         }
-        refuseFormerGuest(record.uploader, refused) { [media] in
+        guard mayBeGuest else { return media.spread(record, answer: register) }
+        refuseFormerGuest(record.uploader, refused) { [media] _ in
             media.spread(record, answer: register)
         }
     }

@@ -27,11 +27,11 @@ final class Uploads: UploadsPort {
     func beginUpload(
         _ request: UploadRequest, by identity: Identity, answer: @escaping Answer<any UploadPort>
     ) {
-        writer.admit(request, by: identity, orRefuse: answer) { [self] reservation in
+        writer.admit(request, by: identity, orRefuse: answer) { [self] reservation, isGuest in
             do {
                 let seat = try seats.take(by: identity.user)
                 let sink = try UploadSink(request, into: writer.blobs)
-                answer(.success(Upload(writer, sink, seat, reservation)))
+                answer(.success(Upload(writer, sink, seat, reservation, isGuest: isGuest)))
             } catch {
                 answer(.failure(writer.blobFailure(error)))
             }
@@ -43,7 +43,7 @@ final class Uploads: UploadsPort {
         _ request: UploadRequest, by identity: Identity, answer: @escaping Answer<UploadState>
     ) {
         // Its parts lie beside the file until that is registered.
-        writer.admit(request, by: identity, times: 2, orRefuse: answer) { [self] reservation in
+        writer.admit(request, by: identity, times: 2, orRefuse: answer) { [self] reservation, _ in
             let terms = UploadTerms(
                 request, user: identity.user, expiresAtMs: shards.wallMs + lifeMs)
             let upload = ResumableUpload(

@@ -34,10 +34,10 @@ struct SignedLinks: MediaLinks {
     }
 
     /// A file as clients see it, with its uploader's link.
-    func view(of record: BlobRecord, name: String? = nil) -> BlobView {
+    func view(of record: BlobRecord) -> BlobView {
         BlobView(
             blob: record.blob, url: url(for: record.blob, in: nil), size: record.size,
-            type: record.type, contentHash: record.contentHash, name: name)
+            type: record.type, contentHash: record.contentHash)
     }
 
     /// True when `signature` was made here for this link.

@@ -76,3 +76,8 @@ package struct AddressRange: Equatable, Sendable, CustomStringConvertible {
     /// The usual way to write it.
     package var description: String { "\(first)/\(bits)" }
 }
+
+extension Channel {
+    /// The address at the other end of the connection.
+    var peer: IPAddress? { remoteAddress?.ipAddress.flatMap { IPAddress($0) } }
+}

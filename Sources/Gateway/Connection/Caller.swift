@@ -26,31 +26,30 @@ struct Caller: Equatable, Sendable {
 
     /// From the peer of the connection and the request's fields; `field` gives all of a name.
     init(
-        peer: String?, isSecure: Bool, host: String?, trusted: [AddressRange],
+        peer: IPAddress?, isSecure: Bool, host: String?, trusted: [AddressRange],
         field: (String) -> [String]
     ) {
-        let peerAddress = peer.flatMap { IPAddress($0) }
         let isTrusted = { (address: IPAddress) in trusted.contains { $0.contains(address) } }
         let isProxied = Self.passing.contains { !field($0).isEmpty }
         isLocal =
             !isProxied
-            && peerAddress.map { address in
+            && peer.map { address in
                 AddressRange.loopback.contains { $0.contains(address) }
             } ?? false
-        guard let peerAddress, isProxied, isTrusted(peerAddress) else {
-            address = peerAddress?.description ?? peer ?? ""
+        guard let peer, isProxied, isTrusted(peer) else {
+            address = peer?.description ?? ""
             // Strangers can write a proxy's headers, but don't come from the inside.
             let isProxy = { (address: IPAddress) in
                 isTrusted(address)
                     || isProxied && AddressRange.inside.contains { $0.contains(address) }
             }
-            network = peerAddress.flatMap { isProxy($0) ? nil : $0.network } ?? ""
+            network = peer.flatMap { isProxy($0) ? nil : $0.network } ?? ""
             self.isSecure = isSecure
             self.host = host
             prefix = ""
             return
         }
-        let client = Self.client(behind: peerAddress, field, isTrusted)
+        let client = Self.client(behind: peer, field, isTrusted)
         address = client.description
         network = isTrusted(client) ? "" : client.network
         let scheme = Self.outermost(field("x-forwarded-proto"))?.lowercased()

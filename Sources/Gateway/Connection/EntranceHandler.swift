@@ -63,6 +63,8 @@ final class EntranceHandler: ChannelDuplexHandler, RemovableChannelHandler {
     private var hasDecided = false
     private var isStopping = false
     private var timeout: Scheduled<Void>?
+    /// It runs from the first ordinary request on.
+    private var idle: IdleWatch?
 
     init(
         reception: Reception, isSecure: Bool, isFull: Bool, neighbours: Neighbours,
@@ -83,6 +85,7 @@ final class EntranceHandler: ChannelDuplexHandler, RemovableChannelHandler {
 
     func handlerRemoved(context: ChannelHandlerContext) {
         timeout?.cancel()
+        idle.take()?.stop()
     }
 
     func channelInactive(context: ChannelHandlerContext) {
@@ -97,7 +100,7 @@ final class EntranceHandler: ChannelDuplexHandler, RemovableChannelHandler {
         case .open:
             switch unwrapInboundIn(data) {
             case .head(let head):
-                if !isStopping { timeout?.cancel() }
+                if !isStopping { timeout.take()?.cancel() }
                 pace = BodyPace(grace: reception.configuration.bodyGrace)
                 take(context, head)
             case .body(let part):
@@ -112,6 +115,7 @@ final class EntranceHandler: ChannelDuplexHandler, RemovableChannelHandler {
                 context.fireChannelRead(data)
                 if exchanges.isLast { state = .last }
             }
+            noteActivity()
         case .held(let head, _):
             // The decoder reads nothing behind an upgrade, so this is its body or its end.
             switch unwrapInboundIn(data) {
@@ -131,6 +135,11 @@ final class EntranceHandler: ChannelDuplexHandler, RemovableChannelHandler {
         }
     }
 
+    private func noteActivity() {
+        let awaitsBody = if case .open = state { pace != nil } else { false }
+        idle?.noteActivity(awaitsClient: awaitsBody || exchanges.areAnswered)
+    }
+
     func read(context: ChannelHandlerContext) {
         if pace != nil { pace?.wait(.now()) }
         context.read()
@@ -140,8 +149,9 @@ final class EntranceHandler: ChannelDuplexHandler, RemovableChannelHandler {
         request = head
         if isFull { return refuse(context, Reception.full) }
         guard let house = reception.house else { return answerUnopened(context, head) }
+        guard head.uri.hasPrefix(UpgradeRules.path) else { return pass(context, head) }
         let caller = Caller(
-            peer: context.remoteAddress?.ipAddress, isSecure: isSecure,
+            peer: context.channel.peer, isSecure: isSecure,
             host: head.headers.first(name: "host"), trusted: reception.policy.trustedProxies,
             field: { head.headers[$0] })
         let decision = reception.rules.decide(head, host: caller.host)
@@ -184,6 +194,7 @@ final class EntranceHandler: ChannelDuplexHandler, RemovableChannelHandler {
     private func pass(_ context: ChannelHandlerContext, _ head: HTTPRequestHead) {
         if !hasDecided {
             hasDecided = true
+            idle = IdleWatch(context.channel, timeout: reception.configuration.idleTimeout)
             do {
                 neighbours.http = try becomeHTTP()
             } catch {
@@ -216,6 +227,7 @@ final class EntranceHandler: ChannelDuplexHandler, RemovableChannelHandler {
         case .end:
             context.write(data, promise: promise)
             exchanges.answered()
+            noteActivity()
             guard case .held = state, exchanges.areAnswered else { return }
             // Behind the flush of this answer.
             let turn = NIOLoopBound((self, context), eventLoop: context.eventLoop)

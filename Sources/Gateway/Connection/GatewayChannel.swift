@@ -94,17 +94,17 @@ struct GatewayChannel: ServerChildChannel, HTTPChannelHandler {
         _ channel: any Channel, _ logger: Logger, _ isSecure: Bool
     ) throws -> (HTTP, [any RemovableChannelHandler]) {
         let codec = HTTP1ToHTTPServerCodec(secure: isSecure)
-        let connection = HTTPConnectionStateHandler(
-            idleTimeout: .nanoseconds(configuration.idleTimeout.nanoseconds), logger: logger)
+        let connection = HTTPConnectionStateHandler(logger: logger)
         // In small steps, so that a client on a slow line is seen to take something in time.
         try channel.syncOptions?.setOption(.tcpOption(Self.unsentMark), value: 64 << 10)
         let stall = StallHandler(interval: configuration.stallTimeout, answers: reception.answers)
         try channel.pipeline.syncOperations.addHandler(stall, position: .first)
-        try channel.pipeline.syncOperations.addHandlers([codec, connection])
+        let files = FileHandler(reception: reception, peer: channel.peer)
+        try channel.pipeline.syncOperations.addHandlers([files, codec, connection])
         let asynchronous = try HTTP(
             wrappingChannelSynchronously: channel,
             configuration: .init(isOutboundHalfClosureEnabled: true))
-        return (asynchronous, [stall, codec, connection])
+        return (asynchronous, [stall, files, codec, connection])
     }
 }
 

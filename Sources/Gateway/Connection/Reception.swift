@@ -8,13 +8,26 @@ import Synchronization
 /// What every connection asks first: whether the node is open yet, whether there is room, and what
 /// the operator allows.
 final class Reception: Sendable {
-    /// The front end once it has a node behind it.
-    struct House: Sendable {
+    /// The front end once it has a node behind it. It is a class since each request holds it.
+    final class House: Sendable {
         let responder: any HTTPResponder<GatewayContext>
+        let node: NodePorts
         let loops: SocketLoops
         let host: any GatewayHost
         let publicURL: String?
         let nodeURLs: @Sendable () -> [String]
+
+        init(
+            responder: any HTTPResponder<GatewayContext>, node: NodePorts, loops: SocketLoops,
+            host: any GatewayHost, nodeURLs: @escaping @Sendable () -> [String]
+        ) {
+            self.responder = responder
+            self.node = node
+            self.loops = loops
+            self.host = host
+            publicURL = node.sockets.facts.publicURL
+            self.nodeURLs = nodeURLs
+        }
     }
 
     private struct State {
@@ -38,6 +51,7 @@ final class Reception: Sendable {
     /// What each network takes.
     let crowd: Crowd
     let answers: WaitingAnswers
+    let date = DateField()
     private let state: Mutex<State>
 
     init(
@@ -106,10 +120,17 @@ final class Reception: Sendable {
 
     // MARK: Room
 
+    /// How long a refusal for asking too much takes. The times differ, or connections that were
+    /// refused together would come back together.
+    func refusalPause(in house: House) -> TimeAmount {
+        let percent = Int64(50 + house.host.randomSeed() % 101)
+        return .nanoseconds(configuration.refusalPause.nanoseconds * percent / 100)
+    }
+
     /// Counts a connection until it ends; false when there is no room for it, so that it gets a
     /// refusal and nothing else. Throws when it is not worth one, since its network has too many.
     func admit(_ channel: any Channel) throws(ServiceError) -> Bool {
-        let peer = channel.remoteAddress?.ipAddress.flatMap { IPAddress($0) }
+        let peer = channel.peer
         // All clients of a proxy come from one place.
         let isProxy = peer.map { peer in policy.trustedProxies.contains { $0.contains(peer) } }
         let network = isProxy == false ? peer?.network ?? "" : ""

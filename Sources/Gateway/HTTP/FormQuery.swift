@@ -7,10 +7,12 @@ struct FormQuery {
 
     /// Reads what stands behind the `?`.
     init(_ text: String?) {
-        fields = (text ?? "").utf8.split(separator: UInt8(ascii: "&")).map { field in
-            let parts = field.split(
-                separator: UInt8(ascii: "="), maxSplits: 1, omittingEmptySubsequences: false)
-            return (Self.decoded(parts[0]), parts.count > 1 ? Self.decoded(parts[1]) : "")
+        var text = text ?? ""
+        fields = text.withUTF8 { bytes in
+            bytes.split(separator: UInt8(ascii: "&")).map { field in
+                let name = field.prefix { $0 != UInt8(ascii: "=") }
+                return (Self.decoded(name), Self.decoded(field.dropFirst(name.count + 1)))
+            }
         }
     }
 
@@ -30,9 +32,9 @@ struct FormQuery {
     func all(_ name: String) -> [String] { fields.filter { $0.name == name }.map(\.value) }
 
     /// One name or value, with its escapes undone.
-    static func decoded(_ text: Substring.UTF8View) -> String {
+    static func decoded(_ text: some Collection<UInt8>) -> String {
         guard text.contains(where: { $0 == UInt8(ascii: "+") || $0 == UInt8(ascii: "%") }) else {
-            return String(Substring(text))
+            return String(decoding: text, as: UTF8.self)
         }
         var bytes: [UInt8] = []
         var rest = text[...]

@@ -51,15 +51,12 @@ struct FrontDesk: HTTPResponder {
         return await paused(try await answer(request, context, house), context, house)
     }
 
-    /// A refusal for asking too much takes its time. The times differ, or connections that were
-    /// refused together would come back together.
+    /// A refusal for asking too much takes its time.
     private func paused(
         _ response: Response, _ context: GatewayContext, _ house: Reception.House
     ) async -> Response {
         if response.status == .tooManyRequests {
-            let percent = Int64(50 + house.host.randomSeed() % 101)
-            let mean = reception.configuration.refusalPause.nanoseconds
-            await context.pause(.nanoseconds(mean * percent / 100))
+            await context.pause(reception.refusalPause(in: house))
         }
         return response
     }

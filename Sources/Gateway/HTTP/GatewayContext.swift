@@ -10,14 +10,14 @@ import Session
 struct GatewayContext: RequestContext {
     var coreContext: CoreRequestContextStorage
     /// The address at the other end of the connection, without its port.
-    let peer: String?
+    let peer: IPAddress?
     let loop: any EventLoop
     /// Who asks; ``FrontDesk`` finds it out before anything else.
     var caller: Caller
 
     init(source: ApplicationRequestContextSource) {
         coreContext = CoreRequestContextStorage(source: source)
-        peer = source.channel.remoteAddress?.ipAddress
+        peer = source.channel.peer
         loop = source.channel.eventLoop
         caller = Caller(peer: peer, isSecure: false, host: nil, trusted: [], field: { _ in [] })
     }

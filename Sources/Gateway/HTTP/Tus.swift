@@ -56,16 +56,7 @@ enum Tus {
     /// How far an upload is.
     static func fields(_ state: UploadState) -> HTTPFields {
         var fields: HTTPFields = [offset: "\(state.offset)", length: "\(state.size)"]
-        fields[expires] = state.expiresAtMs.map(date)
+        fields[expires] = state.expiresAtMs.map(DateField.text)
         return fields
-    }
-
-    /// As `Sun, 06 Nov 1994 08:49:37 GMT`.
-    private static func date(_ ms: Milliseconds) -> String {
-        let parts = Date(timeIntervalSince1970: Double(ms / 1_000)).formatted(.iso8601)
-            .split(whereSeparator: "-TZ".contains)
-        let day = "Thu Fri Sat Sun Mon Tue Wed".split(separator: " ")[Int(ms / 86_400_000 % 7)]
-        let months = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split(separator: " ")
-        return "\(day), \(parts[2]) \(months[(Int(parts[1]) ?? 1) - 1]) \(parts[0]) \(parts[3]) GMT"
     }
 }

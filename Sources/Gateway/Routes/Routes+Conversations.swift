@@ -83,7 +83,9 @@ extension Routes {
             throw ServiceError(.invalidArgument, objection)
         }
         if let picture = patch.profile.picture, patch.title != nil || !patch.rules.isEmpty {
-            _ = try await answer { node.downloads.openBlob(.user(picture, identity), answer: $0) }
+            _ = try await answer {
+                node.downloads.openBlob(.user(picture, identity), readAhead: 0, answer: $0)
+            }
         }
         for rule in patch.rules { _ = try await submit(.setRule(id, rule), by: identity, context) }
         if let title = patch.title {

@@ -3,6 +3,8 @@ import HTTPTypes
 import Hummingbird
 import HummingbirdCore
 import NIOCore
+import NIOHTTP1
+import NIOHTTPTypesHTTP1
 import Session
 import WireProtocol
 
@@ -62,7 +64,7 @@ extension Routes {
         let announced = UploadRequest(
             type: MediaDisposition.sanitized(try Tus.type(inMetadata: metadata)),
             size: try Tus.number(Tus.length, in: request.headers),
-            contentHash: try Self.contentHash(request), metadata: metadata)
+            contentHash: try Self.contentHash(HTTPHeaders(request.headers)), metadata: metadata)
         let state = try await answer {
             node.uploads.createUpload(announced, by: identity, answer: $0)
         }

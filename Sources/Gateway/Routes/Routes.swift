@@ -117,6 +117,8 @@ struct Routes: Sendable {
         }
     }
 
+    static let brokenBody = ServiceError(.invalidArgument, "the body breaks off, or is no HTTP")
+
     /// Runs what takes a request's body. What fails there beside our own refusals is the client's
     /// doing, as a connection that breaks off or chunks that are none.
     static func receiving<Value>(_ read: () async throws -> Value) async throws -> Value {
@@ -125,7 +127,7 @@ struct Routes: Sendable {
         } catch  where error is ServiceError || error is any HTTPResponseError {
             throw error
         } catch {
-            throw ServiceError(.invalidArgument, "the body breaks off, or is no HTTP")
+            throw brokenBody
         }
     }
 
@@ -153,9 +155,12 @@ struct Routes: Sendable {
 
     /// The token of `Authorization: Bearer TOKEN`.
     static func bearerToken(_ request: Request) -> String? {
-        let header = request.headers[.authorization] ?? ""
-        let parts = header.split(separator: " ", omittingEmptySubsequences: true)
-        guard parts.count == 2, parts[0].lowercased() == "bearer" else { return nil }
+        bearerToken(in: request.headers[.authorization])
+    }
+
+    static func bearerToken(in field: String?) -> String? {
+        let parts = (field ?? "").utf8.split(separator: UInt8(ascii: " "))
+        guard parts.count == 2, Substring(parts[0]).lowercased() == "bearer" else { return nil }
         return String(parts[1])
     }
 

@@ -13,7 +13,10 @@ package protocol UploadsPort: Sendable {
 
 /// Opens files for reading.
 package protocol DownloadPort: Sendable {
-    func openBlob(_ access: BlobAccess, answer: @escaping Answer<any BlobPort>)
+    /// Opens a file, and may read up to `readAhead` of its first bytes on the way.
+    func openBlob(
+        _ access: BlobAccess, readAhead: UInt64,
+        answer: @escaping Answer<(port: any BlobPort, firstBytes: [UInt8])>)
 }
 
 /// An upload to be.
@@ -119,7 +122,7 @@ package struct MediaLink: Equatable, Sendable {
 
 /// A blob that may be read.
 package protocol BlobPort: Sendable {
-    /// What it is.
+    /// What it is, without a URL.
     var view: BlobView { get }
     /// Until when the URL that opened it is good; nil when it was opened by its uploader.
     var expiresAtMs: Milliseconds? { get }

@@ -77,11 +77,15 @@ final class FileChecker: @unchecked Sendable {
         let isHere = member.node?.blobs.contains(BlobName.file(blob).hash) == true
         world.call(member, timeoutMs: 30_000) { (node, answer: @escaping Answer<[UInt8]>) in
             node.downloads.openBlob(
-                Self.access(node.sockets.links.url(for: blob, in: place), blob, place)
+                Self.access(node.sockets.links.url(for: blob, in: place), blob, place),
+                readAhead: 1_000
             ) {
                 opened in
                 switch opened {
-                case .success(let port): port.read(0..<port.view.size, answer: answer)
+                case .success(let (port, first)):
+                    port.read(UInt64(first.count)..<port.view.size) {
+                        answer($0.map { first + $0 })
+                    }
                 case .failure(let error): answer(.failure(error))
                 }
             }

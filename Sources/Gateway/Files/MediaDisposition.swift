@@ -6,7 +6,7 @@ import Bytes
 /// unknown are attachments. With `nosniff` the browser keeps to the stated type, and the policy
 /// takes away whatever a document could do.
 enum MediaDisposition {
-    private static let inlineTypes = [
+    private static let inlineTypes: Set = [
         "image/jpeg", "image/png", "image/gif", "image/webp", "image/avif", "video/mp4",
         "video/webm", "video/ogg", "audio/mpeg", "audio/mp4", "audio/ogg", "audio/webm",
         "audio/wav", "audio/aac", "audio/flac", "text/plain",
@@ -16,7 +16,8 @@ enum MediaDisposition {
 
     /// The type without parameters, in lower case.
     static func essence(_ type: String) -> String {
-        String(type.prefix { $0 != ";" }).trimmingBlanks().lowercased()
+        if type.utf8.allSatisfy(isTokenOrSlash) { return type }
+        return String(type.prefix { $0 != ";" }).trimmingBlanks().lowercased()
     }
 
     /// `inline` or `attachment`.
@@ -30,15 +31,9 @@ enum MediaDisposition {
     static func field(_ type: String, name: String?, isSaved: Bool = false) -> String {
         let kind = isSaved ? "attachment" : of(type)
         guard let name, !name.isEmpty else { return kind }
-        let plain = String(
-            name.map { character in
-                guard let byte = character.asciiValue, (0x20..<0x7F).contains(byte) else {
-                    return "_"
-                }
-                return #""\%/"#.contains(character) ? "_" : character
-            })
+        if name.utf8.allSatisfy(isPlain) { return "\(kind); filename=\"\(name)\"" }
+        let plain = String(name.map { $0.asciiValue.map(isPlain) == true ? $0 : "_" })
         let field = "\(kind); filename=\"\(plain)\""
-        if plain == name { return field }
         // The marks are those of RFC 8187's `attr-char`.
         return field + "; filename*=UTF-8''" + PercentEncoding.encode(name, keeping: "!#$&+-.^_`|~")
     }
@@ -48,8 +43,16 @@ enum MediaDisposition {
     static func delivered(_ type: String) -> String {
         let essence = essence(type)
         if inlineTypes.contains(essence) { return type }
+        // Searching by characters would take longer than reading a short file.
+        let bytes = Array(essence.utf8)
+        func has(_ word: String) -> Bool {
+            let first = word.utf8.first
+            return bytes.indices.contains {
+                bytes[$0] == first && bytes[$0...].starts(with: word.utf8)
+            }
+        }
         let runs =
-            ["javascript", "ecmascript", "jscript", "livescript"].contains { essence.contains($0) }
+            ["javascript", "ecmascript", "jscript", "livescript"].contains(where: has)
             || ["text/html", "application/xhtml+xml", "text/css", "text/xsl", "application/wasm"]
                 .contains(essence)
         return runs ? "application/octet-stream" : type
@@ -65,6 +68,11 @@ enum MediaDisposition {
             bare.count(where: { $0 == UInt8(ascii: "/") }) == 1, bare.allSatisfy(isTokenOrSlash)
         else { return "application/octet-stream" }
         return type
+    }
+
+    /// Whether a byte of a name may stand between quotes as it is.
+    private static func isPlain(_ byte: UInt8) -> Bool {
+        (0x20..<0x7F).contains(byte) && !#""\%/"#.utf8.contains(byte)
     }
 
     private static func isTokenOrSlash(_ byte: UInt8) -> Bool {

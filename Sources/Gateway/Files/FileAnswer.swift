@@ -1,0 +1,71 @@
+import ChatModel
+import HTTPTypes
+import Hummingbird
+import HummingbirdCore
+import NIOCore
+import NIOHTTP1
+import NIOHTTPTypesHTTP1
+import Session
+import WireProtocol
+
+/// The answer to a transfer of a file: its head, and a chain of pieces that are read one by one.
+struct FileAnswer: Sendable {
+    /// Bytes of the body that are read and checked.
+    struct Piece: Sendable {
+        let bytes: ByteBuffer
+        /// What follows them; nil at the end.
+        let rest: Rest?
+    }
+
+    /// The part of the body that is not read yet.
+    struct Rest: Sendable {
+        let port: any BlobPort
+        let range: Range<UInt64>
+
+        /// Reads the next piece. It is copied on the thread that read it, not on the event loop.
+        func read(answer: @escaping Answer<Piece>) {
+            let part = range.prefix(FileAnswer.pieceBytes)
+            port.read(part) { result in
+                answer(
+                    result.flatMap { bytes in
+                        bytes.count == part.count
+                            ? .success(piece(bytes))
+                            : .failure(ServiceError(.internal, "the media ended early"))
+                    })
+            }
+        }
+
+        /// The piece that the first bytes of the range make.
+        func piece(_ bytes: [UInt8]) -> Piece {
+            let left = range.dropFirst(bytes.count)
+            return Piece(
+                bytes: ByteBuffer(bytes: bytes),
+                rest: left.isEmpty ? nil : Rest(port: port, range: left))
+        }
+    }
+
+    /// Bytes handed to the node, or read from it, at a time.
+    static let pieceBytes = 256 << 10
+
+    var head: HTTPResponseHead
+    let first: Piece
+}
+
+extension FileAnswer {
+    /// The answer to an upload that has succeeded.
+    init(uploaded view: BlobView, _ encoding: WireEncoding, _ links: any MediaLinks) {
+        let body = HTTPAnswerEncoder(encoding, links: links).upload(view)
+        let fields: HTTPHeaders = [
+            "Content-Type": encoding.contentType, "Cache-Control": "no-store",
+            "Content-Length": String(body.count),
+        ]
+        head = HTTPResponseHead(version: .http1_1, status: .created, headers: fields)
+        first = Piece(bytes: ByteBuffer(bytes: body), rest: nil)
+    }
+
+    /// The problem document instead of the file.
+    init(refusal: ServiceError) {
+        head = HTTPResponseHead(Problem.response(refusal).head)
+        first = Piece(bytes: Problem.body(of: refusal), rest: nil)
+    }
+}

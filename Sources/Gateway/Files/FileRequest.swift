@@ -1,0 +1,59 @@
+import ChatModel
+import NIOHTTP1
+import Session
+import WireProtocol
+
+/// A request that ``FileHandler`` answers: a well-formed transfer of a file on a kept connection.
+enum FileRequest {
+    /// A GET of a signed link.
+    case download(DownloadRequest, BlobAccess)
+    /// A POST of a file with a known length.
+    case upload(UploadRequest, token: String, answerIn: WireEncoding)
+
+    private static let downloadPrefix = "/media/"
+
+    /// Nil for a request that is the router's.
+    init?(_ head: HTTPRequestHead, uploadBytesMax: @autoclosure () -> UInt64) {
+        let fields = head.headers
+        let isUpload = head.method == .POST && head.uri == Routes.uploadPath
+        // ``HTTPExchanges`` leaves `Connection` only in a connection's last request.
+        guard isUpload || head.method == .GET && head.uri.hasPrefix(Self.downloadPrefix),
+            !fields.contains(name: "connection"), !fields.contains(name: "transfer-encoding")
+        else { return nil }
+        if isUpload {
+            guard let request = try? UploadRequest(fields, bytesMax: uploadBytesMax()),
+                request.size != nil,
+                let token = Routes.bearerToken(in: fields.joined("authorization"))
+            else { return nil }
+            let encoding = WireEncoding.forAnswer(
+                accept: fields.joined("accept"), contentType: fields.joined("content-type"))
+            self = .upload(request, token: token, answerIn: encoding)
+        } else {
+            guard !fields.contains(name: "content-length"),
+                let (blob, query) = Self.split(head.uri),
+                let request = try? DownloadRequest(blob, query, fields), let access = request.signed
+            else { return nil }
+            self = .download(request, access)
+        }
+    }
+
+    private static func split(_ target: String) -> (BlobID, FormQuery)? {
+        let bytes = Array(target.utf8).dropFirst(downloadPrefix.utf8.count)
+        guard let mark = bytes.firstIndex(of: UInt8(ascii: "?")),
+            !bytes.contains(UInt8(ascii: "#")),
+            let blob = BlobID(String(decoding: bytes[..<mark], as: UTF8.self))
+        else { return nil }
+        return (blob, FormQuery(String(decoding: bytes[(mark + 1)...], as: UTF8.self)))
+    }
+}
+
+extension UploadRequest {
+    /// What the fields of `POST /v1/media` announce.
+    init(_ fields: HTTPHeaders, bytesMax: UInt64) throws(ServiceError) {
+        let size = fields.joined("content-length").flatMap { UInt64($0) }
+        guard (size ?? 0) <= bytesMax else { throw Routes.tooLarge(bytesMax: bytesMax) }
+        self.init(
+            type: MediaDisposition.sanitized(fields.joined("content-type")), size: size,
+            contentHash: try Routes.contentHash(fields))
+    }
+}

@@ -1,0 +1,96 @@
+import ChatModel
+import NIOCore
+import Session
+
+/// Hands the body of an upload to the node, from its connection's event loop. One piece fills while
+/// the node works on the one before.
+final class IncomingUpload {
+    private enum State {
+        /// The node checks the token and the limits.
+        case opening
+        case ready(any UploadPort)
+        case writing(any UploadPort)
+        /// The answer is given, or is the node's to give. Further bytes are dropped.
+        case over
+    }
+
+    private let loop: any EventLoop
+    private let answer: Answer<BlobView>
+    private let madeRoom: () -> Void
+    private var state = State.opening
+    private var piece: [UInt8] = []
+    private var missingBytes: UInt64
+
+    /// Begins the upload. `answer` is called once, on any thread, and `madeRoom` on the loop
+    /// whenever ``take(_:)`` may take more.
+    init(
+        _ request: UploadRequest, token: String, to node: NodePorts, on loop: any EventLoop,
+        answer: @escaping Answer<BlobView>, madeRoom: @escaping () -> Void
+    ) {
+        self.loop = loop
+        self.answer = answer
+        self.madeRoom = madeRoom
+        missingBytes = request.size ?? 0
+        let (uploads, resume) = (node.uploads, resumption())
+        node.signIns.authenticate(.token(token), reading: .slots([])) { result in
+            switch result {
+            case .success(let identity): uploads.beginUpload(request, by: identity, answer: resume)
+            case .failure(let error): resume(.failure(error))
+            }
+        }
+    }
+
+    /// Takes as many of the bytes as there is room for, and leaves the others.
+    func take(_ bytes: inout ByteBuffer) {
+        while bytes.readableBytes > 0, piece.count < FileAnswer.pieceBytes {
+            if case .over = state { return bytes.moveReaderIndex(to: bytes.writerIndex) }
+            let room = min(FileAnswer.pieceBytes - piece.count, Int(clamping: missingBytes))
+            let count = min(bytes.readableBytes, FileAnswer.pieceBytes - piece.count)
+            // A length that is only announced gets memory once the node has admitted the upload.
+            if case .opening = state {} else { piece.reserveCapacity(piece.count + room) }
+            bytes.readSlice(length: count)?.withUnsafeReadableBytes { piece.append(contentsOf: $0) }
+            missingBytes -= min(missingBytes, UInt64(count))
+            handOver()
+        }
+    }
+
+    /// Refuses the upload and removes its bytes, unless it is over.
+    func fail(_ error: ServiceError) {
+        switch exchange(&state, with: .over) {
+        case .over: return
+        case .opening: break
+        case .ready(let port), .writing(let port): port.abandon()
+        }
+        piece = []
+        answer(.failure(error))
+    }
+
+    private func handOver() {
+        guard case .ready(let port) = state else { return }
+        if missingBytes == 0 {
+            state = .over
+            port.finish(with: exchange(&piece, with: []), answer: answer)
+        } else if piece.count == FileAnswer.pieceBytes {
+            state = .writing(port)
+            let resume = resumption()
+            port.append(exchange(&piece, with: [])) { resume($0.map { port }) }
+        }
+    }
+
+    /// The answer to a step of the node, which goes on on the loop.
+    private func resumption() -> Answer<any UploadPort> {
+        let bound = NIOLoopBound(self, eventLoop: loop)
+        return { result in bound.eventLoop.execute { bound.value.resume(result) } }
+    }
+
+    private func resume(_ result: Result<any UploadPort, ServiceError>) {
+        switch (result, state) {
+        case (.success(let port), .over): port.abandon()
+        case (.success(let port), _):
+            state = .ready(port)
+            handOver()
+        case (.failure(let error), _): fail(error)
+        }
+        madeRoom()
+    }
+}
