@@ -18,6 +18,7 @@ struct MagpieBench: ParsableCommand {
             StorageCommand.self, ReplicationCommand.self, SearchCommand.self, ChatCommand.self,
             FeedsCommand.self, DiskProbeCommand.self, VictimCommand.self, SearchDriverCommand.self,
             GrowthCommand.self,
+            BlobsCommand.self,
         ])
 }
 

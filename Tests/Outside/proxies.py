@@ -74,7 +74,7 @@ def filled_in(block: str, server_port: int, certificate: Certificate) -> tuple[s
 class Nginx(Program):
     """nginx with a site's configuration, as a file in sites-enabled would have it."""
 
-    def __init__(self, folder: Path, site: str, port: int, workers: int = 1) -> None:
+    def __init__(self, folder: Path, site: str, port: int) -> None:
         folder.mkdir(parents=True, exist_ok=True)
         self.errors = folder / "error.log"
         spools = "".join(
@@ -85,7 +85,6 @@ class Nginx(Program):
         settings.write_text(
             f"daemon off;\npid {folder}/pid;\nerror_log {self.errors} warn;\n"
             + ("user root;\n" if os.geteuid() == 0 else "")
-            + f"worker_processes {workers};\n"
             + "worker_rlimit_nofile 8192;\nevents { worker_connections 4096; }\n"
             + f"http {{\naccess_log off;\n{spools}{site}\n}}\n"
         )
