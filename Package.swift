@@ -145,7 +145,7 @@ let package = Package(
         library("LSMTree", ["Bytes", "Platform", "RecordLog", "SortedTable"]),
         library("Replication", ["Bytes", "Platform", "RecordLog", "RaftCore"]),
         library("SearchIndex", ["Bytes", "Platform"]),
-        library("Presence", ["Bytes", "Platform", "ChatModel"]),
+        library("Presence", ["Bytes", "ChatModel"]),
         library("FanOut", ["Bytes", "ChatModel"]),
         library("WireProtocol", ["Bytes", "ChatModel", protobuf], exclude: ["magpie.proto"]),
         library("WebSocketCodec", [nioCore]),

@@ -53,6 +53,9 @@ package struct Hub {
     /// Live sockets.
     package var endpointCount: Int { records.count }
 
+    /// True while an event loop is far behind, so that events that can wait should wait.
+    package var isBacklogged: Bool { outboxes.contains { $0.loop.isBacklogged } }
+
     /// True when the user has a socket here.
     package func isOnline(_ user: UserID) -> Bool { seats[user] != nil }
 

@@ -28,6 +28,13 @@ package struct SessionEndpoint: Hashable, Sendable {
 package protocol DeliveryLoop: AnyObject, Sendable {
     /// Hands over a batch; the loop gives each event to each of its receivers, in order.
     func deliver(_ batch: [Delivery])
+    /// True while the loop's queue is filling up. Any thread may ask.
+    var isBacklogged: Bool { get }
+}
+
+extension DeliveryLoop {
+    /// A loop without a queue is never behind.
+    package var isBacklogged: Bool { false }
 }
 
 /// An event and the sockets of one loop that hear it.

@@ -8,12 +8,12 @@ package struct PresenceLimits: Equatable, Sendable {
     package var cleanCloseMs: Milliseconds
     /// Users with a record: present ones, and absent ones whose last seen is not written yet.
     package var users = 12_000_000
-    /// Leases of all users, those included that wait for their wheel entry.
+    /// Leases of all users.
     package var leases = 16_000_000
     /// Leases of one user.
     package let leasesPerUser = 64
-    /// Wheel entries looked at in one tick; the rest is carried over to the next.
-    package var visitsPerTick = 40_000
+    /// Records looked at in one tick; the rest is carried over to the next.
+    package var visitsPerTick = 4_096
 
     /// The times clients are promised.
     package init(limits: Limits = Limits()) {

@@ -1,6 +1,4 @@
-import Bytes
 package import ChatModel
-import Platform
 
 /// Who is here until when: users' leases with a time to live, in memory, on the apply lane.
 ///
@@ -10,73 +8,42 @@ import Platform
 /// comes straight back does not flicker.
 ///
 /// Going OFFLINE is said exactly once, with the last activity, which is never in the future. Last
-/// seen times go to a write-behind list: when a user goes OFFLINE, and at most once per quarter of
+/// seen times go to a write-behind set: when a user goes OFFLINE, and at most once per quarter of
 /// the time to live while they are here; so a crash loses at most a quarter of precision. An absent
 /// user's record is dropped once the store has acknowledged it.
 ///
-/// Cost: 32 bytes a user, 32 a lease, 4 of wheel, about 6 of index. A refresh writes one record of
-/// each kind and leaves the wheel alone; a tick looks at a bounded number of wheel entries and
-/// carries the rest over.
+/// A user with one socket costs a record of 40 bytes and 5 to 10 bytes of index; each further
+/// socket costs 16. A refresh writes only that record.
 package struct PresenceTable {
-    struct User {
-        var id: UserID
-        /// The last activity by the wall clock; 0 when never.
-        var seenMs: Milliseconds
-        /// When last seen was last put on the dirty list, by ticks.
-        var writtenTick: UInt32
-        /// Head of the list of leases; `none` at the end.
-        var lease: UInt32
-        var leaseCount: UInt16
-        var state: PresenceState
-        var isDirty: Bool
+    private struct User {
+        var id = UserID(high: 0, low: 0)
+        var seen = LastSeen(ms: 0)
+        /// The head of the user's list of leases.
+        var lease = Lease.none
     }
 
-    struct Lease {
-        var id: UInt64
-        var user: UInt32
-        var next: UInt32
-        /// The tick at which it ends.
-        var deadline: UInt32
-        /// Entries on the wheel; the record is free when there are none and it has ended.
-        var entries: UInt8
-        var isActive: Bool
-        var isClosed: Bool
-        /// False once it has ended.
-        var isAlive: Bool
-    }
-
-    static let none = UInt32.max
-    static let nobody = UserID(high: 0, low: 0)
-
-    let limits: PresenceLimits
-    let startMs: Milliseconds
-    var users: RecordPool<User>
-    var leases: RecordPool<Lease>
-    var index = UserIndex()
-    var wheel = TimingWheel<UInt32>(span: 512)
-    var dirty = DirtyList()
+    private let limits: PresenceLimits
+    private let startMs: Milliseconds
+    private var users = RecordPool(blank: User())
+    private var leases = LeaseLists()
+    private var index = UserIndex()
+    private var sweep = DeadlineSweep()
+    private var dirty = DirtySet()
     /// Connects that found the table full.
     package private(set) var refusedCount: UInt64 = 0
-    /// Entries of the wheel looked at since the start.
+    /// Records that ticks have looked at since the start.
     package private(set) var visitCount: UInt64 = 0
 
     /// An empty table whose time begins at `nowMs`.
     package init(limits: PresenceLimits = PresenceLimits(), startingAt nowMs: Milliseconds) {
+        precondition(limits.users <= UserIndex.capacity, "the index must have room for all users")
         self.limits = limits
         startMs = nowMs
-        users = RecordPool(
-            blank: User(
-                id: Self.nobody, seenMs: 0, writtenTick: 0, lease: Self.none, leaseCount: 0,
-                state: .offline, isDirty: false))
-        leases = RecordPool(
-            blank: Lease(
-                id: 0, user: Self.none, next: Self.none, deadline: 0, entries: 0, isActive: false,
-                isClosed: false, isAlive: false))
     }
 
     /// Users with a record.
     package var userCount: Int { users.count }
-    /// Leases with a record, ended ones included whose wheel entry has not come round.
+    /// Leases that have not ended.
     package var leaseCount: Int { leases.count }
 
     /// A user's presence; OFFLINE without last seen for a user without a record: ask the store.
@@ -95,12 +62,7 @@ package struct PresenceTable {
     package mutating func connect(
         _ user: UserID, _ lease: LeaseID, isActive: Bool, at moment: PresenceMoment
     ) -> PresenceView? {
-        if let number = find(user), self.lease(lease, of: number) != nil {
-            return refresh(user, lease, isActive: isActive, at: moment)
-        }
-        return open(
-            user, lease.rawValue, isActive: isActive, isClosed: false,
-            untilMs: moment.nowMs &+ limits.leaseMs, seenMs: moment.wallMs, at: moment)
+        refresh(user, lease, isActive: isActive, at: moment)
     }
 
     /// A sign of life over a socket; an active one counts as activity. An unknown lease (it ended,
@@ -110,13 +72,20 @@ package struct PresenceTable {
     package mutating func refresh(
         _ user: UserID, _ lease: LeaseID, isActive: Bool, at moment: PresenceMoment
     ) -> PresenceView? {
-        guard let number = find(user), let record = self.lease(lease, of: number),
-            !leases[record].isClosed
-        else { return connectAnew(user, lease, isActive: isActive, at: moment) }
-        leases[record].isActive = isActive
-        leases[record].deadline = deadline(moment.nowMs &+ limits.leaseMs)
-        if isActive { see(number, moment.wallMs, at: moment) }
-        return settle(number, at: moment)
+        let end = deadline(moment.nowMs &+ limits.leaseMs)
+        if let number = find(user) {
+            let before = state(number)
+            let renewed = leases.update(lease, in: &users[number].lease) {
+                $0.isActive = isActive
+                $0.deadline = end
+            }
+            if renewed != nil {
+                if isActive { see(number, moment.wallMs) }
+                return change(of: number, from: before)
+            }
+        }
+        let fresh = Lease(id: lease.rawValue, deadline: end, isActive: isActive, isClosed: false)
+        return open(fresh, for: user, seenMs: moment.wallMs)
     }
 
     /// A socket is gone. After a clean close its lease ends 20 s later, otherwise it lives on for
@@ -124,17 +93,15 @@ package struct PresenceTable {
     package mutating func disconnect(
         _ user: UserID, _ lease: LeaseID, isClean: Bool, at moment: PresenceMoment
     ) {
-        guard let number = find(user), let record = self.lease(lease, of: number),
-            !leases[record].isClosed
-        else { return }
-        leases[record].isClosed = true
-        guard isClean else { return }
-        if leases[record].isActive { see(number, moment.wallMs, at: moment) }
-        let end = deadline(moment.nowMs &+ limits.cleanCloseMs)
-        guard end < leases[record].deadline else { return }
-        leases[record].deadline = end
-        leases[record].entries += 1
-        wheel.arm(record, at: UInt64(end))
+        guard let number = find(user) else { return }
+        let end = isClean ? deadline(moment.nowMs &+ limits.cleanCloseMs) : .never
+        let closed = leases.update(lease, in: &users[number].lease) {
+            $0.isClosed = true
+            $0.deadline = min($0.deadline, end)
+        }
+        guard let closed, isClean else { return }
+        sweep.note(closed.deadline, of: number)
+        if closed.isActive { see(number, moment.wallMs) }
     }
 
     /// After a restart: a user who was here counts as here until clients had time to come back.
@@ -144,166 +111,148 @@ package struct PresenceTable {
     package mutating func restore(
         _ row: LastSeenRow, isActive: Bool, graceMs: Milliseconds, at moment: PresenceMoment
     ) -> PresenceView? {
-        open(
-            row.user, 0, isActive: isActive, isClosed: true, untilMs: moment.nowMs &+ graceMs,
-            seenMs: row.atMs, at: moment)
+        let end = deadline(moment.nowMs &+ graceMs)
+        let lease = Lease(id: 0, deadline: end, isActive: isActive, isClosed: true)
+        return open(lease, for: row.user, seenMs: min(row.atMs, moment.wallMs))
     }
 
     // MARK: Time
 
-    /// Ends the leases that are due.
+    /// Ends leases that are due, among at most ``PresenceLimits/visitsPerTick`` users.
     ///
-    /// - Returns: users whose state changed, in the order of their ends; at most
-    ///   ``PresenceLimits/visitsPerTick`` entries are looked at, see ``isBehind(at:)``.
+    /// - Returns: the users whose state changed.
     package mutating func tick(at moment: PresenceMoment) -> [PresenceView] {
         let now = tickNumber(moment.nowMs)
-        var ended: [UInt32] = []
+        var changes: [PresenceView] = []
         var visits = 0
-        while visits < limits.visitsPerTick, let record = wheel.next(upTo: UInt64(now)) {
-            visits += 1
-            leases[record].entries -= 1
-            if leases[record].isAlive, leases[record].deadline <= now {
-                ended.append(end(record))
-            }
-            if leases[record].entries == 0 {
-                if leases[record].isAlive {
-                    leases[record].entries = 1
-                    wheel.arm(record, at: UInt64(leases[record].deadline))
-                } else {
-                    leases.release(record)
+        while visits < limits.visitsPerTick, let block = sweep.takeBlock(dueAt: now) {
+            visits += block.count
+            var bound = Tick.never
+            for number in block.clamped(to: users.numbers) {
+                var earliest = leases.earliestDeadline(of: users[number].lease)
+                if earliest <= now {
+                    if let change = expire(number, at: moment) { changes.append(change) }
+                    earliest = leases.earliestDeadline(of: users[number].lease)
                 }
+                bound = min(bound, earliest)
             }
+            sweep.note(bound, of: block.lowerBound)
         }
         visitCount &+= UInt64(visits)
-        // Only now, so that a user whose devices end together changes once.
-        return ended.compactMap { settle($0, at: moment) }
+        return changes
     }
 
-    /// True while a tick left due entries for the next.
-    package func isBehind(at moment: PresenceMoment) -> Bool {
-        wheel.tick < tickNumber(moment.nowMs)
+    /// How long ``tick(at:)`` has nothing to do; 0 when the last one left work over.
+    package func msUntilDue(at moment: PresenceMoment) -> Milliseconds {
+        let dueMs = startMs + Milliseconds(sweep.earliest) * Tick.milliseconds
+        return dueMs - min(dueMs, moment.nowMs)
+    }
+
+    // MARK: Writing behind
+
+    /// Users whose last seen waits to be written.
+    package var dirtyCount: Int { dirty.count }
+
+    /// The last seen times whose turn has come. Each is the newest of its user.
+    ///
+    /// The caller writes them and then calls ``acknowledge(_:)`` or ``putBack(_:)``.
+    package mutating func takeDirty(max: Int) -> [LastSeenRow] {
+        var rows: [LastSeenRow] = []
+        while rows.count < max, let number = dirty.takeNext() {
+            rows.append(LastSeenRow(user: users[number].id, atMs: users[number].seen.ms))
+        }
+        return rows
+    }
+
+    /// The rows are in the store. An absent user's record is dropped, unless it changed since.
+    package mutating func acknowledge(_ rows: [LastSeenRow]) {
+        for row in rows {
+            guard let number = find(row.user), !dirty.contains(number),
+                state(number) == .offline, users[number].seen.ms == row.atMs
+            else { continue }
+            index.remove(row.user) { users[$0].id }
+            users.release(number)
+        }
+    }
+
+    /// The rows could not be written: they wait again.
+    package mutating func putBack(_ rows: [LastSeenRow]) {
+        for row in rows {
+            if let number = find(row.user) { dirty.insert(number) }
+        }
     }
 
     // MARK: Inside
 
-    func find(_ user: UserID) -> UInt32? { index.find(user) { users[$0].id } }
+    @inline(__always)
+    private func find(_ user: UserID) -> UInt32? { index.find(user) { users[$0].id } }
 
-    func view(_ number: UInt32) -> PresenceView {
-        let user = users[number]
-        let isShown = user.state != .online && user.seenMs > 0
-        return PresenceView(
-            user: user.id, state: user.state, lastSeenMs: isShown ? user.seenMs : nil)
+    @inline(__always)
+    private func state(_ number: UInt32) -> PresenceState { leases.state(of: users[number].lease) }
+
+    @inline(__always)
+    private func view(_ number: UInt32) -> PresenceView {
+        let (user, state) = (users[number], state(number))
+        let isShown = state != .online && user.seen.ms > 0
+        return PresenceView(user: user.id, state: state, lastSeenMs: isShown ? user.seen.ms : nil)
     }
 
-    func lease(_ id: LeaseID, of number: UInt32) -> UInt32? {
-        var record = users[number].lease
-        while record != Self.none {
-            if leases[record].id == id.rawValue, !leases[record].isClosed { return record }
-            record = leases[record].next
-        }
-        return nil
-    }
-
-    private mutating func connectAnew(
-        _ user: UserID, _ lease: LeaseID, isActive: Bool, at moment: PresenceMoment
-    ) -> PresenceView? {
-        open(
-            user, lease.rawValue, isActive: isActive, isClosed: false,
-            untilMs: moment.nowMs &+ limits.leaseMs, seenMs: moment.wallMs, at: moment)
+    @inline(__always)
+    private func change(of number: UInt32, from before: PresenceState) -> PresenceView? {
+        state(number) == before ? nil : view(number)
     }
 
     private mutating func open(
-        _ user: UserID, _ id: UInt64, isActive: Bool, isClosed: Bool, untilMs: Milliseconds,
-        seenMs: Milliseconds, at moment: PresenceMoment
+        _ lease: Lease, for user: UserID, seenMs: Milliseconds
     ) -> PresenceView? {
         guard leases.count < limits.leases, let number = find(user) ?? makeUser(user),
-            Int(users[number].leaseCount) < limits.leasesPerUser
+            leases.length(of: users[number].lease) < limits.leasesPerUser
         else {
             refusedCount &+= 1
             return nil
         }
-        let end = deadline(untilMs)
-        let record = leases.take(
-            Lease(
-                id: id, user: number, next: users[number].lease, deadline: end, entries: 1,
-                isActive: isActive, isClosed: isClosed, isAlive: true))
-        users[number].lease = record
-        users[number].leaseCount += 1
-        wheel.arm(record, at: UInt64(end))
-        see(number, min(seenMs, moment.wallMs), at: moment)
-        return settle(number, at: moment)
+        let before = state(number)
+        leases.add(lease, to: &users[number].lease)
+        sweep.note(lease.deadline, of: number)
+        see(number, seenMs)
+        return change(of: number, from: before)
     }
 
     private mutating func makeUser(_ user: UserID) -> UInt32? {
         guard users.count < limits.users else { return nil }
-        let number = users.take(
-            User(
-                id: user, seenMs: 0, writtenTick: 0, lease: Self.none, leaseCount: 0,
-                state: .offline, isDirty: false))
+        let number = users.take(User(id: user))
         index.insert(user, number) { users[$0].id }
+        dirty.insert(number)
         return number
     }
 
-    /// Takes a lease off its user, and answers who that is.
-    private mutating func end(_ record: UInt32) -> UInt32 {
-        let number = leases[record].user
-        leases[record].isAlive = false
-        if users[number].lease == record {
-            users[number].lease = leases[record].next
-        } else {
-            var before = users[number].lease
-            while leases[before].next != record { before = leases[before].next }
-            leases[before].next = leases[record].next
-        }
-        users[number].leaseCount -= 1
-        return number
-    }
-
-    /// Recomputes the state from the leases; answers it when it changed.
-    private mutating func settle(_ number: UInt32, at moment: PresenceMoment) -> PresenceView? {
-        var state = PresenceState.offline
-        var record = users[number].lease
-        while record != Self.none, state != .online {
-            state = leases[record].isActive ? .online : .away
-            record = leases[record].next
-        }
-        guard state != users[number].state else { return nil }
-        users[number].state = state
-        if state == .offline {
+    /// Ends all due leases of a user at once, so that devices that end together make one change.
+    private mutating func expire(_ number: UInt32, at moment: PresenceMoment) -> PresenceView? {
+        let before = state(number)
+        leases.removeDue(from: &users[number].lease, at: tickNumber(moment.nowMs))
+        if state(number) == .offline {
             // A wall clock that was set back must not leave a last seen in the future.
-            users[number].seenMs = min(users[number].seenMs, moment.wallMs)
-            markDirty(number, at: moment)
+            users[number].seen = LastSeen(ms: min(users[number].seen.ms, moment.wallMs))
+            dirty.insert(number)
         }
-        return view(number)
+        return change(of: number, from: before)
     }
 
-    /// Activity: last seen moves on, never back.
-    private mutating func see(
-        _ number: UInt32, _ wallMs: Milliseconds, at moment: PresenceMoment
-    ) {
-        users[number].seenMs = max(users[number].seenMs, wallMs)
-        let quarter = UInt32(clamping: limits.leaseMs / 4_000)
-        let now = tickNumber(moment.nowMs)
-        if users[number].writtenTick == 0 || now >= users[number].writtenTick &+ quarter {
-            markDirty(number, at: moment)
+    /// Notes activity, and queues it for writing once it has moved a quarter of the time to live.
+    private mutating func see(_ number: UInt32, _ wallMs: Milliseconds) {
+        var seen = users[number].seen.advanced(to: wallMs)
+        if seen.unwrittenSeconds >= limits.leaseMs / 4_000 {
+            seen = LastSeen(ms: seen.ms)
+            dirty.insert(number)
         }
+        users[number].seen = seen
     }
 
-    private mutating func markDirty(_ number: UInt32, at moment: PresenceMoment) {
-        users[number].writtenTick = max(1, tickNumber(moment.nowMs))
-        guard !users[number].isDirty else { return }
-        users[number].isDirty = true
-        dirty.append(number)
-    }
-
-    /// Whole seconds since the start that have passed.
-    func tickNumber(_ nowMs: Milliseconds) -> UInt32 {
-        UInt32(clamping: (nowMs > startMs ? nowMs - startMs : 0) / 1_000)
+    /// The whole ticks that have passed at `ms`.
+    private func tickNumber(_ ms: Milliseconds) -> Tick {
+        min(Tick(clamping: (ms - min(ms, startMs)) / Tick.milliseconds), .never - 1)
     }
 
     /// The first tick at which `ms` has been reached: never early.
-    func deadline(_ ms: Milliseconds) -> UInt32 {
-        let passed = ms > startMs ? ms - startMs : 0
-        return UInt32(clamping: passed / 1_000 + (passed % 1_000 == 0 ? 0 : 1))
-    }
+    private func deadline(_ ms: Milliseconds) -> Tick { tickNumber(ms &+ Tick.milliseconds &- 1) }
 }

@@ -12,6 +12,9 @@ struct RecordPool<Record> {
     /// Records in use.
     var count: Int { Int(used) - free.count }
 
+    /// The numbers that have ever been in use. The free ones among them hold the blank record.
+    var numbers: Range<UInt32> { 0..<used }
+
     subscript(number: UInt32) -> Record {
         get { chunks[Int(number) >> Self.chunkBits][Int(number) & (1 << Self.chunkBits - 1)] }
         _modify {

@@ -6,9 +6,14 @@ import ChatModel
 /// The top bits of the hash choose one of 256 segments, and each segment doubles by itself, so
 /// that growing never touches more than a 256th of the table. Removal shifts followers back
 /// (Knuth, volume 3, 6.4 algorithm R) and leaves no tombstones.
+///
+/// A place also holds eight bits of the hash, so a search rarely reads another user's record.
 struct UserIndex {
+    /// Record numbers are below this.
+    static var capacity: Int { 1 << 24 - 1 }
+
     private struct Segment {
-        /// Record number + 1; 0 is empty.
+        /// Each is the record number + 1 above the tag; 0 is empty.
         var places = [UInt32](repeating: 0, count: 8)
         var count = 0
     }
@@ -19,16 +24,22 @@ struct UserIndex {
         SplitMix64.mix(user.high ^ SplitMix64.mix(user.low))
     }
 
-    /// The user's record number; `user(number)` tells whose a record is.
+    private static func tag(_ hash: UInt64) -> UInt32 { UInt32(hash >> 48 & 0xFF) }
+
+    private static func number(in entry: UInt32) -> UInt32 { entry >> 8 - 1 }
+
+    /// The user's record number; `owner` tells whose a record is.
+    @inline(__always)
     func find(_ user: UserID, _ owner: (UInt32) -> UserID) -> UInt32? {
         let hash = Self.hash(user)
         let segment = Int(hash >> 56)
         let mask = segments[segment].places.count - 1
         var place = Int(truncatingIfNeeded: hash) & mask
         while true {
-            let number = segments[segment].places[place]
-            if number == 0 { return nil }
-            if owner(number - 1) == user { return number - 1 }
+            let entry = segments[segment].places[place]
+            if entry == 0 { return nil }
+            let number = Self.number(in: entry)
+            if entry & 0xFF == Self.tag(hash), owner(number) == user { return number }
             place = (place + 1) & mask
         }
     }
@@ -40,7 +51,7 @@ struct UserIndex {
         if (segments[segment].count + 1) * 5 > segments[segment].places.count * 4 {
             grow(segment, owner)
         }
-        Self.put(number + 1, hash, &segments[segment].places)
+        Self.put((number + 1) << 8 | Self.tag(hash), hash, &segments[segment].places)
         segments[segment].count += 1
     }
 
@@ -51,21 +62,21 @@ struct UserIndex {
         let mask = segments[segment].places.count - 1
         var hole = Int(truncatingIfNeeded: hash) & mask
         while true {
-            let number = segments[segment].places[hole]
-            precondition(number != 0, "the user to remove must be in the index")
-            if owner(number - 1) == user { break }
+            let entry = segments[segment].places[hole]
+            precondition(entry != 0, "the user to remove must be in the index")
+            if owner(Self.number(in: entry)) == user { break }
             hole = (hole + 1) & mask
         }
         segments[segment].count -= 1
         var place = hole
         while true {
             place = (place + 1) & mask
-            let number = segments[segment].places[place]
-            if number == 0 { break }
-            let home = Int(truncatingIfNeeded: Self.hash(owner(number - 1))) & mask
+            let entry = segments[segment].places[place]
+            if entry == 0 { break }
+            let home = Int(truncatingIfNeeded: Self.hash(owner(Self.number(in: entry)))) & mask
             // The follower may move into the hole unless its home lies after the hole.
             if (place - home) & mask >= (place - hole) & mask {
-                segments[segment].places[hole] = number
+                segments[segment].places[hole] = entry
                 hole = place
             }
         }
@@ -75,16 +86,16 @@ struct UserIndex {
     private mutating func grow(_ segment: Int, _ owner: (UInt32) -> UserID) {
         let old = segments[segment].places
         var places = [UInt32](repeating: 0, count: old.count * 2)
-        for number in old where number != 0 {
-            Self.put(number, Self.hash(owner(number - 1)), &places)
+        for entry in old where entry != 0 {
+            Self.put(entry, Self.hash(owner(Self.number(in: entry))), &places)
         }
         segments[segment].places = places
     }
 
-    private static func put(_ number: UInt32, _ hash: UInt64, _ places: inout [UInt32]) {
+    private static func put(_ entry: UInt32, _ hash: UInt64, _ places: inout [UInt32]) {
         let mask = places.count - 1
         var place = Int(truncatingIfNeeded: hash) & mask
         while places[place] != 0 { place = (place + 1) & mask }
-        places[place] = number
+        places[place] = entry
     }
 }

@@ -149,6 +149,34 @@ import Testing
         world.stop()
     }
 
+    private final class SlowLoop: DeliveryLoop {
+        let isBehind = Atomic(true)
+        var isBacklogged: Bool { isBehind.load(ordering: .relaxed) }
+
+        func deliver(_ batch: [Delivery]) {}
+    }
+
+    @Test("The end of a lease waits for an event loop that is behind, and is then told")
+    func backlog() throws {
+        let people = try People(seed: 4) { $0.limits.presenceMs = 5_000 }
+        let (world, loop) = (people.world, SlowLoop())
+        #expect(world.send("hi", to: .user(people.bob.user), by: people.ann, cid: 1) != nil)
+        #expect(world.send("hi", to: .user(people.ann.user), by: people.bob, cid: 2) != nil)
+        let watcher = people.socket(1, people.ann)
+        let watched = SessionEndpoint(loop: loop, slot: 2)
+        world.node?.ports.sockets.tell(.attach(people.bob), from: watched)
+        _ = world.call {
+            $0.ports.sockets.watch(
+                watcher, conversations: [], users: [people.bob.user], for: people.ann, answer: $1)
+        }
+        world.pass(.seconds(9))
+        #expect(!people.inbox.presence(1).contains { $0.state == .offline })
+        loop.isBehind.store(false, ordering: .relaxed)
+        world.pass(.seconds(1))
+        #expect(people.inbox.presence(1).count { $0.state == .offline } == 1)
+        world.stop()
+    }
+
     @Test("Who hides is offline for others at once, and who has left sees nobody any more")
     func hiding() throws {
         let people = try People(seed: 12)

@@ -15,6 +15,12 @@ final class PresenceTableTests {
         PresenceMoment(nowMs: 5_000 + seconds * 1_000, wallMs: wall + seconds * 1_000)
     }
 
+    private func expireAll(at moment: PresenceMoment) -> [PresenceView] {
+        var changes: [PresenceView] = []
+        while table.msUntilDue(at: moment) == 0 { changes += table.tick(at: moment) }
+        return changes.sorted { $0.user < $1.user }
+    }
+
     @Test("A user is online from the first socket on")
     func online() {
         let change = table.connect(ann, first, isActive: true, at: moment(0))
@@ -87,18 +93,18 @@ final class PresenceTableTests {
     @Test("A tick looks at a bounded number of entries and carries the rest over")
     func bounded() {
         var limits = PresenceLimits()
-        limits.visitsPerTick = 10
+        limits.visitsPerTick = 64
         table = PresenceTable(limits: limits, startingAt: 5_000)
-        for number in 1...25 {
+        for number in 1...133 {
             let user = UserID(high: 7, low: UInt64(number))
             _ = table.connect(
                 user, LeaseID(rawValue: UInt64(number)), isActive: true, at: moment(0))
         }
-        #expect(table.tick(at: moment(400)).count == 10)
-        #expect(table.isBehind(at: moment(400)))
-        #expect(table.tick(at: moment(400)).count == 10)
+        #expect(table.tick(at: moment(400)).count == 64)
+        #expect(table.msUntilDue(at: moment(400)) == 0)
+        #expect(table.tick(at: moment(400)).count == 64)
         #expect(table.tick(at: moment(400)).count == 5)
-        #expect(!table.isBehind(at: moment(400)))
+        #expect(table.msUntilDue(at: moment(400)) > 0)
     }
 
     @Test("A full table refuses and says so")
@@ -147,8 +153,19 @@ final class PresenceTableTests {
         var random = SplitMix64(seed: seed)
         var model = PresenceModel()
         var second: Milliseconds = 0
+        var stored: [UserID: Milliseconds] = [:]
+        var underWay: [LastSeenRow] = []
+        func write(_ rows: [LastSeenRow]) {
+            for row in rows { stored[row.user] = row.atMs }
+            table.acknowledge(rows)
+        }
+        var limits = PresenceLimits()
+        limits.visitsPerTick = 32
+        table = PresenceTable(limits: limits, startingAt: 5_000)
+        // A few users have long lists of leases, and many fill several blocks.
+        let users: UInt64 = [3, 40, 200][Int(seed % 3)]
         for step in 0..<6_000 {
-            let user = UserID(high: 9, low: UInt64.random(in: 1...40, using: &random))
+            let user = UserID(high: 9, low: UInt64.random(in: 1...users, using: &random))
             let lease = LeaseID(
                 rawValue: user.low * 100 + UInt64.random(in: 0..<3, using: &random))
             let isActive = Bool.random(using: &random)
@@ -165,18 +182,20 @@ final class PresenceTableTests {
                 table.disconnect(user, lease, isClean: isClean, at: now)
                 model.disconnect(user, lease, isClean, now)
             case 6:
-                let rows = table.takeDirty(max: 5)
-                table.acknowledge(rows)
+                if isActive { write(underWay) } else { table.putBack(underWay) }
+                underWay = table.takeDirty(max: 10)
             default:
                 second += Milliseconds.random(in: 0...40, using: &random)
-                let changes = table.tick(at: moment(second)).sorted { $0.user < $1.user }
+                let changes = expireAll(at: moment(second))
                 #expect(changes == model.tick(moment(second)), "seed \(seed) step \(step)")
             }
             #expect(table.view(of: user).state == model.state(user), "seed \(seed) step \(step)")
         }
         let end = moment(second + 10_000)
-        #expect(table.tick(at: end).sorted { $0.user < $1.user } == model.tick(end))
-        while case let rows = table.takeDirty(max: 7), !rows.isEmpty { table.acknowledge(rows) }
+        #expect(expireAll(at: end) == model.tick(end))
+        write(underWay)
+        while case let rows = table.takeDirty(max: 7), !rows.isEmpty { write(rows) }
+        #expect(stored == model.users.mapValues(\.seenMs), "seed \(seed)")
         #expect(table.userCount == 0, "seed \(seed)")
         #expect(table.leaseCount == 0, "seed \(seed)")
     }
@@ -194,11 +213,31 @@ final class PresenceTableTests {
             _ = table.refresh(
                 user, LeaseID(rawValue: UInt64(number)), isActive: true, at: moment(200))
         }
-        let gone = table.tick(at: moment(310)).count + table.tick(at: moment(310)).count
+        let gone = expireAll(at: moment(310)).count
         #expect(gone == 6_000)
-        #expect(table.visitCount < 30_000, "a refresh costs the wheel nothing")
+        #expect(table.visitCount == 12_000, "only due blocks are looked at, and only once")
         #expect(table.view(of: UserID(high: 3, low: 4)).state == .online)
         #expect(table.view(of: UserID(high: 3, low: 5)).state == .offline)
+        table.acknowledge(table.takeDirty(max: .max))
+        #expect(table.userCount == 6_000)
+        let online = (0..<12_000).filter {
+            table.view(of: UserID(high: 3, low: $0)).state == .online
+        }
+        #expect(online == Array(stride(from: 0, to: 12_000, by: 2)))
+    }
+
+    @Test("A last seen that keeps failing does not hold up the others")
+    func fairness() {
+        for number in 0..<128 as Range<UInt64> {
+            _ = table.connect(UserID(high: 3, low: number), first, isActive: true, at: moment(0))
+        }
+        var taken: Set<UserID> = []
+        for _ in 0..<43 {
+            let rows = table.takeDirty(max: 3)
+            taken.formUnion(rows.map(\.user))
+            table.putBack(rows)
+        }
+        #expect(taken.count == 128)
     }
 }
 

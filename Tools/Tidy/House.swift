@@ -34,7 +34,7 @@ enum House {
         "EncryptionCore": room(2, ["Platform", "ChatModel", "Secrets"], ["FoundationEssentials"]),
         "FanOut": room(2, ["ChatModel"]),
         "LSMTree": room(2, ["Platform", "RecordLog", "SortedTable"]),
-        "Presence": room(2, ["Platform", "ChatModel"]),
+        "Presence": room(2, ["ChatModel"]),
         "Replication": room(2, ["Platform", "RaftCore", "RecordLog"]),
         "SearchIndex": room(2, ["Platform"]),
         "WebSocketCodec": room(2, [], ["NIOCore"]),

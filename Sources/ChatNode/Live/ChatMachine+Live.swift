@@ -76,7 +76,7 @@ extension ChatMachine {
         sockets[endpoint] = socket
         let change = presence.refresh(
             socket.identity.user, socket.lease, isActive: isActive, at: Self.moment(clock))
-        if let change { announce(change) }
+        if let change { announce([change]) }
     }
 
     private func tell(_ socket: Socket, _ what: NodeFrame.PresenceNote.What) {
@@ -94,7 +94,7 @@ extension ChatMachine {
             case .active, .away:
                 let change = presence.refresh(
                     note.user, lease, isActive: note.what == .active, at: moment)
-                if let change { announce(change) }
+                if let change { announce([change]) }
             case .left, .lost:
                 presence.disconnect(note.user, lease, isClean: note.what == .left, at: moment)
             }
@@ -139,9 +139,13 @@ extension ChatMachine {
 
     /// Watchers hear of a change. Not everybody wants to be seen, which the rows know: so it goes
     /// by a read lane first.
-    func announce(_ change: PresenceView) {
-        guard hub.isWatched(change.user) else { return }
-        workers.lookUps.ifShown(change) { [self] in publishIfStill($0) }
+    func announce(_ changes: [PresenceView], then next: @escaping @Sendable () -> Void = {}) {
+        let watched = changes.filter { hub.isWatched($0.user) }
+        if watched.isEmpty { return next() }
+        workers.lookUps.shown(among: watched) { [self] shown in
+            for change in shown { publishIfStill(change) }
+            next()
+        }
     }
 
     /// Stops a socket from watching those of `users` whom its user may not see any more.

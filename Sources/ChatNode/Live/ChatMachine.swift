@@ -15,7 +15,7 @@ import Synchronization
 /// The chat on the store's apply lane: commands become rows, answers and events; live sessions,
 /// presence and fan-out belong to it too, so that what a session hears has one order.
 // Confined to the store's apply lane; others come in through ``ShardStore/run(_:)``.
-final class ChatMachine: StateMachine, @unchecked Sendable {
+final class ChatMachine: StateMachine, PresenceOwner, @unchecked Sendable {
     /// A live socket, as presence knows it.
     struct Socket {
         let identity: Identity
@@ -59,6 +59,7 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
     let relationChanges = Atomic<Int>(0)
     var hub = Hub()
     var presence: PresenceTable
+    private let expiry = ExpiryPacer()
     var sockets: [SessionEndpoint: Socket] = [:]
     var nextLease: UInt64
     /// Sockets that signed in with a key below this number are closed.
@@ -224,18 +225,27 @@ final class ChatMachine: StateMachine, @unchecked Sendable {
         // A busy event loop drops events.
         dismissSignedOut(
             leases.recentlyClosed(nowMs: Self.moment(clock).nowMs).filter(hub.isOnline))
-        for change in presence.tick(at: Self.moment(clock)) { announce(change) }
-        let rows = presence.takeDirty(max: NodeLimits.lastSeenRowsMax)
+        expiry.wake(self)
+        var rows = presence.takeDirty(max: NodeLimits.lastSeenRowsMax)
         // Every node has seen the user go; the one that leads the user's shard writes it down.
-        let own = rows.filter { leadership.leads(shards.shard(of: $0.user.slot)) }
-        if own.count < rows.count {
-            presence.acknowledge(rows.filter { !own.contains($0) })
-        }
+        let firstOwn = rows.partition { leadership.leads(shards.shard(of: $0.user.slot)) }
+        let own = Array(rows[firstOwn...])
+        presence.acknowledge(Array(rows[..<firstOwn]))
         if !own.isEmpty {
             workers.lookUps.write(own) { [self] in noteLastSeen(own, isWritten: $0) }
         }
         meters.sockets.store(hub.endpointCount, ordering: .relaxed)
         meters.deliveries.store(Int(hub.deliveredCount), ordering: .relaxed)
+    }
+
+    var moment: PresenceMoment { Self.moment(clock) }
+
+    var isBacklogged: Bool { hub.isBacklogged }
+
+    func run(afterMs delay: Milliseconds, _ job: @escaping @Sendable () -> Void) {
+        if rows.isStopping { return }
+        if delay == 0 { return store.runCompletion(job) }
+        rows.later(after: .milliseconds(delay)) { [store] in store.runCompletion(job) }
     }
 
     // MARK: Keys

@@ -45,17 +45,23 @@ final class LiveLookUps: Sendable {
         if !isQueued { bringBack(users) }
     }
 
-    /// Passes a change of presence on if its user wants to be seen. A busy node passes on only that
-    /// the user is offline: that is never a secret, and no later event would say it.
-    func ifShown(_ change: PresenceView, then next: @escaping @Sendable (PresenceView) -> Void) {
+    /// Finds the changes of presence whose users want to be seen, and always calls `next`. A busy
+    /// node passes on only who is offline: that is never a secret, and no later event would say it.
+    func shown(
+        among changes: [PresenceView], then next: @escaping @Sendable ([PresenceView]) -> Void
+    ) {
         let isQueued = readers.run(for: .node) { [self] in
-            guard case .success(true) = shards.attempt({ try $0.showsPresence(change.user) })
-            else { return }
-            store.runCompletion { next(change) }
+            let shown = shards.attempt { queries in
+                try changes.filter { try queries.showsPresence($0.user) }
+            }
+            store.runCompletion { next((try? shown.get()) ?? Self.departures(among: changes)) }
         }
-        guard !isQueued, change.state == .offline else { return }
-        let gone = PresenceView(user: change.user, state: .offline, lastSeenMs: nil)
-        store.runCompletion { next(gone) }
+        if !isQueued { store.runCompletion { next(Self.departures(among: changes)) } }
+    }
+
+    private static func departures(among changes: [PresenceView]) -> [PresenceView] {
+        changes.filter { $0.state == .offline }
+            .map { PresenceView(user: $0.user, state: .offline, lastSeenMs: nil) }
     }
 
     /// Finds who is to hear that a user has a new name or picture: the user, and those of `online`

@@ -95,6 +95,10 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
 
     // MARK: From any thread
 
+    var isBacklogged: Bool {
+        inbox.withLock { $0.deliveries.count } > configuration.loopInboxMax / 4
+    }
+
     func deliver(_ batch: [Delivery]) {
         let wakes = inbox.withLock { inbox in
             let room = configuration.loopInboxMax - inbox.deliveries.count
