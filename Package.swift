@@ -260,7 +260,7 @@ let package = Package(
                 "Bytes", "Platform", "ChatModel", "ChatEngine", "RaftCore", "RecordLog",
                 "SortedTable", "LSMTree", "Replication", "SearchIndex", "ShardStore",
                 "WireProtocol", "WebSocketCodec", "MagpieClient", argumentParser, histogram,
-                nioCore, nioPosix,
+                nioCore, nioPosix, "Presence",
             ] + peers.map { .byName(name: $0) }, path: "Benchmarks/MagpieBench",
             settings: unoptimizedInTests),
 

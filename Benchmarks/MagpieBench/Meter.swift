@@ -82,7 +82,7 @@ struct Meter {
 
     /// Gives freed memory back, so that one engine's is not counted as the next one's. Glibc has
     /// the function, its Swift module has not.
-    private static func trim() {
+    static func trim() {
         guard let symbol = dlsym(nil, "malloc_trim") else { return }
         _ = unsafeBitCast(symbol, to: (@convention(c) (Int) -> Int32).self)(0)
     }

@@ -100,6 +100,7 @@ enum House {
             [
                 "Platform", "RaftCore", "ChatModel", "SortedTable", "LSMTree", "SearchIndex",
                 "WebSocketCodec", "WireProtocol", "ChatEngine", "ShardStore", "MagpieClient",
+                "Presence",
             ],
             [
                 "ArgumentParser", "CLevelDB", "CRocksDB", "Foundation", "Glibc", "Histogram",

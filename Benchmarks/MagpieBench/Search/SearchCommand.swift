@@ -196,13 +196,8 @@ struct SearchCommand: ParsableCommand {
         return wanted.map { base.recomposed($0, seed: seed) } ?? base
     }
 
-    private struct Setting: Encodable {
-        let workload = "setting"
-        let lines: [String]
-    }
-
     private func jsonLines(_ results: SearchResults, _ setting: [String]) throws -> [String] {
-        var lines = [try JSONLine.of(Setting(lines: setting))]
+        var lines = [try JSONLine.of(SettingLine(lines: setting))]
         lines += try results.all.map { try JSONLine.of($0) }
         lines += try (results.figures + results.components).map { try JSONLine.of($0) }
         lines += try results.checks.map { try JSONLine.of($0) }
