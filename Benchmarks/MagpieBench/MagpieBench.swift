@@ -15,7 +15,7 @@ struct MagpieBench: ParsableCommand {
             """,
         version: "magpie-bench \(Versions.bench)",
         subcommands: [
-            PresenceCommand.self,
+            PresenceCommand.self, OverviewCommand.self,
             StorageCommand.self, ReplicationCommand.self, SearchCommand.self, ChatCommand.self,
             FeedsCommand.self, DiskProbeCommand.self, VictimCommand.self, SearchDriverCommand.self,
             GrowthCommand.self,

@@ -86,7 +86,7 @@ struct ResultPage {
             .replacingOccurrences(of: "\"", with: "&quot;")
     }
 
-    private static let style = """
+    static let style = """
         :root { --back: #ffffff; --text: #1b1f24; --soft: #59636e; --line: #d1d9e0;
           --win: #0a7d6b; --loss: #c2410c; --goal: #1b1f24;
           --e0: #0a7d6b; --e1: #9a6700; --e2: #c2410c; --e3: #6f42c1; --e4: #59636e; }

@@ -55,6 +55,8 @@ enum ResultPlots {
         /// Nil: not measured, and left out.
         let ratio: Double?
         let goal: Double?
+        /// True when the true ratio is larger by an unknown amount.
+        var isLowerBound = false
     }
 
     /// Latencies of one engine in microseconds, ascending: four percentiles.
@@ -66,12 +68,44 @@ enum ResultPlots {
     }
 
     /// A bar to the right of 1 is a win, to the left a loss.
-    static func bars(_ bars: [Bar]) -> String {
-        let bars = bars.compactMap { bar in
-            bar.ratio.map { (label: bar.label, ratio: $0, goal: bar.goal) }
+    static func bars(_ bars: [Bar], axis: Axis? = nil) -> String {
+        let values = bars.compactMap(\.ratio) + bars.filter { $0.ratio != nil }.compactMap(\.goal)
+        if values.isEmpty { return "" }
+        let (height, text) = marks(bars, axis ?? Axis(values + [0.5, 2]))
+        return svg(height, text)
+    }
+
+    /// Groups of bars as an SVG file that needs no page around it.
+    static func picture(
+        _ groups: [(title: String, bars: [Bar])], axis: Axis, caption: String
+    ) -> String {
+        var (top, content) = (32.0, "")
+        for group in groups {
+            let (height, text) = marks(group.bars, axis)
+            content +=
+                "<g transform=\"translate(0 \(top + 32))\">"
+                + "<text class=\"head\" x=\"16\" y=\"-10\">\(ResultPage.escaped(group.title))"
+                + "</text>\n\(text)</g>\n"
+            top += height + 32
         }
-        if bars.isEmpty { return "" }
-        let axis = Axis(bars.flatMap { [$0.ratio, $0.goal ?? 1] } + [0.5, 2])
+        return """
+            <svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 \(width) \(top)" role="img">
+            <style>
+            \(ResultPage.style)
+            svg { background: var(--back); } svg .head { font-size: 15px; font-weight: 600; }
+            </style>
+            <text class="soft" x="16" y="22">\(ResultPage.escaped(caption))</text>
+            \(content)</svg>
+
+            """
+    }
+
+    private static func marks(_ bars: [Bar], _ axis: Axis) -> (height: Double, text: String) {
+        let bars = bars.compactMap { bar in
+            bar.ratio.map {
+                (label: bar.label, ratio: $0, goal: bar.goal, sign: bar.isLowerBound ? "&gt; " : "")
+            }
+        }
         let rowHeight = 24.0
         let height = Double(bars.count) * rowHeight + 34
         var text = grid(axis, height, unit: "x")
@@ -94,12 +128,12 @@ enum ResultPlots {
             let furthest = max(end, one, bar.goal.map { axis.place($0) + 6 } ?? 0)
             text +=
                 "<text x=\"\(short(furthest + 6))\" y=\"\(top + 12)\">"
-                + "\(String(format: "%.2f", bar.ratio))</text>\n"
+                + "\(bar.sign)\(String(format: "%.2f", bar.ratio))</text>\n"
         }
         text +=
             "<line class=\"one\" x1=\"\(short(one))\" x2=\"\(short(one))\" y1=\"0\" "
             + "y2=\"\(height - 24)\"/>\n"
-        return svg(height, text)
+        return (height, text)
     }
 
     /// Percentiles of each engine, a block of lines for each row.

@@ -55,7 +55,7 @@ get_storage_peers() {
 }
 
 get_search_peers() {
-    try_packages python3-xapian python3-venv
+    try_packages python3-venv
     { [ -x .venv-search/bin/pip ] || /usr/bin/python3 -m venv .venv-search; } &&
         { .venv-search/bin/python3 -c 'import tantivy' 2>/dev/null || .venv-search/bin/pip install -q tantivy==0.27.0 >&2; } ||
         say "Missing: tantivy. To get it: python3 -m venv .venv-search && .venv-search/bin/pip install tantivy"
