@@ -65,7 +65,7 @@ final class Ballast: @unchecked Sendable {
         let file: any File
         if let part { file = part } else { file = try files.open(path(Self.partName), .create) }
         part = file
-        try file.preallocate(end)
+        if !isFilled { try file.preallocate(end) }
         if !isFilled, try file.allocatedBytes() >= end { bytes = end }
         while bytes < end {
             isFilled = true
