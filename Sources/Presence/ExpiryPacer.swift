@@ -35,9 +35,12 @@ package final class ExpiryPacer: @unchecked Sendable {
         runSlice(owner)
     }
 
-    private func runSlice(_ owner: some PresenceOwner) {
-        if owner.isBacklogged {
-            return owner.run(afterMs: Self.backlogPauseMs) { self.runSlice(owner) }
+    private func runSlice(_ owner: some PresenceOwner, waitedMs: Milliseconds = 0) {
+        // A backlog that never ends must not keep everybody online.
+        if owner.isBacklogged, waitedMs < Self.wakeMs {
+            return owner.run(afterMs: Self.backlogPauseMs) {
+                self.runSlice(owner, waitedMs: waitedMs + Self.backlogPauseMs)
+            }
         }
         owner.announce(owner.presence.tick(at: owner.moment)) { [self] in
             let pauseMs = owner.presence.msUntilDue(at: owner.moment)

@@ -156,10 +156,16 @@ import Testing
         func deliver(_ batch: [Delivery]) {}
     }
 
-    @Test("The end of a lease waits for an event loop that is behind, and is then told")
+    @Test("The end of a lease waits for an event loop that is behind, but not for ever")
     func backlog() throws {
-        let people = try People(seed: 4) { $0.limits.presenceMs = 5_000 }
+        #expect(try stepsUntilOffline(isBehind: false) < stepsUntilOffline(isBehind: true))
+    }
+
+    private func stepsUntilOffline(isBehind: Bool) throws -> Int {
+        let people = try People(seed: 4) { $0.limits.presenceMs = 5_500 }
         let (world, loop) = (people.world, SlowLoop())
+        defer { world.stop() }
+        loop.isBehind.store(isBehind, ordering: .relaxed)
         #expect(world.send("hi", to: .user(people.bob.user), by: people.ann, cid: 1) != nil)
         #expect(world.send("hi", to: .user(people.ann.user), by: people.bob, cid: 2) != nil)
         let watcher = people.socket(1, people.ann)
@@ -169,12 +175,11 @@ import Testing
             $0.ports.sockets.watch(
                 watcher, conversations: [], users: [people.bob.user], for: people.ann, answer: $1)
         }
-        world.pass(.seconds(9))
-        #expect(!people.inbox.presence(1).contains { $0.state == .offline })
-        loop.isBehind.store(false, ordering: .relaxed)
-        world.pass(.seconds(1))
-        #expect(people.inbox.presence(1).count { $0.state == .offline } == 1)
-        world.stop()
+        let steps = (1...450).first { _ in
+            world.pass(.milliseconds(20))
+            return people.inbox.presence(1).contains { $0.state == .offline }
+        }
+        return try #require(steps)
     }
 
     @Test("Who hides is offline for others at once, and who has left sees nobody any more")

@@ -53,12 +53,12 @@ struct ExpiryPacerTests {
         #expect(owner.jobs.isEmpty, "an idle table needs no timer")
     }
 
-    @Test("Nothing ends while listeners are behind, and nothing is lost by that")
+    @Test("One slice a second ends while listeners are behind, and nothing is lost by that")
     func backlog() {
         let owner = Owner(users: 10_000)
         owner.isBacklogged = true
         owner.pass(until: 9_000)
-        #expect(owner.toldMs.isEmpty)
+        #expect((1...4).contains(Set(owner.toldMs.values).count))
         owner.isBacklogged = false
         owner.pass(until: 9_100)
         #expect(owner.toldMs.count == 10_000)
