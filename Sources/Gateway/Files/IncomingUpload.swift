@@ -58,8 +58,9 @@ final class IncomingUpload {
     func fail(_ error: ServiceError) {
         switch exchange(&state, with: .over) {
         case .over: return
-        case .opening: break
-        case .ready(let port), .writing(let port): port.abandon()
+        // A step is under way on a lane, and the upload is abandoned when it has ended.
+        case .opening, .writing: break
+        case .ready(let port): port.abandon()
         }
         piece = []
         answer(.failure(error))
@@ -89,6 +90,9 @@ final class IncomingUpload {
         case (.success(let port), _):
             state = .ready(port)
             handOver()
+        case (.failure(let error), .writing(let port)):
+            port.abandon()
+            fail(error)
         case (.failure(let error), _): fail(error)
         }
         madeRoom()
