@@ -61,7 +61,7 @@ extension Applier {
         // a mark may have to stay before something unread, so each message says that it is old.
         let notesHistory = level >= .careful && head.m > imports.count
         var lastAtMs = min(head.lastAtMs, nowMs)
-        let newest = try rows.newestMessage(conversation, head)
+        let newest = level < .careful ? nil : try rows.newestMessage(conversation, head)
         imports.latestAtMs = min(head.seq == 0 ? head.lastAtMs : newest?.atMs ?? 0, nowMs)
         var leaving: [UserID] = []
         for message in messages where try rows.imported(conversation, message.author.cid) == nil {
