@@ -96,7 +96,7 @@ private struct Script {
             return Outcome(isErrorReported: true)
         }
         defer { run.machine.kill() }
-        for _ in 0..<200 where !fileSystem.isDown { run.step() }
+        for _ in 0..<280 where !fileSystem.isDown { run.step() }
         run.scheduler.runUntilIdle()
         // The process ends here: nothing of it removes files any more.
         let operations = fileSystem.operationCount
