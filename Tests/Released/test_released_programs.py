@@ -86,7 +86,7 @@ def test_a_program_without_encryption_sees_locks(url: str, package: Path) -> Non
     """It cannot write in the encrypted conversation, which stays for the released programs."""
     ann, bob = (Keyholder(Site(url)).set_up() for _ in range(2))
     room, plain = ann.group(bob), ann.direct(bob)
-    bob.renew(room)
+    ann.renew(room)
     bob.tell(room, "Secret")
     printed = run(package, "reader", url, ann.name, PASSWORD, room, plain)
     assert printed.splitlines()[-3:] == ["permission_denied", '["🔒"]', '["Plain"]']
