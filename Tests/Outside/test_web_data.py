@@ -4,6 +4,7 @@ import subprocess
 import zipfile
 from pathlib import Path
 
+import pytest
 from conftest import Serve, StartNodes
 from exports import whatsapp
 from people import PASSWORD, Site
@@ -14,6 +15,8 @@ from tabs import Tabs, confirm, go_to, has_its_files, is_listed, press, row, see
 from test_web_faults import message
 from test_web_newcomers import PICTURE, named
 from week import STORED
+
+pytestmark = pytest.mark.slow
 
 DAY = 86_400
 NO_SERVER = ["WebSocket connection", "ERR_CONNECTION", "ERR_EMPTY", "status of 503"]

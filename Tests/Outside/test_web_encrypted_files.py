@@ -25,6 +25,8 @@ from test_locations import has_location, make, run
 from test_web_failover import NO_NODE
 from test_web_faults import picture
 
+pytestmark = pytest.mark.slow
+
 OPAQUE = "application/octet-stream"
 SHELVED_PATHS = """(user) => new Promise((resolve) => {
   indexedDB.open(`magpie-${user}`).onsuccess = ({ target: { result: database } }) => {

@@ -17,6 +17,8 @@ from tabs import Tabs, enter, press, row, write
 from test_locations import has_location, make, run
 from week import await_frame
 
+pytestmark = pytest.mark.slow
+
 MINUTE_MS = 60_000
 
 

@@ -4,6 +4,7 @@ import io
 import uuid
 import wave
 
+import pytest
 from conftest import Serve
 from people import PASSWORD, Site
 from playwright.sync_api import Locator, Page, Route, expect
@@ -12,6 +13,8 @@ from servers import ROOT, Server, wait_until
 from tabs import Tabs, confirm, enter, go_to, press, row, sees, write
 from test_web_faults import message
 from test_web_people import new_operator
+
+pytestmark = pytest.mark.slow
 
 PICTURE = ROOT / "docs" / "images" / "web-client.png"
 

@@ -3,6 +3,7 @@
 import time
 from contextlib import closing
 
+import pytest
 from conftest import Serve
 from people import PASSWORD, Site
 from playwright.sync_api import expect
@@ -10,6 +11,8 @@ from provider import Provider
 from rooms import Caller, Member
 from servers import ROOT, Server, wait_until
 from tabs import Tabs, confirm, enter, go_to, handed_out, press, row, sees, switch, write
+
+pytestmark = pytest.mark.slow
 
 
 def new_operator(server: Server) -> Member:

@@ -10,6 +10,8 @@ from rooms import Member
 from servers import ROOT, wait_until
 from tabs import Tabs, press, row, scroll_until
 
+pytestmark = pytest.mark.slow
+
 STONES = [f"stone {number}" for number in range(220)]
 
 

@@ -27,7 +27,7 @@ from tabs import (
 )
 
 
-@pytest.fixture(params=["one node", "three nodes"])
+@pytest.fixture(params=[pytest.param("one node", marks=pytest.mark.slow), "three nodes"])
 def closed(request: pytest.FixtureRequest, own_folder: Path, keep: Keep, serve: Serve) -> Service:
     """A new server whose registration is closed."""
     if request.param == "one node":
