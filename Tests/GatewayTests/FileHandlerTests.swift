@@ -159,6 +159,25 @@ struct FileHandlerTests {
         }
     }
 
+    @Test("the idle time of a pipelined request does not cut the download before it short")
+    func outlastsPipelinedBody() async throws {
+        try await withGateway(
+            node: node,
+            configure: { ($0.idleTimeout, $0.stallTimeout) = (.milliseconds(300), .hours(1)) }
+        ) { gateway in
+            let (slow, idle) = (try await gateway.connect(), try await gateway.connect())
+            try await slow.pause()
+            let post = "POST /v1/users HTTP/1.1\r\nHost: a\r\nContent-Length: 9\r\n\r\n"
+            slow.send(get(link(bytes: 16 << 20)) + post)
+            while node.seen({ $0.readEnd }) == 0, !Task.isCancelled { await Task.yield() }
+            #expect(try await idle.request("GET", link(bytes: 1)).status == 200)
+            _ = await idle.readToEnd()
+            try await slow.resume()
+            #expect(try await slow.response().body.count == 16 << 20)
+            slow.close()
+        }
+    }
+
     @Test("a download counts among the requests of its network")
     func limited() async throws {
         try await withGateway(

@@ -136,7 +136,8 @@ final class EntranceHandler: ChannelDuplexHandler, RemovableChannelHandler {
     }
 
     private func noteActivity() {
-        let awaitsBody = if case .open = state { pace != nil } else { false }
+        let awaitsBody =
+            if case .open = state { pace != nil && !exchanges.isPipelined } else { false }
         idle?.noteActivity(awaitsClient: awaitsBody || exchanges.areAnswered)
     }
 

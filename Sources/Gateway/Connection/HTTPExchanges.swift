@@ -14,6 +14,9 @@ struct HTTPExchanges {
     /// Every request so far has its whole answer.
     var areAnswered: Bool { waiting == 0 }
 
+    /// The newest request waits behind another, so its body may not be read yet.
+    var isPipelined: Bool { waiting > 1 }
+
     /// A request began; returns its head as the HTTP handlers are to see it.
     mutating func began(_ head: HTTPRequestHead) -> HTTPRequestHead {
         waiting += 1

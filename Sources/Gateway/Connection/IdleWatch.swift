@@ -7,6 +7,7 @@ final class IdleWatch {
     private let timeout: TimeAmount
     private var lastActive = NIODeadline.now()
     private var awaitsClient = true
+    private var wasSending = false
     private var check: Scheduled<Void>?
 
     init(_ channel: any Channel, timeout: TimeAmount) {
@@ -25,6 +26,10 @@ final class IdleWatch {
 
     private func look() {
         let now = NIODeadline.now()
+        // While an answer is still leaving, `StallHandler` watches the client.
+        let unsent = (try? channel.syncOptions?.getOption(.bufferedWritableBytes)) ?? 0
+        if unsent > 0 || wasSending { lastActive = now }
+        wasSending = unsent > 0
         let deadline = (awaitsClient ? lastActive : now) + timeout
         guard now < deadline else { return channel.close(promise: nil) }
         check = channel.eventLoop.assumeIsolated().scheduleTask(deadline: deadline) { self.look() }

@@ -240,17 +240,10 @@ final class FileHandler: ChannelDuplexHandler, RemovableChannelHandler {
     }
 
     private func end(_ context: ChannelHandlerContext) {
-        func rest() {
-            state = .idle
-            resume()
-        }
-        guard isStopHeld else {
-            context.writeAndFlush(wrapOutboundOut(.end(nil)), promise: nil)
-            return rest()
-        }
-        // The stop closes the connection, which would drop bytes that have not left yet.
-        context.writeAndFlush(wrapOutboundOut(.end(nil))).assumeIsolated().whenComplete { _ in
-            rest()
+        // A stop closes an idle connection, which would drop bytes that have not left yet.
+        context.writeAndFlush(wrapOutboundOut(.end(nil))).assumeIsolated().whenSuccess {
+            self.state = .idle
+            self.resume()
         }
     }
 }
