@@ -12,7 +12,7 @@ struct GoalResult: Codable, Equatable, Sendable {
 struct GoalResults {
     let results: [BenchResult]
 
-    /// The rows whose goals come from `db_bench`: each at least even, half of them well ahead.
+    /// The rows that come from `db_bench`.
     static let plain: [Workload] = [
         .fillseq, .fillrandom, .overwrite, .readrandom, .readmissing, .readseq, .readreverse,
         .seekrandom,
@@ -21,13 +21,13 @@ struct GoalResults {
     /// How many times better than the best peer a row shall be; nil: there is no goal.
     static func ratio(_ workload: Workload) -> Double? {
         switch workload {
-        case .chatAppend8, .chatAppend64, .chatPage, .chatPageCold: 2
+        case .chatAppend8, .chatAppend64, .chatPageCold: 2
         case .chatAppend1: 1.2
         case .chatDedup: 1.5
-        case .chatExpiry: 3
-        case .readwhilewriting: 2
+        case .chatPage, .chatExpiry: 3
+        case .readwhilewriting, .chatMixed: 2
         case .restart, .openTables: 1
-        case _ where plain.contains(workload): 1
+        case _ where plain.contains(workload): 1.3
         default: nil
         }
     }
@@ -76,15 +76,7 @@ struct GoalResults {
 
     /// Goals that no single row has.
     private var overall: [GoalResult] {
-        let ratios = Self.plain.compactMap { advantage($0) }
         var verdicts: [GoalResult] = []
-        if !ratios.isEmpty {
-            let far = ratios.count { $0 >= 1.3 }
-            verdicts.append(
-                GoalResult(
-                    workload: "the eight plain rows", goal: ">= 1.3x on half of them",
-                    reached: "\(far) of \(ratios.count)", isReached: 2 * far >= ratios.count))
-        }
         let own = results.filter { $0.engine == EngineKind.magpie.rawValue }
         if let most = own.compactMap(\.spaceAmplification).max() {
             verdicts.append(

@@ -88,7 +88,7 @@ import Testing
             Self.result(.chatPage, .leveldb, operations: 100),
         ]
         let verdict = GoalResults(results: results).of(.chatPage).first
-        #expect(verdict?.goal == ">= 2.0x the best peer")
+        #expect(verdict?.goal == ">= 3.0x the best peer")
         #expect(verdict?.reached == "1.4x" && verdict?.isReached == false)
         let alone = GoalResults(results: [results[0]]).of(.chatPage).first
         #expect(alone?.goal == verdict?.goal && alone?.reached == nil && alone?.isReached == nil)
@@ -119,7 +119,7 @@ import Testing
             command: ["magpie-bench", "<x>"]
         ).text
         #expect(page.contains("chat-page") && page.contains("restart"))
-        #expect(page.contains("1.40") && page.contains("2.0 missed"))
+        #expect(page.contains("1.40") && page.contains("3.0 missed"))
         #expect(page.components(separatedBy: "<svg").count == 5)
         #expect(page.contains("&lt;x&gt;") && !page.contains("<x>"))
         #expect(!page.contains("http"))
