@@ -15,11 +15,9 @@ struct MagpieBench: ParsableCommand {
             """,
         version: "magpie-bench \(Versions.bench)",
         subcommands: [
-            PresenceCommand.self, OverviewCommand.self,
-            StorageCommand.self, ReplicationCommand.self, SearchCommand.self, ChatCommand.self,
-            FeedsCommand.self, DiskProbeCommand.self, VictimCommand.self, SearchDriverCommand.self,
-            GrowthCommand.self,
-            BlobsCommand.self,
+            StorageCommand.self, SearchCommand.self, PresenceCommand.self, BlobsCommand.self,
+            OverviewCommand.self, ReplicationCommand.self, ChatCommand.self, FeedsCommand.self,
+            GrowthCommand.self, DiskProbeCommand.self, VictimCommand.self, SearchDriverCommand.self,
         ])
 }
 
