@@ -88,6 +88,8 @@ class Scene:
         self.core.unlock(phrase_of(self.ann.keys.secret))
         open_conversation(self.page, "Garden")
         assert self.readers_of("Hello") == {"Bob", "Carl"}
+        # A reload would otherwise find the greeting on the shelf, and send it again.
+        self.core.until("store.outbox.writes.then(() => !store.outbox.count)")
 
     def _intercept(self, request: Request) -> Json | None:
         address = urlsplit(request.path)
