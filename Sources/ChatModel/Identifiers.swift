@@ -70,12 +70,14 @@ package struct Identifier<Kind>: Hashable, Comparable, Sendable, CustomStringCon
     /// The identifier of 16 bytes as they are; nil for another count.
     package init?(bytes: some Collection<UInt8>) {
         guard bytes.count == 16 else { return nil }
-        var high: UInt64 = 0
-        var low: UInt64 = 0
-        for (index, byte) in bytes.enumerated() {
-            if index < 8 { high = high << 8 | UInt64(byte) } else { low = low << 8 | UInt64(byte) }
+        // Other modules get this unspecialized, where a loop looks up type metadata for each byte.
+        func read(_ bytes: UnsafeBufferPointer<UInt8>) -> (UInt64, UInt64) {
+            UnsafeRawBufferPointer(bytes).loadUnaligned(as: (UInt64, UInt64).self)
         }
-        self.init(high: high, low: low)
+        let (high, low) =
+            bytes.withContiguousStorageIfAvailable(read)
+            ?? Array(bytes).withUnsafeBufferPointer(read)
+        self.init(high: UInt64(bigEndian: high), low: UInt64(bigEndian: low))
     }
 
     /// The 16 bytes in order.
