@@ -138,7 +138,10 @@ package final class ShardStore: Sendable {
             $0 = Parts(source: source, fetcher: fetcher, apply: apply, consensus: consensus)
         }
         applyBox.open { apply.take($0) }
-        consensusBox.open { consensus.take($0) }
+        consensusBox.open { [consensusBox] inputs in
+            consensus.take(inputs)
+            if consensus.awaitsOwnDisk { consensusBox.expectCompletion() }
+        }
         try cluster.attach { [consensusBox, meters] event in
             if case .frame(_, let bytes) = event, !meters.takesPeerFrame(bytes: bytes.count) {
                 return
@@ -202,7 +205,7 @@ package final class ShardStore: Sendable {
     ) -> Bool {
         guard meters.admits(), meters.takesCommand(bytes: command.count) else { return false }
         let proposal = Proposal(shard: shard, command: command, answer: answer)
-        if consensusBox.put(.proposal(proposal)) { return true }
+        if consensusBox.put(.proposal(proposal), canWait: true) { return true }
         meters.tookCommands(bytes: command.count)
         return false
     }

@@ -240,6 +240,27 @@ import Testing
         #expect(scheduler.stepCount == 1)
     }
 
+    @Test("Items that can wait ride with the expected completion, or with any other item")
+    func waitingItems() {
+        let scheduler = SimulatedScheduler(seed: 1)
+        let seen = Mutex<[[Int]]>([])
+        let box = Mailbox<Int>(limit: 3, lane: scheduler.lane("box")) { items in
+            seen.withLock { $0.append(items) }
+        }
+        for wake in [{ box.putCompletion(3) }, { box.put(4) }] {
+            box.expectCompletion()
+            for item in [1, 2] {
+                #expect(box.put(item, canWait: true))
+                scheduler.runUntilIdle()
+            }
+            #expect(wake())
+            scheduler.runUntilIdle()
+        }
+        #expect(box.put(5, canWait: true))
+        scheduler.runUntilIdle()
+        #expect(seen.withLock { $0 } == [[1, 2, 3], [1, 2, 4], [5]])
+    }
+
     @Test("The simulated order depends on the seed alone, each lane in its order")
     func simulatedOrder() {
         func run(_ seed: UInt64) -> [Int] {

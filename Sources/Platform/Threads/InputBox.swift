@@ -33,7 +33,12 @@ package final class InputBox<Input: Sendable>: Sendable {
     }
 
     /// Queues an input; false when the queue is full or closed.
-    @inlinable package func put(_ input: Input) -> Bool { mailbox.put(input) }
+    @inlinable package func put(_ input: Input, canWait: Bool = false) -> Bool {
+        mailbox.put(input, canWait: canWait)
+    }
+
+    /// See ``Mailbox/expectCompletion()``.
+    @inlinable package func expectCompletion() { mailbox.expectCompletion() }
 
     /// Queues an input whose number is bounded by what was asked for.
     ///

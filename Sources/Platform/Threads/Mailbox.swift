@@ -10,6 +10,7 @@ package final class Mailbox<Item: Sendable>: Sendable {
     @usableFromInline struct State {
         @usableFromInline var items: [Item] = []
         @usableFromInline var isWakeUpPending = false
+        @usableFromInline var isCompletionExpected = false
         @usableFromInline var isClosed = false
     }
 
@@ -32,9 +33,17 @@ package final class Mailbox<Item: Sendable>: Sendable {
     package var count: Int { state.withLock { $0.items.count } }
 
     /// Adds an item; false when the mailbox is full or closed, and then nothing happened.
+    ///
+    /// - Parameter canWait: the item wakes nobody while a completion is expected.
     @discardableResult
-    @inlinable package func put(_ item: Item) -> Bool {
-        enqueue(item, isLimited: true, isHandedOver: false)
+    @inlinable package func put(_ item: Item, canWait: Bool = false) -> Bool {
+        enqueue(item, isLimited: true, isHandedOver: false, canWait: canWait)
+    }
+
+    /// Promises that a completion will come, with which the items that can wait are drained. The
+    /// lane calls this, and it holds until the next drain.
+    @inlinable package func expectCompletion() {
+        state.withLock { $0.isCompletionExpected = true }
     }
 
     /// Adds an item whatever the limit: for completions, whose number is bounded by what was asked.
@@ -43,7 +52,7 @@ package final class Mailbox<Item: Sendable>: Sendable {
     ///   ``Lane/handOver(_:)``.
     @discardableResult
     @inlinable package func putCompletion(_ item: Item, isHandedOver: Bool = false) -> Bool {
-        enqueue(item, isLimited: false, isHandedOver: isHandedOver)
+        enqueue(item, isLimited: false, isHandedOver: isHandedOver, canWait: false)
     }
 
     /// Refuses further items; those that wait are still drained.
@@ -51,10 +60,13 @@ package final class Mailbox<Item: Sendable>: Sendable {
         state.withLock { $0.isClosed = true }
     }
 
-    @inlinable func enqueue(_ item: Item, isLimited: Bool, isHandedOver: Bool) -> Bool {
+    @inlinable func enqueue(
+        _ item: Item, isLimited: Bool, isHandedOver: Bool, canWait: Bool
+    ) -> Bool {
         let (accepted, mustWake) = state.withLock { state -> (Bool, Bool) in
             if state.isClosed || (isLimited && state.items.count >= limit) { return (false, false) }
             state.items.append(item)
+            if canWait, state.isCompletionExpected { return (true, false) }
             defer { state.isWakeUpPending = true }
             return (true, !state.isWakeUpPending)
         }
@@ -73,6 +85,7 @@ package final class Mailbox<Item: Sendable>: Sendable {
     @inlinable func runDrain() {
         let items = state.withLock { state -> [Item] in
             state.isWakeUpPending = false
+            state.isCompletionExpected = false
             let items = state.items
             state.items = []
             state.items.reserveCapacity(items.count)

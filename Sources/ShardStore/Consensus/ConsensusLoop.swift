@@ -182,6 +182,10 @@ final class ConsensusLoop: @unchecked Sendable {
         if isStopped { abandon() }
     }
 
+    /// True while nothing can be done for a new command before the log's turn ends. A node with
+    /// peers could send it on meanwhile.
+    var awaitsOwnDisk: Bool { replicator.isWriting && !replicator.options.hasPeers && !isStopped }
+
     private func proposeGathered(mayWait: Bool) {
         for shard in gathered.keys.sorted() where !mayWait || !keepsGathering(shard) {
             guard let commands = gathered.removeValue(forKey: shard) else { continue }
