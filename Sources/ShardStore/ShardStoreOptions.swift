@@ -1,4 +1,5 @@
 package import LSMTree
+import RecordLog
 package import Replication
 
 /// Limits of a store.
@@ -26,5 +27,12 @@ package struct ShardStoreOptions: Sendable {
     /// The defaults for a tree.
     package init(tree: TreeOptions) {
         self.tree = tree
+    }
+
+    /// Sizes the log as a node does: all that a cut releases is used again, because a new segment
+    /// must be filled with zeros and a removed one may be discarded, while syncs wait.
+    package mutating func sizeLogForNode(segmentBytes: Int = 8 << 20) {
+        replication.log = SegmentLogOptions(
+            segmentBytes: segmentBytes, recycledMax: max(2, tree.memtableBytes / segmentBytes))
     }
 }

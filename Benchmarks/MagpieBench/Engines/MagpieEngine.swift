@@ -27,8 +27,10 @@ final class MagpieEngine: StorageEngine {
             memtableBytes: setup.tableBytes ?? setup.budget.writeBufferBytes / buffers)
         tree.blockCacheBytes = setup.budget.blockCacheBytes
         if let bytes = setup.tableBytes { tree.tableBytes = bytes }
+        var options = ShardStoreOptions(tree: tree)
+        options.sizeLogForNode()
         store = try BenchStore(
-            directory: setup.directory, options: ShardStoreOptions(tree: tree),
+            directory: setup.directory, options: options,
             makeRows: setup.layout == .plain ? Self.plainRow : Self.chatRows())
     }
 

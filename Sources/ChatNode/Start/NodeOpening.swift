@@ -245,10 +245,7 @@ struct NodeOpening {
         var options = ShardStoreOptions(tree: tree)
         options.logBytesMax = min(
             options.logBytesMax, files.unflushedSegments * max(configuration.segmentBytes, 8 << 20))
-        // What a cut releases is used again.
-        options.replication.log = .init(
-            segmentBytes: configuration.segmentBytes,
-            recycledMax: max(2, configuration.memtableBytes / configuration.segmentBytes))
+        options.sizeLogForNode(segmentBytes: configuration.segmentBytes)
         options.replication.pinnedSegmentsMax = min(
             configuration.pinnedSegmentsMax, UInt64(files.log - files.unflushedSegments))
         options.replication.raft.entryBytesMax = 2 * StoreLimits.entryBytesMax
