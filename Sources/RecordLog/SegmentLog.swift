@@ -220,6 +220,14 @@ package final class SegmentLog {
         if endsSegment, ownerEnd > 0 { isEnding = true }
     }
 
+    /// Gives back the room that was made ahead, before a clean ``close()``. The next start would
+    /// search all of it for records, and use none of it. Failing to do so is harmless.
+    package func trim() {
+        if isDead { return }
+        try? last.file.truncate(last.end)
+        pool.removeIdleFiles()
+    }
+
     /// Closes the files. What was not synced may be lost.
     package func close() {
         isDead = true

@@ -119,6 +119,20 @@ final class SegmentPool: Sendable {
         }
     }
 
+    /// Removes the ready segment and the spares, and then those that are still being made.
+    func removeIdleFiles() {
+        unlinkIdleFiles()
+        lane?.submit { [self] in unlinkIdleFiles() }
+    }
+
+    private func unlinkIdleFiles() {
+        let (ready, spares) = state.withLock { ($0.ready.take(), exchange(&$0.spares, with: [])) }
+        ready?.file.close()
+        for name in spares.map(\.name) + (ready.map { [SegmentName.name($0.id)] } ?? []) {
+            try? fileSystem.unlink("\(directory)/\(name)")
+        }
+    }
+
     /// Wipes the files that are kept for reuse: something was erased that they may hold.
     func wipeSpares() {
         let isDue = state.withLock { state in

@@ -43,6 +43,7 @@ final class LogWriter: @unchecked Sendable {
 
     /// Closes the log's files.
     func close() {
+        log?.trim()
         log?.close()
         log = nil
     }

@@ -30,6 +30,23 @@ import Testing
         #expect(seen.numbers == Array(0..<120) && seen.problems.isEmpty)
     }
 
+    @Test("A trimmed log keeps its records and no room behind them", arguments: 1...20)
+    func trimmed(_ seed: Int) throws {
+        let scheduler = SimulatedScheduler(seed: UInt64(seed))
+        let world = try LogWorld.started(lane: scheduler.lane("files"))
+        try world.script(seed: UInt64(seed), steps: 60) { scheduler.runUntilIdle() }
+        let log = try #require(world.log)
+        log.trim()
+        log.close()
+        scheduler.runUntilIdle()
+        #expect(try world.disk.list("/log") == log.segmentIDs.map(SegmentName.name))
+        let last = world.disk.contents("/log/" + SegmentName.name(log.end.segment))
+        #expect(last?.count == Int(log.end.offset))
+        Self.check(
+            try LogWorld(disk: world.disk).recover(), synced: world.synced, appended: world.next,
+            released: world.released, "seed \(seed)")
+    }
+
     @Test("Positions from append and from recovery read the same records")
     func positions() throws {
         let world = try LogWorld.started()
