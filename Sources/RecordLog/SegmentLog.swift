@@ -208,7 +208,7 @@ package final class SegmentLog {
     }
 
     /// Notes that something was erased that may stand in what was appended so far: the files of all
-    /// segments up to the present one, and those kept for reuse, are wiped as a whole as soon as
+    /// segments up to the present one, and those kept for reuse, are wiped or removed as soon as
     /// they are no part of the log, whenever that will be.
     ///
     /// - Parameter endsSegment: the present segment ends with the next append or ``mark()``, so
@@ -262,6 +262,7 @@ package final class SegmentLog {
     private func nextSegment(for size: Int) throws(LogError) -> PreparedSegment? {
         let isFull = last.end + UInt64(size) > UInt64(options.segmentBytes)
         guard isFull || isEnding, ownerEnd > 0, size > 0 else { return nil }
+        if isFull { pool.noteFullSegment() }
         if let ready = pool.take(above: last.id) { return ready }
         let overrunMax = UInt64(options.segmentBytes * Self.overrunFactor)
         if pool.isBackground, last.end < overrunMax { return nil }

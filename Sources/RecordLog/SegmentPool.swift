@@ -10,6 +10,9 @@ struct PreparedSegment: Sendable {
 
 /// Makes the next segment ahead of time and takes released ones back, on a background lane, so
 /// that appends never wait for a file to be made.
+///
+/// A sync is quickest in blocks that were written before, so new segments are filled with zeros.
+/// That begins only once a segment was used up: a start, and a quiet log, merely reserve the room.
 final class SegmentPool: Sendable {
     /// A file kept for reuse.
     private struct Spare {
@@ -29,6 +32,7 @@ final class SegmentPool: Sendable {
     private struct State {
         var ready: PreparedSegment?
         var isPreparing = false
+        var fillsSegments = false
         var spares: [Spare] = []
         var failure: DiskError?
     }
@@ -36,6 +40,8 @@ final class SegmentPool: Sendable {
     /// Linux caches a file in units as large as the writes that filled it, and each small append
     /// and sync then works through a whole unit.
     private static let fillBytes = 16 << 10
+    /// The log's syncs wait behind unsynced zeros, so there are never more than these.
+    private static let unsyncedBytesMax = 256 << 10
     /// Wiped of a reused file in any case: the block where its new header goes.
     private static let firstBlockBytes = 4096
 
@@ -85,12 +91,16 @@ final class SegmentPool: Sendable {
         }
     }
 
+    /// Notes that the log has used a segment up, so that filling the next ones pays.
+    func noteFullSegment() { state.withLock { $0.fillsSegments = true } }
+
     /// Starts to make the segment `id` in the background.
     func prepareAhead(id: UInt64) {
         guard let lane else { return }
         state.withLock { $0.isPreparing = true }
         lane.submit { [self] in
-            let result = Result { () throws(DiskError) in try prepare(id: id) }
+            let isFilled = state.withLock { $0.fillsSegments }
+            let result = Result { () throws(DiskError) in try prepare(id: id, isFilled: isFilled) }
             state.withLock { state in
                 state.isPreparing = false
                 switch result {
@@ -112,11 +122,20 @@ final class SegmentPool: Sendable {
                 if state.withLock({ $0.spares.count >= recycledMax }) {
                     // A file that stays is taken back by the next recovery.
                     try? fileSystem.unlink("\(directory)/\(name)")
-                } else {
+                } else if !removeIfShort(name) {
                     keep(Spare(name: name, content: mustWipe ? .erased : .old))
                 }
             }
         }
+    }
+
+    /// Removes a segment that a start has cut short, since reusing it would save no zeros.
+    private func removeIfShort(_ name: String) -> Bool {
+        let path = "\(directory)/\(name)"
+        guard let file = try? fileSystem.open(path, .read) else { return false }
+        defer { file.close() }
+        guard let size = try? file.size(), size < segmentBytes else { return false }
+        return (try? fileSystem.unlink(path)) != nil
     }
 
     /// Removes the ready segment and the spares, and then those that are still being made.
@@ -174,7 +193,7 @@ final class SegmentPool: Sendable {
     }
 
     /// Makes the segment `id` now, of a spare file when there is one.
-    func prepare(id: UInt64) throws(DiskError) -> PreparedSegment {
+    func prepare(id: UInt64, isFilled: Bool = false) throws(DiskError) -> PreparedSegment {
         let path = "\(directory)/\(SegmentName.name(id))"
         let spare = state.withLock { $0.spares.popLast() }
         if let spare {
@@ -197,7 +216,7 @@ final class SegmentPool: Sendable {
         let file = try fileSystem.open(path, .create)
         do throws(DiskError) {
             try file.preallocate(UInt64(segmentBytes))
-            try fill(file, 0..<segmentBytes)
+            if isFilled { try fill(file, 0..<segmentBytes) }
             try file.sync()
             try fileSystem.syncDirectory(directory)
         } catch {
@@ -238,6 +257,7 @@ final class SegmentPool: Sendable {
             try file.write(
                 count == zeros.count ? zeros : Array(zeros[..<count]), at: UInt64(offset))
             offset += count
+            if (offset - range.lowerBound) % Self.unsyncedBytesMax == 0 { try file.sync() }
         }
     }
 }

@@ -42,9 +42,30 @@ import Testing
         #expect(try world.disk.list("/log") == log.segmentIDs.map(SegmentName.name))
         let last = world.disk.contents("/log/" + SegmentName.name(log.end.segment))
         #expect(last?.count == Int(log.end.offset))
+        if seed % 2 == 0 { world.disk.powerCycle(seed: UInt64(seed)) }
         Self.check(
             try LogWorld(disk: world.disk).recover(), synced: world.synced, appended: world.next,
             released: world.released, "seed \(seed)")
+    }
+
+    @Test("Zeros are written only once a segment is used up, and are synced in small steps")
+    func filling() throws {
+        let (disk, scheduler) = (SimulatedFileSystem(), SimulatedScheduler(seed: 1))
+        let events = Recorded<DiskEvent>()
+        disk.onOperation { events.add($0) }
+        func bytesBetweenSyncs(of id: UInt64) -> [Int] {
+            events.all.filter { $0.path.hasSuffix(SegmentName.name(id)) }
+                .split { $0.operation == .sync }
+                .map { $0.filter { $0.operation == .write }.reduce(0) { $0 + $1.bytes } }
+                .filter { $0 > 0 }
+        }
+        let world = try LogWorld.started(
+            disk: disk, lane: scheduler.lane("files"), segmentBytes: 512 << 10)
+        scheduler.runUntilIdle()
+        #expect(bytesBetweenSyncs(of: 1).reduce(0, +) < 4096 && bytesBetweenSyncs(of: 2).isEmpty)
+        while world.log?.end.segment == 1 { try world.commit(500) }
+        scheduler.runUntilIdle()
+        #expect(bytesBetweenSyncs(of: 3) == [256 << 10, 256 << 10])
     }
 
     @Test("Positions from append and from recovery read the same records")
