@@ -152,7 +152,11 @@ extension Tree {
             var frozenLeft = old.frozen
             if frozen != nil { frozenLeft.removeLast() }
             show(View(active: old.active, frozen: frozenLeft, keyspaces: keyspaces), in: &state)
-            if let frozen { state.installedState = frozen.state }
+            if let frozen {
+                state.installedState = frozen.state
+                // The new tables may make a compaction due, so the tree is not quiet yet.
+                state.mustLook = true
+            }
             if !state.quarantined.isEmpty { state.quarantined.subtract(removed.subtracting(added)) }
         }
         for item in remove where !added.contains(item.table.metadata.fileID) {

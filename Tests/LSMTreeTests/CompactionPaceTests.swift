@@ -50,6 +50,16 @@ import Testing
         return false
     }
 
+    @Test("a tree is not quiet between a flush and the look for the compaction that it makes due")
+    func quietAfterFlush() throws {
+        let stage = try makeStage { _ in }
+        stage.scheduler.runUntilIdle()
+        let (tree, wasQuiet) = (stage.tree, Recorded<Bool>())
+        tree.cut(state: []) { _ in wasQuiet.add(tree.isQuiet) }
+        stage.scheduler.runUntilIdle()
+        #expect(wasQuiet.all == [false] && tree.isQuiet)
+    }
+
     @Test("level 0 of another keyspace goes before a deep merge, which then goes on where it was")
     func yieldsToLevelZero() throws {
         let stage = try deepStage()
