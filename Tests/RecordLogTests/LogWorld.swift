@@ -161,7 +161,9 @@ final class LogWorld {
             switch generator.next() % 10 {
             case 0, 3: release(keeping: 1 + Int(generator.next() % 3))
             case 1:
+                let before = log?.end.segment
                 try log?.mark()
+                if let begun = log?.end.segment, begun != before { firstOfSegment[begun] = next }
                 synced = next
             case 2: try append(1)
             case 4: log?.noteErasure(endsSegment: true)
