@@ -31,10 +31,10 @@ import Testing
         #expect(try await ann.restarted().asked() == [eve.user])
     }
 
-    @Test("a member who signs herself in and hides gets no message")
-    func hiddenMember() async throws {
+    @Test("a member whom the server hides gets no message", arguments: [false, true])
+    func hiddenMember(isVouchedFor: Bool) async throws {
         let eve = try await world.person()
-        try eve.forceKeyEpoch()
+        try (isVouchedFor ? bob : eve).forceKeyEpoch()
         world.state.members.remove(eve.user)
         try await ann.send("three")
         #expect(try await eve.texts().last == "🔒")
