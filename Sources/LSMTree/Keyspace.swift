@@ -31,11 +31,14 @@ package struct KeyspaceOptions: Sendable {
 
     /// Rows are mostly looked up one by one: tables spend a byte or two a row on finding them.
     package var isPointRead: Bool
+    /// No request waits for a scan, so a memtable may leave sorting the keys to the first one.
+    package var isRarelyScanned: Bool
 
     /// Options of `keyspace`.
     package init(
         _ keyspace: Keyspace, name: String, filterPrefixLength: Int? = nil,
-        isNumbered: Bool = false, isExpiring: Bool = false, isPointRead: Bool = false
+        isNumbered: Bool = false, isExpiring: Bool = false, isPointRead: Bool = false,
+        isRarelyScanned: Bool = false
     ) {
         precondition(!isNumbered || filterPrefixLength != nil, "numbers stand behind a prefix")
         self.keyspace = keyspace
@@ -44,5 +47,6 @@ package struct KeyspaceOptions: Sendable {
         self.isNumbered = isNumbered
         self.isExpiring = isExpiring
         self.isPointRead = isPointRead
+        self.isRarelyScanned = isRarelyScanned
     }
 }

@@ -12,6 +12,7 @@ import Testing
     init() {
         var options = TreeOptions(
             keyspaces: (0..<3).map { KeyspaceOptions(Keyspace(rawValue: $0), name: "\($0)") })
+        options.keyspaces[1].isRarelyScanned = true
         // With the fewest buckets, chains grow beyond what a look-up follows.
         options.memtableBytes = 0
         (memtable, places) = (Memtable(options, firstSequence: 1), KeyspacePlaces(options))

@@ -21,7 +21,8 @@ package enum KeySchema {
         KeyspaceOptions(
             .accounts, name: "accounts", filterPrefixLength: partitionBytes, isPointRead: true),
         KeyspaceOptions(.feeds, name: "feeds", filterPrefixLength: partitionBytes),
-        KeyspaceOptions(.dedup, name: "dedup", isExpiring: true, isPointRead: true),
+        KeyspaceOptions(
+            .dedup, name: "dedup", isExpiring: true, isPointRead: true, isRarelyScanned: true),
         KeyspaceOptions(
             .media, name: "media", filterPrefixLength: partitionBytes, isPointRead: true),
         KeyspaceOptions(.presence, name: "presence", isPointRead: true),

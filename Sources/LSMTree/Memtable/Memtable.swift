@@ -24,7 +24,8 @@ final class Memtable: Sendable {
         private let rowCount = Atomic<Int>(0)
 
         init(_ options: KeyspaceOptions, arena: Arena, buckets: KeyBuckets, seed: UInt64) {
-            listWriter = SkipListWriter(arena: arena, buckets: buckets, seed: seed)
+            listWriter = SkipListWriter(
+                arena: arena, buckets: buckets, seed: seed, linksLate: options.isRarelyScanned)
             if options.isNumbered, let length = options.filterPrefixLength {
                 runsWriter = NumberedRunsWriter(
                     arena: arena, buckets: buckets, prefixLength: length, seed: seed)

@@ -114,6 +114,7 @@ struct ListCursor {
     private var version: UInt32 = 0
 
     init(_ list: SkipList, at sequence: SequenceNumber) {
+        list.linkAll()
         self.list = list
         limit = sequence
     }

@@ -9,7 +9,7 @@ import Synchronization
 ///
 ///     node      0   u32  length of the key << 4 | height
 ///               4   u32  newest version (atomic)
-///               8   u32  previous node of level 0 (a hint until the row is published)
+///               8   u32  previous node of level 0; while unlinked, the node made before
 ///               12  u32  next node in the same bucket
 ///               16  u32  next node, one per level of the tower
 ///               …        key, oldest version
@@ -29,11 +29,7 @@ import Synchronization
 /// rows at or below the sequence it was given, which the writer published after all links of the
 /// row stood, the backward one included: so walking backward costs what walking forward costs.
 ///
-/// The writer (``SkipListWriter``) keeps the last splice, the pair of neighbours on each level
-/// between which the last row went. Rows of one conversation arrive in order, so the next row
-/// mostly goes right behind the last one, and its place is found with two comparisons. (The idea is
-/// Pebble's `Inserter` and RocksDB's insert hints.) Otherwise the search climbs the splice only as
-/// far as it must.
+/// A list with ``UnlinkedNodes`` is in order only after ``linkAll()``.
 // Sendable: what the pointers lead to is written as said above.
 struct SkipList: @unchecked Sendable {
     static let heightMax = 12
@@ -45,6 +41,8 @@ struct SkipList: @unchecked Sendable {
     let chunks: UnsafeMutablePointer<UnsafeMutableRawPointer?>
     let head: UInt32
     let buckets: KeyBuckets.Share
+    /// The writer owns these; nil if it links each node at once.
+    var unlinked: Unmanaged<UnlinkedNodes>?
 
     @inline(__always)
     func memory(_ node: UInt32) -> UnsafeMutableRawPointer { Arena.pointer(chunks, node) }
@@ -54,6 +52,13 @@ struct SkipList: @unchecked Sendable {
     var height: UnsafeMutablePointer<Atomic<UInt32>> {
         (memory(head) + 4).assumingMemoryBound(to: Atomic<UInt32>.self)
     }
+
+    /// The node that was made last, kept in the head where other nodes continue their bucket.
+    @inline(__always)
+    var newest: UnsafeMutablePointer<Atomic<UInt32>> { link(head, at: 12) }
+
+    /// Makes sure that seeks and steps meet every row that is published.
+    func linkAll() { unlinked?.takeUnretainedValue().link() }
 
     // MARK: Nodes
 
@@ -101,9 +106,9 @@ struct SkipList: @unchecked Sendable {
         link(node, at: 8).pointee.load(ordering: .acquiring)
     }
 
-    /// True when no row is linked.
+    /// True when the list has no row.
     @inline(__always)
-    var isEmpty: Bool { next(head) == 0 }
+    var isEmpty: Bool { newest.pointee.load(ordering: .acquiring) == 0 }
 
     // MARK: Search
 
@@ -151,6 +156,7 @@ struct SkipList: @unchecked Sendable {
             if node == 0 || KeyOrder.compare(userKey(node), key) == 0 { return node }
             node = memory(node).load(fromByteOffset: 12, as: UInt32.self)
         }
+        linkAll()
         node = first(atOrAfter: key)
         return node != 0 && KeyOrder.compare(userKey(node), key) == 0 ? node : 0
     }

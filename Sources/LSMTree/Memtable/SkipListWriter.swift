@@ -9,35 +9,35 @@ final class SkipListWriter: @unchecked Sendable {
     private let arena: Arena
     private let buckets: KeyBuckets
     let list: SkipList
-    private let splice: UnsafeMutablePointer<UInt32>
+    private let linker: SkipListLinker
+    private let unlinked: UnlinkedNodes?
     /// What is left of the arena's pieces for nodes of height 1, 2, and more.
     private let slabs: UnsafeMutablePointer<(next: UInt32, room: Int)>
     private let random: UnsafeMutablePointer<UInt64>
 
-    init(arena: Arena, buckets: KeyBuckets, seed: UInt64) {
+    /// - Parameter linksLate: new keys wait in ``UnlinkedNodes`` until their order is needed.
+    init(arena: Arena, buckets: KeyBuckets, seed: UInt64, linksLate: Bool = false) {
         self.arena = arena
         self.buckets = buckets
         let bytes = SkipList.linksOffset + SkipList.heightMax * 4
         let head = arena.allocate(bytes)
         arena.pointer(head).initializeMemory(as: UInt8.self, repeating: 0, count: bytes)
-        list = SkipList(chunks: arena.chunks, head: head, buckets: buckets.makeShare())
+        var list = SkipList(chunks: arena.chunks, head: head, buckets: buckets.makeShare())
         list.height.pointee.store(1, ordering: .releasing)
-        splice = .allocate(capacity: SkipList.heightMax * 2)
-        for level in 0..<SkipList.heightMax {
-            splice[level * 2] = head
-            splice[level * 2 + 1] = 0
-        }
+        linker = SkipListLinker(list)
+        unlinked = linksLate ? UnlinkedNodes(linker) : nil
+        list.unlinked = unlinked.map { .passUnretained($0) }
+        self.list = list
         slabs = .allocate(capacity: 3)
         slabs.initialize(repeating: (0, 0), count: 3)
         random = .allocate(capacity: 1)
         random.initialize(to: SplitMix64.mix(seed &+ 1) | 1)
     }
 
-    /// The node of the last row, if its key was new.
-    var newest: UInt32 { splice[0] }
+    /// The node of the last new key.
+    var newest: UInt32 { list.newest.pointee.load(ordering: .relaxed) }
 
     deinit {
-        splice.deallocate()
         slabs.deallocate()
         random.deallocate()
     }
@@ -70,8 +70,12 @@ final class SkipListWriter: @unchecked Sendable {
             (base + keyOffset).copyMemory(from: source, byteCount: key.count)
         }
         add(version: node + UInt32(keyOffset + key.count), to: node, trailer, value)
-        findSplice(key)
-        link(node, tower)
+        if unlinked == nil {
+            linker.link(node)
+        } else {
+            base.storeBytes(of: newest, toByteOffset: 8, as: UInt32.self)
+        }
+        list.newest.pointee.store(node, ordering: .releasing)
         bucket.pointee.store(node, ordering: .releasing)
         return bytes
     }
@@ -103,54 +107,6 @@ final class SkipListWriter: @unchecked Sendable {
         let node = slab.pointee.next
         slab.pointee = (node &+ UInt32(room), slab.pointee.room - room)
         return node
-    }
-
-    /// Links a node between the splice's neighbours on each level, and makes it the first of them.
-    private func link(_ node: UInt32, _ tower: Int) {
-        let base = list.memory(node)
-        base.storeBytes(of: splice[0], toByteOffset: 8, as: UInt32.self)
-        for level in 0..<tower {
-            let offset = SkipList.linksOffset + level * 4
-            base.storeBytes(of: splice[level * 2 + 1], toByteOffset: offset, as: UInt32.self)
-        }
-        let after = splice[1]
-        for level in 0..<tower {
-            list.link(splice[level * 2], at: SkipList.linksOffset + level * 4).pointee
-                .store(node, ordering: .releasing)
-            splice[level * 2] = node
-        }
-        // The head's back link is the last node, so that a reverse scan starts without a search.
-        list.link(after == 0 ? list.head : after, at: 8).pointee.store(node, ordering: .releasing)
-        if UInt32(tower) > list.height.pointee.load(ordering: .relaxed) {
-            list.height.pointee.store(UInt32(tower), ordering: .releasing)
-        }
-    }
-
-    /// Makes every level's splice enclose `key`: previous < key ≤ next.
-    ///
-    /// Invariant: on each level the two are neighbours, and the pairs nest from level to level.
-    private func findSplice(_ key: UnsafeRawBufferPointer) {
-        var level = 0
-        while level < SkipList.heightMax {
-            let before = splice[level * 2]
-            let after = splice[level * 2 + 1]
-            let isAfter = before == list.head || KeyOrder.compare(list.userKey(before), key) < 0
-            if isAfter && (after == 0 || KeyOrder.compare(list.userKey(after), key) >= 0) { break }
-            level += 1
-        }
-        var before = level == SkipList.heightMax ? list.head : splice[level * 2]
-        while level > 0 {
-            level -= 1
-            var after = list.next(before, level)
-            list.prefetch(below: before, level)
-            while after != 0, KeyOrder.compare(list.userKey(after), key) < 0 {
-                before = after
-                after = list.next(before, level)
-                list.prefetch(below: before, level)
-            }
-            splice[level * 2] = before
-            splice[level * 2 + 1] = after
-        }
     }
 
     /// 1 + the number of fair four-sided dice in a row that show zero.
