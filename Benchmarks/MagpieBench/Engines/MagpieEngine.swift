@@ -160,7 +160,7 @@ final class MagpieEngine: StorageEngine {
         tree.waitForQuiet()
     }
 
-    /// Misses of the block cache by any thread; compaction passes the cache by.
+    /// Misses of the block cache by any thread; a compaction adds only its index blocks.
     var blockReads: UInt64? { tree.statistics.cache.misses }
 
     func settle() throws { try store.settle() }

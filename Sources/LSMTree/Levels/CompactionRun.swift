@@ -98,7 +98,8 @@ private final class Rewrite {
             cursor.add(
                 MergeSource(
                     run.all, tombstones: Self.tombstones(of: groups[place]),
-                    expiryHorizon: mayPass ? (keyspace.isExpiring ? horizon : 0) : nil))
+                    expiryHorizon: mayPass ? (keyspace.isExpiring ? horizon : 0) : nil,
+                    usesCache: false))
         }
         rewriter = Rewriter(options: keyspace, horizon: horizon, older: older)
     }

@@ -48,10 +48,11 @@ struct MergeSource {
     ///     nothing: blocks that hold nothing else are passed by; see ``TableIterator``.
     init(
         _ tables: UnsafeBufferPointer<ReadPlan.Table>, tombstones: RangeTombstoneSet?,
-        expiryHorizon: UInt64?
+        expiryHorizon: UInt64?, usesCache: Bool = true
     ) {
         let iterator = TableIterator(
-            tables[0].reader.takeUnretainedValue(), expiryHorizon: expiryHorizon)
+            tables[0].reader.takeUnretainedValue(), expiryHorizon: expiryHorizon,
+            usesCache: usesCache)
         self.iterator = .passRetained(iterator)
         shown = iterator.shown
         self.tables = tables.baseAddress

@@ -18,6 +18,9 @@ package final class TableIterator {
     private var index: TableBlock?
     private var entry = 0
     private var block: TableBlock?
+    private let usesCache: Bool
+    /// Owns the memory of `block` if the cache does not.
+    private var uncached: LoadedBlock?
 
     /// The row that it stands on; pointers go into `block` and `buffer`. There as long as the
     /// iterator is.
@@ -40,9 +43,12 @@ package final class TableIterator {
 
     /// An iterator that stands nowhere.
     ///
-    /// - Parameter expiryHorizon: the reader needs neither deletes nor puts that expire up to this:
-    ///   blocks that have nothing else are passed by unread. Nil: all rows are shown.
-    package init(_ reader: TableReader, expiryHorizon: UInt64? = nil) {
+    /// - Parameters:
+    ///   - expiryHorizon: the reader needs neither deletes nor puts that expire up to this: blocks
+    ///     that have nothing else are passed by unread. Nil: all rows are shown.
+    ///   - usesCache: false for a compaction, whose data blocks nobody will read again.
+    package init(_ reader: TableReader, expiryHorizon: UInt64? = nil, usesCache: Bool = true) {
+        self.usesCache = usesCache
         self.reader = reader
         self.expiryHorizon = expiryHorizon
         precondition(MemoryLayout<ShownRow>.size <= Self.bufferStart, "the row fits")
@@ -267,7 +273,7 @@ package final class TableIterator {
         }
         let handle = index.handle(entry)
         if isPassed(handle) { return false }
-        let entered = try reader.pinnedBlock(handle, .data)
+        let entered = try dataBlock(handle)
         block = entered
         rowCount = entered.rowCount
         bundle = -1
@@ -281,8 +287,16 @@ package final class TableIterator {
         return true
     }
 
+    private func dataBlock(_ handle: BlockHandle) throws(TableError) -> TableBlock {
+        if usesCache { return try reader.pinnedBlock(handle, .data) }
+        let loaded = try reader.uncachedBlock(handle)
+        let block = loaded.block
+        uncached = consume loaded
+        return block
+    }
+
     private func leaveBlock() {
-        block?.unpin()
+        if usesCache { block?.unpin() } else { uncached = nil }
         block = nil
     }
 

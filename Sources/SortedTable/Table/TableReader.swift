@@ -124,6 +124,15 @@ package final class TableReader: Sendable {
         }
     }
 
+    /// A data block from the disk, which the cache does not get.
+    func uncachedBlock(_ handle: BlockHandle) throws(TableError) -> LoadedBlock {
+        do throws(TableError) {
+            return try loader.load(handle, .data)
+        } catch {
+            throw told(error)
+        }
+    }
+
     /// The error of a read, after it was told.
     func told(_ error: TableError) -> TableError {
         if case .corrupt = error { onCorruption(error) }
