@@ -146,10 +146,10 @@ extension Tree {
     /// The tables, and what picks among them.
     func picking(horizon: UInt64) -> (View, CompactionPicker) {
         let (view, quarantined) = state.withLock { ($0.view, $0.quarantined) }
-        return (
-            view,
-            CompactionPicker(options: options, horizon: horizon, quarantined: quarantined)
-        )
+        let loads = view.keyspaces.map { $0.levels[0].reduce(0) { $0 &+ $1.reader.loadedBytes } }
+        let picker = CompactionPicker(
+            options: options, horizon: horizon, quarantined: quarantined, levelZeroLoads: loads)
+        return (view, picker)
     }
 
     private func dropRequests(_ count: Int, keeping open: [CompactionRequest]) {
@@ -162,7 +162,8 @@ extension Tree {
     /// options' rate; it shrinks as ``urgency`` grows and is over when level 0 waits for the run.
     private func rest(in run: CompactionRun) -> Duration {
         let rate = options.compactionBytesPerSecond
-        if rate <= 0 { return .zero }
+        // Reads go on paying for as long as their merge lasts.
+        if rate <= 0 || run.plan.reason == .reads { return .zero }
         if run.plan.isDeep, levelZeroTables >= options.levelZeroTables { return .zero }
         let seconds = Double(options.sliceBytes) / Double(rate) * (1 - urgency)
         return .nanoseconds(Int64(min(seconds, 60) * 1_000_000_000))

@@ -40,7 +40,12 @@ extension Tree {
                 options: options, store: store, manifest: manifest, recovered: recovered,
                 installLane: installLane, compactionLane: compactionLane, onFailure: onFailure,
                 onCorruption: onCorruption)
-            store.alarm.listen { [weak tree] in tree?.noteCorruption($0, $1) }
+            store.alarm.listen { [weak tree] finding in
+                switch finding {
+                case .corrupt(let fileID, let error): tree?.noteCorruption(fileID, error)
+                case .loads: if options.compactsForReads { tree?.wakeCompaction() }
+                }
+            }
             tree.wakeCompaction()
             return tree
         } catch {

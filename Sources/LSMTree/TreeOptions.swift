@@ -20,6 +20,8 @@ package struct TreeOptions: Sendable {
     package var tablesMax = 2_000
     /// Tables in level 0 of a keyspace that make a compaction due.
     package var levelZeroTables = 4
+    /// Level 0 is also merged once reads have loaded as many bytes from it as the merge would.
+    package var compactsForReads = false
     /// Bytes that the first sorted level may hold before the tree grows a level. At least as many
     /// as `levelZeroTables` memtables.
     package var levelBaseBytes: UInt64 = 64 << 20
@@ -57,6 +59,7 @@ package struct TreeOptions: Sendable {
     package mutating func sizeForNode(memtableBytes bytes: Int) {
         memtableBytes = bytes
         levelBaseBytes = UInt64(levelZeroTables * bytes)
+        compactsForReads = true
         compactionBytesPerSecond = 16 << 20
         scrubBytesPerSecond = 4 << 20
     }

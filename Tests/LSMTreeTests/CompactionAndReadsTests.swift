@@ -31,4 +31,18 @@ import Testing
         #expect(statistics.counters.merges == 1 && statistics.cache.insertions < 10)
         #expect(try stage.difference() == nil)
     }
+
+    @Test("level 0 is merged once reads have loaded more than all of it", arguments: [true, false])
+    func readsCauseMerge(fitsCache: Bool) throws {
+        let stage = try makeStage(cacheBytes: fitsCache ? 8 << 20 : 0)
+        let merges = try (0..<4).map { _ in
+            let rows = try stage.tree.snapshot().makeIterator(Harness.heads)
+            try rows.seekToFirst()
+            while rows.isValid { try rows.next() }
+            stage.scheduler.runUntilIdle()
+            return stage.tree.statistics.counters.merges
+        }
+        #expect(merges == (fitsCache ? [0, 0, 0, 0] : [0, 1, 1, 1]))
+        #expect(try stage.difference() == nil)
+    }
 }

@@ -7,7 +7,7 @@ import SortedTable
 /// level 0 of the keyspace that has the most of it, unless the level it would go into is further
 /// over its own target; the level that is furthest over its target; requested ranges; tables rich
 /// in tombstones; tombstones that lie at the bottom already; small neighbours when there are too
-/// many tables.
+/// many tables; level 0 where reads have paid for the merge.
 ///
 /// A table in quarantine is in no plan that would read it, nor in one that would put newer rows
 /// below it. Level 0 is compacted into a level above such tables; where it has one itself, what is
@@ -20,6 +20,8 @@ struct CompactionPicker {
     let horizon: UInt64
     /// File ids of tables that must not be read.
     var quarantined: Set<UInt64> = []
+    /// Bytes that reads have loaded from the tables now in level 0, for each keyspace.
+    var levelZeroLoads: [UInt64] = []
 
     func pick(_ shapes: [LevelShape], requests: [CompactionRequest]) -> CompactionPlan? {
         for (keyspace, shape) in shapes.enumerated() {
@@ -37,7 +39,7 @@ struct CompactionPicker {
         for keyspace in shapes.indices {
             if let plan = elision(keyspace, levels) { return plan }
         }
-        return crowded(levels)
+        return crowded(levels) ?? muchRead(levels)
     }
 
     /// A compaction of level 0 that is due and can go before `running`, which is deeper.
@@ -259,6 +261,18 @@ struct CompactionPicker {
             outputLevel: best.level,
             inputs: Array(levels.shapes[best.keyspace].levels[best.level][best.range]),
             outputs: [], tableBytes: levels.tableBytes)
+    }
+
+    /// A scan loads a block from each table of level 0, and without writes they would stay for
+    /// ever. Waiting until reads have loaded as much as the merge will bounds what merging wastes.
+    private func muchRead(_ levels: CompactionLevels) -> CompactionPlan? {
+        for (keyspace, loaded) in levelZeroLoads.enumerated() where options.compactsForReads {
+            let zero = movable(levels.shapes[keyspace])
+            guard let plan = down(keyspace, .reads, 0, zero, levels) else { continue }
+            let tables = plan.inputs + plan.outputs
+            if tables.count > 1, loaded >= tables.reduce(0, { $0 + $1.bytes }) { return plan }
+        }
+        return nil
     }
 
     // MARK: By content

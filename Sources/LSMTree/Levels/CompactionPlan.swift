@@ -13,7 +13,7 @@ struct CompactionPlan: Sendable, Equatable {
 
     /// Why it was picked; for statistics and tests.
     enum Reason: Sendable, Equatable {
-        case expired, covered, levelZero, size, requested, tombstones, elision, count
+        case expired, covered, levelZero, size, requested, tombstones, elision, count, reads
     }
 
     var keyspace: Int

@@ -97,20 +97,31 @@ final class TableHealth: Sendable {
         }
         guard isFirst else { return }
         isCondemned.store(true, ordering: .releasing)
-        alarm.sound(fileID, error)
+        alarm.sound(.corrupt(fileID: fileID, error))
     }
 }
 
-/// Who hears of corrupt tables: the tree, as soon as there is one.
+/// Who hears what reads find out about tables: the tree, as soon as there is one.
 final class TableAlarm: Sendable {
-    private let listener = Mutex<(@Sendable (UInt64, TableError) -> Void)?>(nil)
-
-    func listen(_ listener: @escaping @Sendable (UInt64, TableError) -> Void) {
-        self.listener.withLock { $0 = listener }
+    enum Finding {
+        case corrupt(fileID: UInt64, TableError)
+        /// Reads have loaded so much of a table that a compaction may be due.
+        case loads
     }
 
-    func sound(_ fileID: UInt64, _ error: TableError) {
-        listener.withLock { $0 }?(fileID, error)
+    /// A closure in a struct: a mutex over a bare closure wraps it anew at every access.
+    private struct Listener {
+        let hear: @Sendable (Finding) -> Void
+    }
+
+    private let listener = Mutex<Listener?>(nil)
+
+    func listen(_ hear: @escaping @Sendable (Finding) -> Void) {
+        listener.withLock { $0 = Listener(hear: hear) }
+    }
+
+    func sound(_ finding: Finding) {
+        listener.withLock { $0 }?.hear(finding)
     }
 }
 

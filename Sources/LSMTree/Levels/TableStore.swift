@@ -62,7 +62,8 @@ final class TableStore: Sendable {
     func open(_ summary: TableSummary, _ file: any File) throws(TableError) -> TableHandle {
         let health = TableHealth(fileID: summary.fileID, alarm: alarm)
         let reader = try TableReader.open(
-            file: file, fileID: summary.fileID, cache: cache, onCorruption: { health.condemn($0) })
+            file: file, fileID: summary.fileID, cache: cache, onCorruption: { health.condemn($0) },
+            onLoads: { [alarm] in alarm.sound(.loads) })
         return TableHandle(
             summary: summary, reader: reader, health: health, file: file, cache: cache,
             graveyard: graveyard)

@@ -1,5 +1,6 @@
 internal import Bytes
 package import Platform
+internal import Synchronization
 
 /// An open table: its root, properties and range tombstones are in memory, the other blocks come
 /// through the cache. Safe to use from any number of threads.
@@ -21,6 +22,11 @@ package final class TableReader: Sendable {
     private let loadedRoot: LoadedBlock
     private let fixedBytes: Int
     private let onCorruption: @Sendable (TableError) -> Void
+    private let onLoads: @Sendable () -> Void
+    private let loaded = Atomic<UInt64>(0)
+
+    /// Bytes of data blocks that were read from the file because the cache lacked them.
+    package var loadedBytes: UInt64 { loaded.load(ordering: .relaxed) }
 
     /// Valid as long as the reader is.
     @inline(__always)
@@ -29,7 +35,8 @@ package final class TableReader: Sendable {
     private init(
         loader: BlockLoader, footer: TableFooter, properties: TableProperties,
         tombstones: [RangeTombstone], root: consuming LoadedBlock, cache: BlockCache,
-        onCorruption: @escaping @Sendable (TableError) -> Void
+        onCorruption: @escaping @Sendable (TableError) -> Void,
+        onLoads: @escaping @Sendable () -> Void
     ) {
         self.loader = loader
         self.footer = footer
@@ -37,6 +44,7 @@ package final class TableReader: Sendable {
         self.rangeTombstones = tombstones
         self.cache = cache
         self.onCorruption = onCorruption
+        self.onLoads = onLoads
         lentCache = .passUnretained(cache)
         lentGate = .passUnretained(cache.gate)
         let rootBytes = root.block.totalBytes
@@ -53,11 +61,14 @@ package final class TableReader: Sendable {
     /// Opens a table: reads footer, properties, root and range tombstones. The reader keeps the
     /// file; who opened it closes it after the last use.
     ///
-    /// - Parameter onCorruption: told what a later read finds corrupt, on the read's thread and
-    ///   before the read throws it.
+    /// - Parameters:
+    ///   - onCorruption: told what a later read finds corrupt, on the read's thread and before the
+    ///     read throws it.
+    ///   - onLoads: called by a read whenever ``loadedBytes`` has grown by the file's size.
     package static func open(
         file: any File, fileID: UInt64, cache: BlockCache,
-        onCorruption: @escaping @Sendable (TableError) -> Void = { _ in }
+        onCorruption: @escaping @Sendable (TableError) -> Void = { _ in },
+        onLoads: @escaping @Sendable () -> Void = {}
     ) throws(TableError) -> TableReader {
         let tail = try FileTail.read(file)
         let (loader, footer) = try TableFooter.read(tail, file, fileID: fileID)
@@ -83,7 +94,7 @@ package final class TableReader: Sendable {
         }
         return TableReader(
             loader: loader, footer: footer, properties: properties, tombstones: tombstones,
-            root: root, cache: cache, onCorruption: onCorruption)
+            root: root, cache: cache, onCorruption: onCorruption, onLoads: onLoads)
     }
 
     private static func readTombstones(
@@ -116,6 +127,10 @@ package final class TableReader: Sendable {
     private func load(
         _ handle: BlockHandle, _ role: TableFormat.Role, _ epochGuard: EpochGate.Guard
     ) throws(TableError) -> TableBlock {
+        if role == .data {
+            let (before, after) = loaded.wrappingAdd(handle.totalBytes, ordering: .relaxed)
+            if before / bytes != after / bytes { onLoads() }
+        }
         do throws(TableError) {
             let loaded = try loader.load(handle, role)
             return cache.insert(loaded, fileID: fileID, offset: handle.offset, epochGuard)
