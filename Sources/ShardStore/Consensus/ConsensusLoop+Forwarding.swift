@@ -271,7 +271,7 @@ extension ConsensusLoop {
     }
 
     /// Tries again what waits for a shard's leader, unless some of it is still on its way.
-    private func retry(_ shard: GroupID) {
+    func retry(_ shard: GroupID) {
         let waiting = forwarding.takeParked(shard)
         for batch in waiting where batch.deadline <= tickCount { batch.fail(.unknownOutcome) }
         let batches = waiting.filter { $0.deadline > tickCount }

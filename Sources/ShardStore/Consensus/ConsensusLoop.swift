@@ -367,7 +367,9 @@ final class ConsensusLoop: @unchecked Sendable {
             }
             handleReads(output)
             for item in output.messages { enqueue(item) }
-            if !output.hasMore, !didAsk { break }
+            // Commands that waited for a leader need not wait for the next tick as well.
+            for (shard, change) in output.roleChanges where change.leader != nil { retry(shard) }
+            if !output.hasMore, !didAsk, output.roleChanges.isEmpty { break }
         }
         sendOutgoing()
     }

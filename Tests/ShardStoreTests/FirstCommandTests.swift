@@ -1,0 +1,35 @@
+import ChatModel
+import LSMTree
+import Platform
+import RaftCore
+import Simulation
+import TestSupport
+import Testing
+
+@testable import ShardStore
+
+@Suite struct FirstCommandTests {
+    private final class Machine: StateMachine {
+        func apply(_ entry: DecidedBatch) {
+            entry.write(WriteBatch())
+            entry.answer(Array(repeating: .done, count: entry.batch.commands.count))
+        }
+    }
+
+    @Test("a command from before the election waits for no tick")
+    func noTick() throws {
+        let scheduler = SimulatedScheduler(seed: 1)
+        let options = ShardStoreOptions(tree: TreeOptions(keyspaces: Commands.keyspaces))
+        let store = try ShardStore(
+            fileSystem: SimulatedFileSystem(seed: 1), directory: "/data", clock: scheduler.clock,
+            scheduler: scheduler, options: options, shards: StoreNode.shards,
+            failed: { Issue.record("\($0)") })
+        try store.start(Machine())
+        let answers = Recorded<Bool>()
+        #expect(store.submit([], to: 0) { answers.add((try? $0.get()) != nil) })
+        scheduler.runUntilIdle()
+        #expect(answers.all == [true])
+        store.stop()
+        store.close()
+    }
+}
