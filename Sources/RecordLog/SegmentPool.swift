@@ -119,7 +119,11 @@ final class SegmentPool: Sendable {
         if names.isEmpty { return }
         inBackground { [self] in
             for name in names {
-                if state.withLock({ $0.spares.count >= recycledMax }) {
+                // Wiping a file is as much work as filling one, which a quiet log does not need.
+                let isUnwanted = state.withLock {
+                    $0.spares.count >= recycledMax || (mustWipe && !$0.fillsSegments)
+                }
+                if isUnwanted {
                     // A file that stays is taken back by the next recovery.
                     try? fileSystem.unlink("\(directory)/\(name)")
                 } else if !removeIfShort(name) {
@@ -257,7 +261,8 @@ final class SegmentPool: Sendable {
             try file.write(
                 count == zeros.count ? zeros : Array(zeros[..<count]), at: UInt64(offset))
             offset += count
-            if (offset - range.lowerBound) % Self.unsyncedBytesMax == 0 { try file.sync() }
+            let isSyncDue = (offset - range.lowerBound) % Self.unsyncedBytesMax == 0
+            if isSyncDue, offset < range.upperBound { try file.sync() }
         }
     }
 }

@@ -118,6 +118,16 @@ struct ErasureTests {
         #expect(try World(world.disk).log.segmentIDs.contains(last))
     }
 
+    @Test("A log that has used no segment up removes an erased one instead of wiping it")
+    func quietLog() throws {
+        let world = try World(SimulatedFileSystem())
+        _ = try world.writeText()
+        world.log.noteErasure(endsSegment: true)
+        try world.log.mark()
+        try world.release()
+        #expect(world.holders == [] && world.log.space.spareBytes == 0)
+    }
+
     @Test("A segment that was released before the erasure, and goes after it, is wiped")
     func pendingRelease() throws {
         let world = try Self.withTextInOldSegment()
