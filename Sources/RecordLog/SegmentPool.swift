@@ -44,6 +44,8 @@ final class SegmentPool: Sendable {
     private static let unsyncedBytesMax = 256 << 10
     /// Wiped of a reused file in any case: the block where its new header goes.
     private static let firstBlockBytes = 4096
+    /// A disk with room for fewer segments counts as nearly full.
+    private static let freeSegmentsMin: UInt64 = 128
 
     private let fileSystem: any FileSystem
     private let directory: String
@@ -119,11 +121,8 @@ final class SegmentPool: Sendable {
         if names.isEmpty { return }
         inBackground { [self] in
             for name in names {
-                // Wiping a file is as much work as filling one, which a quiet log does not need.
-                let isUnwanted = state.withLock {
-                    $0.spares.count >= recycledMax || (mustWipe && !$0.fillsSegments)
-                }
-                if isUnwanted {
+                if mustWipe, removeIfQuiet(name) { continue }
+                if state.withLock({ $0.spares.count >= recycledMax }) {
                     // A file that stays is taken back by the next recovery.
                     try? fileSystem.unlink("\(directory)/\(name)")
                 } else if !removeIfShort(name) {
@@ -131,6 +130,20 @@ final class SegmentPool: Sendable {
                 }
             }
         }
+    }
+
+    /// Durably removes an erased segment of a quiet log, since wiping is as much work as filling.
+    /// On a nearly full disk the log keeps its files, because it might not get the room back.
+    private func removeIfQuiet(_ name: String) -> Bool {
+        guard !state.withLock({ $0.fillsSegments }),
+            let free = try? fileSystem.freeBytes(directory),
+            free / UInt64(segmentBytes) >= Self.freeSegmentsMin,
+            (try? fileSystem.unlink("\(directory)/\(name)")) != nil
+        else { return false }
+        do { try fileSystem.syncDirectory(directory) } catch {
+            state.withLock { $0.failure = error }
+        }
+        return true
     }
 
     /// Removes a segment that a start has cut short, since reusing it would save no zeros.

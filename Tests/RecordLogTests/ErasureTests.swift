@@ -118,14 +118,20 @@ struct ErasureTests {
         #expect(try World(world.disk).log.segmentIDs.contains(last))
     }
 
-    @Test("A log that has used no segment up removes an erased one instead of wiping it")
-    func quietLog() throws {
+    @Test(
+        "A quiet log removes an erased segment, but wipes it if room is short or removing fails",
+        arguments: [false, true], [false, true])
+    func quietLog(isNearlyFull: Bool, unlinkFails: Bool) throws {
         let world = try World(SimulatedFileSystem())
-        _ = try world.writeText()
+        let name = SegmentName.name(try world.writeText())
+        if isNearlyFull { world.disk.setCapacity(100_000) }
+        if unlinkFails { world.disk.inject(DiskFault([.unlink], .inputOutput, on: name)) }
         world.log.noteErasure(endsSegment: true)
         try world.log.mark()
         try world.release()
-        #expect(world.holders == [] && world.log.space.spareBytes == 0)
+        #expect((world.log.space.spareBytes > 0) == (isNearlyFull || unlinkFails))
+        world.disk.powerCycle(seed: 1)
+        #expect(world.holders == [])
     }
 
     @Test("A segment that was released before the erasure, and goes after it, is wiped")
