@@ -22,14 +22,15 @@ import Synchronization
 ///
 /// Only new keys and seeks search the list. Look-ups and new versions, such as those of heads and
 /// marks with every message, find their node through ``KeyBuckets``. Keys that were chosen to
-/// collide do no harm: after ``chainMax`` nodes of a bucket, the list is searched.
+/// collide cost little: after ``chainMax`` nodes of a bucket, the list is searched.
 ///
 /// One writer inserts; any number of readers walk without a lock. A node is linked with a
 /// releasing store after it is complete, and followed with an acquiring load. A reader only trusts
 /// rows at or below the sequence it was given, which the writer published after all links of the
 /// row stood, the backward one included: so walking backward costs what walking forward costs.
 ///
-/// A list with ``UnlinkedNodes`` is in order only after ``linkAll()``.
+/// A list with ``UnlinkedNodes`` publishes rows without links. Whoever searches or walks it first
+/// calls ``linkAll()``, which takes a lock.
 // Sendable: what the pointers lead to is written as said above.
 struct SkipList: @unchecked Sendable {
     static let heightMax = 12
