@@ -126,7 +126,7 @@ extension Tree {
             let (view, picker) = picking(horizon: expiryHorizon)
             let shapes = view.keyspaces.map(\.shape)
             let open = requests.filter { !picker.isDone($0, shapes[$0.keyspace]) }
-            if let plan = picker.pick(shapes, requests: open) {
+            if let plan = picker.pick(shapes, requests: open), isAffordable(plan) {
                 dropRequests(requests.count, keeping: open)
                 return (plan, view.keyspaces[plan.keyspace])
             }
@@ -141,6 +141,12 @@ extension Tree {
             }
             if isDone { return nil }
         }
+    }
+
+    /// A merge for reads is optional, so it takes at most a tenth of the disk's free room.
+    private func isAffordable(_ plan: CompactionPlan) -> Bool {
+        guard plan.reason == .reads else { return true }
+        return plan.bytes <= ((try? store.fileSystem.freeBytes(store.directory)) ?? 0) / 10
     }
 
     /// The tables, and what picks among them.

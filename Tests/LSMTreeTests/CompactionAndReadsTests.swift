@@ -1,4 +1,5 @@
 import Simulation
+import SortedTable
 import Testing
 
 @testable import LSMTree
@@ -32,17 +33,33 @@ import Testing
         #expect(try stage.difference() == nil)
     }
 
-    @Test("level 0 is merged once reads have loaded more than all of it", arguments: [true, false])
-    func readsCauseMerge(fitsCache: Bool) throws {
-        let stage = try makeStage(cacheBytes: fitsCache ? 8 << 20 : 0)
-        let merges = try (0..<4).map { _ in
+    private func mergesAfterEachScan(_ stage: TreeStage) throws -> [UInt64] {
+        try (0..<4).map { _ in
             let rows = try stage.tree.snapshot().makeIterator(Harness.heads)
             try rows.seekToFirst()
             while rows.isValid { try rows.next() }
             stage.scheduler.runUntilIdle()
             return stage.tree.statistics.counters.merges
         }
-        #expect(merges == (fitsCache ? [0, 0, 0, 0] : [0, 1, 1, 1]))
+    }
+
+    @Test("level 0 is merged once reads have loaded more than all of it")
+    func loads() throws {
+        let stage = try makeStage(cacheBytes: 0)
+        #expect(try mergesAfterEachScan(stage) == [0, 1, 1, 1])
         #expect(try stage.difference() == nil)
+    }
+
+    @Test("reads from the cache cause no merge")
+    func hits() throws {
+        #expect(try mergesAfterEachScan(makeStage(cacheBytes: 8 << 20)) == [0, 0, 0, 0])
+    }
+
+    @Test("reads cause no merge on a nearly full disk")
+    func nearlyFull() throws {
+        let stage = try makeStage(cacheBytes: 0)
+        stage.files.setCapacity(1 << 20)
+        #expect(try mergesAfterEachScan(stage) == [0, 0, 0, 0])
+        #expect(stage.tree.isQuiet)
     }
 }

@@ -1,6 +1,6 @@
 import SortedTable
 
-/// Chooses the next compaction. A pure function of the tables: no clock, no randomness, no state,
+/// Chooses the next compaction. A pure function of its inputs: no clock, no randomness, no state,
 /// so a test can ask it anything.
 ///
 /// In this order: tables that can go unread (wholly expired, or covered by a newer range delete);
@@ -266,11 +266,11 @@ struct CompactionPicker {
     /// A scan loads a block from each table of level 0, and without writes they would stay for
     /// ever. Waiting until reads have loaded as much as the merge will bounds what merging wastes.
     private func muchRead(_ levels: CompactionLevels) -> CompactionPlan? {
-        for (keyspace, loaded) in levelZeroLoads.enumerated() where options.compactsForReads {
+        guard options.compactsForReads else { return nil }
+        for (keyspace, loaded) in levelZeroLoads.enumerated() where loaded > 0 {
             let zero = movable(levels.shapes[keyspace])
             guard let plan = down(keyspace, .reads, 0, zero, levels) else { continue }
-            let tables = plan.inputs + plan.outputs
-            if tables.count > 1, loaded >= tables.reduce(0, { $0 + $1.bytes }) { return plan }
+            if plan.inputs.count + plan.outputs.count > 1, loaded >= plan.bytes { return plan }
         }
         return nil
     }

@@ -28,6 +28,9 @@ struct CompactionPlan: Sendable, Equatable {
     /// Outputs are cut near this size.
     var tableBytes: Int
 
+    /// Bytes of all tables that take part.
+    var bytes: UInt64 { (inputs + outputs).reduce(0) { $0 + $1.bytes } }
+
     /// True for one that level 0 does not wait for.
     var isDeep: Bool { inputLevel > 0 }
 
