@@ -298,11 +298,14 @@ struct CacheQueues {
     }
 
     /// Whether a block was dropped from the small queue lately; forgets it.
+    ///
+    /// "Lately" is an eighth of the cache. With a longer memory, reads that are spread evenly over
+    /// more data than fits keep turning the main queue, and each turn copies its wanted blocks.
     private mutating func takeGhost(_ hash: UInt64) -> Bool {
         let place = Int(truncatingIfNeeded: hash) & (ghosts.count - 1)
         let ghost = ghosts[place]
         guard ghost != 0, ghost >> 32 == hash >> 32 else { return false }
         ghosts[place] = 0
-        return ghostClock &- UInt32(truncatingIfNeeded: ghost) <= UInt32(clamping: count + 16)
+        return ghostClock &- UInt32(truncatingIfNeeded: ghost) <= UInt32(clamping: count / 8 + 16)
     }
 }
