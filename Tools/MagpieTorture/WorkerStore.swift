@@ -66,8 +66,12 @@ final class WorkerStore: @unchecked Sendable {
     /// Has everything that the log holds applied; answers the last batch.
     func awaitRecovery() -> UInt64 {
         while true {
-            let isDone = Promise<Bool>()
-            submit(Workload.bytes(0)) { isDone.fulfil($0 == nil) }
+            let (isDone, answered) = (Promise<Bool>(), Latch())
+            submit(Workload.bytes(0)) {
+                isDone.fulfil($0 == nil)
+                answered.countDown()
+            }
+            wait(for: answered)
             if isDone.wait() { break }
         }
         machine.applied.withLock { applied in
@@ -141,8 +145,12 @@ final class WorkerStore: @unchecked Sendable {
             waiter.withLock { $0 = latch }
             // Looked at again after the latch is there: what comes later opens it.
             if isTrue() { return }
-            while !latch.wait(.milliseconds(20)) { tellIfFull() }
+            wait(for: latch)
         }
+    }
+
+    private func wait(for latch: Latch) {
+        while !latch.wait(.milliseconds(20)) { tellIfFull() }
     }
 
     /// Says once that tree or log wait for room: only the other side can make some.
