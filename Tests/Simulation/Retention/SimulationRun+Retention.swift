@@ -18,7 +18,13 @@ extension SimulationRun {
             problem = retentionProblem()
         }
         if let problem { world.verdict.fail(.retention, problem) }
-        guard let logs = diary.look(at: world.members[0]) else { return [] }
+        // The last look may have woken the compaction lane, which must be quiet for the next.
+        var logs: [[Entry]]?
+        let isRead = finish {
+            logs = logs ?? diary.look(at: world.members[0])
+            return logs == nil ? "read the diary's rows" : nil
+        }
+        guard isRead, let logs else { return [] }
         for member in world.members { readDiary(logs, on: member) }
         return Set(logs.joined().flatMap { $0.message?.content.blobs ?? [] })
     }
