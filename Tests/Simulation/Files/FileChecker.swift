@@ -173,9 +173,12 @@ final class FileChecker: @unchecked Sendable {
                 }
                 let isOnDisk = marks.contains(content.number) && !needed.contains(content.number)
                 guard bytes != nil || isOnDisk else { continue }
+                let fate = (try? rows(of: node).fate(blob)).map { "\($0.state)" } ?? "unknown"
+                let times = (try? rows(of: node).innerTimes()) ?? []
                 return Violation(
                     invariant: .erasure,
-                    text: "nothing shows \(blob), but its bytes stay on node \(member.number)")
+                    text: "nothing shows \(blob), but its bytes stay on node \(member.number); "
+                        + "its fate is \(fate) at the inner times \(times)")
             }
         }
         return nil
