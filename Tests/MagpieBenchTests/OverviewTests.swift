@@ -22,6 +22,12 @@ struct OverviewTests {
         #expect(overview.page.text.contains("Blobs: not measured"))
     }
 
+    @Test("Results may be saved with either kind of line end", arguments: ["\n", "\r\n"])
+    func lineEnds(end: String) throws {
+        let saved = try SavedResults(#"{"a":1}\#(end){"a":2}\#(end)"#, path: "saved")
+        #expect(try saved.all([String: Int].self, with: "a") == [["a": 1], ["a": 2]])
+    }
+
     @Test("A damaged result is an error", arguments: [#"{"measure":"#, #"{"measure":"memory"}"#])
     func damage(line: String) {
         #expect(throws: UsageError.self) { try summary(.presence, [line]) }

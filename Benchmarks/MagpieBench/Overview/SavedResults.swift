@@ -7,7 +7,7 @@ struct SavedResults {
 
     init(_ text: String, path: String) throws(UsageError) {
         self.path = path
-        for line in text.split(separator: "\n") {
+        for line in text.split(whereSeparator: { $0 == "\n" || $0 == "\r\n" }) {
             let data = Data(line.utf8)
             guard let object = try? JSONSerialization.jsonObject(with: data) as? [String: Any]
             else {
