@@ -209,11 +209,14 @@ def test_recover_with_a_wrong_argument_changes_nothing(single: Upgraded, three: 
 def test_recover_prefers_a_sound_directory(three: Upgraded) -> None:
     """And refuses one that is damaged."""
     first, second, third = three.reset()
-    flip(largest_table(first.data))
+    # Snapshots and merges can leave a second copy of the entries, which nothing reads.
+    tables = [table for table in first.data.glob("tree/*.sst") if table.stat().st_size > 8_000]
+    for table in tables:
+        flip(table)
     (second.data / "tree/CURRENT").unlink()
     before = [digest(node.data) for node in (first, second)]
     said = magpie("recover", *data(first), "--yes", status=1)
-    assert "damaged" in said and str(largest_table(first.data)) in said
+    assert "damaged" in said and any(str(table) in said for table in tables)
     assert "Start node 3" in magpie("recover", *data(first, second, third), "--yes")
     assert [digest(node.data) for node in (first, second)] == before
 
