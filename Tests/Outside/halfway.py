@@ -136,11 +136,19 @@ def stop(node: Node) -> None:
     node.kill()
 
 
+def largest_table(data: Path, besides: Path | None = None) -> Path:
+    """The largest that a stopped node's manifest lists. A stop during a merge leaves others."""
+    listed = subprocess.check_output([BINARIES / "magpie-dump", "db", "lsm", data], text=True)
+    tables = [table for table in data.glob("tree/*.sst") if table.name in listed]
+    own = [table for table in tables if not (besides and (besides / "tree" / table.name).exists())]
+    return max(own, key=lambda table: table.stat().st_size)
+
+
 @contextmanager
 def damaged(node: Node) -> Iterator[Path]:
     """Meanwhile, the first messages in the node's largest table cannot be read."""
     stop(node)
-    table = max((node.data / "tree").glob("*.sst"), key=lambda file: file.stat().st_size)
+    table = largest_table(node.data)
     sound = table.read_bytes()
     table.write_bytes(sound[:20] + bytes([sound[20] ^ 1]) + sound[21:])
     node.restart()

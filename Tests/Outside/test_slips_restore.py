@@ -7,7 +7,7 @@ from itertools import count
 from pathlib import Path
 
 import pytest
-from halfway import digest, flip, is_killed, stop
+from halfway import digest, flip, is_killed, largest_table, stop
 from keeping import Chat, Word, await_log, back_up, magpie
 from nodes import Node, Nodes
 from servers import wait_until
@@ -18,13 +18,6 @@ def copy(source: Path, target: Path) -> None:
     """Replaces a folder by another, whose hard links stay links among themselves."""
     shutil.rmtree(target, ignore_errors=True)
     subprocess.run(["cp", "-a", "--sparse=always", source, target], check=True)
-
-
-def largest_table(folder: Path, besides: Path | None = None) -> Path:
-    """That of the entries, in these tests."""
-    tables = folder.glob("tree/*.sst")
-    own = [table for table in tables if not (besides and (besides / "tree" / table.name).exists())]
-    return max(own, key=lambda table: table.stat().st_size)
 
 
 class Upgraded:
@@ -209,14 +202,11 @@ def test_recover_with_a_wrong_argument_changes_nothing(single: Upgraded, three: 
 def test_recover_prefers_a_sound_directory(three: Upgraded) -> None:
     """And refuses one that is damaged."""
     first, second, third = three.reset()
-    # Snapshots and merges can leave a second copy of the entries, which nothing reads.
-    tables = [table for table in first.data.glob("tree/*.sst") if table.stat().st_size > 8_000]
-    for table in tables:
-        flip(table)
+    flip(largest_table(first.data))
     (second.data / "tree/CURRENT").unlink()
     before = [digest(node.data) for node in (first, second)]
     said = magpie("recover", *data(first), "--yes", status=1)
-    assert "damaged" in said and any(str(table) in said for table in tables)
+    assert "damaged" in said and str(largest_table(first.data)) in said
     assert "Start node 3" in magpie("recover", *data(first, second, third), "--yes")
     assert [digest(node.data) for node in (first, second)] == before
 

@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 from conftest import StartNodes
+from halfway import largest_table
 from keeping import ENVIRONMENT, access, admin, magpie, post, texts
 from nodes import Node, Nodes
 from people import PASSWORD, Site
@@ -272,7 +273,7 @@ def test_no_limit_is_set_that_damage_keeps_from_being_counted(start_nodes: Start
     assert node.process
     node.process.terminate()
     node.process.wait()
-    table = max((node.data / "tree").glob("*.sst"), key=lambda path: path.stat().st_size)
+    table = largest_table(node.data)
     sound = table.read_bytes()
     damaged = bytearray(sound)
     for quarter in (1, 3):
