@@ -3,6 +3,7 @@
 import secrets
 import signal
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
@@ -163,14 +164,7 @@ def new_key(node: Node, kill: Kill | None = None) -> str:
     """Runs the command, and waits until the node has written the new token."""
     old = operator_of(node).token
     said = interrupt(node, kill, "new-key") if kill else admin(node, "new-key", "--yes")
-
-    def is_written() -> bool:
-        try:
-            return operator_of(node).token not in ("", old)
-        except FileNotFoundError:
-            return False
-
-    wait_until(is_written, "the new token is written")
+    wait_until(lambda: operator_of(node).token != old, "the new token is written")
     return said
 
 
@@ -225,6 +219,18 @@ def test_a_wrong_argument_changes_no_key_and_no_node(
     assert "HOST:PORT" in admin(first, *replace, "--peer", "127.0.0.1", "--yes", status=1)
     assert "no majority" in admin(first, "remove-node", "--node", "2", "--yes", status=1)
     assert (places(first), operator_of(first).token) == before
+
+
+def test_the_token_can_be_read_while_the_key_changes(start_nodes: StartNodes) -> None:
+    """The file is never missing or empty."""
+    [node] = start_nodes(1, backups="off").all
+    seen = set()
+    with ThreadPoolExecutor() as pool:
+        changes = pool.submit(lambda: [new_key(node) for _ in range(5)])
+        while not changes.done():
+            seen.add((node.data / "operator-token").read_text())
+        changes.result()
+    assert len(seen) > 1 and "" not in seen
 
 
 def test_a_new_key_on_damaged_data_costs_no_message(start_nodes: StartNodes) -> None:

@@ -31,15 +31,8 @@ struct OperatorToken: Sendable {
         let disk = LinuxFileSystem()
         let path = "\(directory)/\(RunningServer.tokenFile)"
         let line = [UInt8]((text + "\n").utf8)
-        if try disk.exists(path) {
-            let old = try disk.open(path, .read)
-            defer { old.close() }
-            if try old.read(line.count + 1, at: 0) == line { return }
-            try disk.unlink(path)
-        }
-        let file = try disk.open(path, .create)
-        defer { file.close() }
-        try file.write(line, at: 0)
-        try file.sync()
+        if try disk.contents(of: path, bytesMax: line.count + 1) == line { return }
+        // A command that reads the file meanwhile finds the old token or the new one.
+        try disk.replace(path, with: line)
     }
 }
