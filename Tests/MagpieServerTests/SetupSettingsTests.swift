@@ -46,6 +46,15 @@ import Testing
         #expect(try change(settings.text) == settings)
     }
 
+    @Test("A file keeps the line ends of the editor that saved it", arguments: ["\r\n", "\r"])
+    func lineEnds(end: String) throws {
+        let old = try change(Self.mine, domain: "old.example.org").text
+        for text in [Self.mine, old] {
+            let saved = text.replacing("\n", with: end)
+            #expect(try change(saved).text == change(text).text.replacing("\n", with: end))
+        }
+    }
+
     @Test("A file without anything gets all that a server needs")
     func empty() throws {
         #expect(

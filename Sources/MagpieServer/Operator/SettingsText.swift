@@ -77,7 +77,10 @@ package struct SettingsText: Equatable {
     /// this can't change without touching something else; the text is as it was then.
     package mutating func set(_ key: String, _ value: Value?) throws(ConfigurationError) {
         guard self[key] != value || (value == nil && keys[key] != nil) else { return }
-        var lines = text.split(separator: "\n", omittingEmptySubsequences: false).map(String.init)
+        let lineEnds: [Character] = ["\n", "\r\n", "\r"]
+        let lineEnd = String(text.first(where: lineEnds.contains) ?? "\n")
+        var lines = text.split(omittingEmptySubsequences: false, whereSeparator: lineEnds.contains)
+            .map(String.init)
         let line = value.map { "\(key): \($0.yaml)" }
         if let old = Self.extent(of: key, in: lines) {
             lines.replaceSubrange(old, with: line.map { [$0] } ?? [])
@@ -87,7 +90,7 @@ package struct SettingsText: Equatable {
             let end = lines.last == "" ? lines.count - 1 : lines.count
             lines.insert(line, at: comment.map { $0 + 1 } ?? end)
         }
-        let changed = lines.joined(separator: "\n")
+        let changed = lines.joined(separator: lineEnd)
         var expected = keys
         expected[key] = nil
         guard var found = try? Self.read(changed),
@@ -96,7 +99,7 @@ package struct SettingsText: Equatable {
             let wanted = line.map { "write \"\($0)\" into it" } ?? "take \(key) out of it"
             throw ConfigurationError("its form is too unusual to be changed safely: \(wanted)")
         }
-        text = changed.hasSuffix("\n") ? changed : changed + "\n"
+        text = changed.hasSuffix(lineEnd) ? changed : changed + lineEnd
         keys = try Self.read(text)
     }
 
