@@ -30,6 +30,21 @@ import Testing
         }
     }
 
+    @Test("a table's bytes count for the range that holds its keys, on any level")
+    func bytesOfRanges() throws {
+        stage.flush { fill(&$0, rows: 0..<300) }
+        stage.sink(Harness.heads)
+        stage.flush { fill(&$0, rows: 400..<500) }
+        let sizes = stage.tree.statistics.keyspaces[1].levels.map(\.bytes).filter { $0 > 0 }
+        try #require(sizes.count == 2)
+        let (older, newer) = (
+            KeyRange(lower: [0], upper: key(350)), KeyRange(lower: key(350), upper: [2])
+        )
+        #expect(stage.tree.estimatedBytes(in: [newer]) == sizes[0])
+        #expect(stage.tree.estimatedBytes(in: [older]) == sizes[1])
+        #expect(stage.tree.estimatedBytes(in: [KeyRange(lower: [2], upper: [3])]) == 0)
+    }
+
     @Test("rows that were written once are no garbage")
     func none() throws {
         stage.flush { fill(&$0, rows: 0..<300) }
