@@ -221,6 +221,11 @@ package final class ShardStore: Sendable {
     /// The rows. Any thread may take a snapshot.
     package var tree: Tree { files.tree }
 
+    /// Estimates the bytes that each shard has in tables. Any thread may ask.
+    package func tableBytes() -> [(shard: ShardID, bytes: UInt64)] {
+        shards.map { ($0.shard, tree.estimatedBytes(in: $0.ranges)) }
+    }
+
     /// How far a shard is applied; nil when it is not here. Belongs to the apply lane.
     package func position(of shard: ShardID) -> ShardPosition? { files.position(of: shard) }
 

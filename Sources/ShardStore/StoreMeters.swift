@@ -4,6 +4,8 @@ import Synchronization
 package final class StoreMeters: Sendable {
     private let applied = Atomic<UInt64>(0)
     private let appliedEntries = Atomic<UInt64>(0)
+    private let busy = Atomic<UInt64>(0)
+    private let work = Mutex<[ShardID: ShardWork]>([:])
     private let turns = Atomic<UInt64>(0)
     private let turnMicroseconds = Atomic<UInt64>(0)
     private let turnMicrosecondsMax = Atomic<UInt64>(0)
@@ -23,6 +25,10 @@ package final class StoreMeters: Sendable {
     package var commands: UInt64 { applied.load(ordering: .relaxed) }
     /// Log entries applied since the start.
     package var entries: UInt64 { appliedEntries.load(ordering: .relaxed) }
+    /// How long the apply lane has worked since the start, on entries and on other jobs.
+    package var busyNanoseconds: UInt64 { busy.load(ordering: .relaxed) }
+    /// The work for each shard that has applied an entry since the start.
+    package var shards: [ShardID: ShardWork] { work.withLock { $0 } }
     /// Turns of the log.
     package var logTurns: UInt64 { turns.load(ordering: .relaxed) }
     /// Microseconds that they took: waiting, writing, syncing.
@@ -80,7 +86,16 @@ package final class StoreMeters: Sendable {
         }
     }
 
-    func applied(commands count: Int) {
+    func worked(nanoseconds: UInt64) { busy.add(nanoseconds, ordering: .relaxed) }
+
+    func applied(commands count: Int, bytes: Int, nanoseconds: UInt64, to shard: ShardID) {
+        work.withLock { work in
+            var sum = work[shard] ?? ShardWork()
+            sum.commands += UInt64(count)
+            sum.bytes += UInt64(bytes)
+            sum.nanoseconds += nanoseconds
+            work[shard] = sum
+        }
         applied.add(UInt64(count), ordering: .relaxed)
         appliedEntries.add(1, ordering: .relaxed)
     }

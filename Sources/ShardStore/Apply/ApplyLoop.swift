@@ -97,6 +97,8 @@ final class ApplyLoop: @unchecked Sendable {
     private var isPurgeWanted = false
     /// The positions of the cut for which a purge waits.
     private var purgeCut: [ShardPosition]?
+    /// The lane's work is counted up to this reading of the clock.
+    private var countedNs: UInt64 = 0
 
     init(
         files: StoreFiles, shards: [ShardPlacement], erasableKeyspaces: [Keyspace],
@@ -119,6 +121,7 @@ final class ApplyLoop: @unchecked Sendable {
 
     /// Takes a batch of inputs, in order.
     func take(_ inputs: [Input]) {
+        countedNs = clock.monotonicNanoseconds()
         for (place, input) in inputs.enumerated() {
             // What comes behind an entry that could not be applied can't be either.
             if isFailed { return }
@@ -135,12 +138,24 @@ final class ApplyLoop: @unchecked Sendable {
             }
         }
         machine.endTurn()
+        countWork()
+    }
+
+    /// Counts the time since the last count as work, and returns it in nanoseconds.
+    @discardableResult
+    private func countWork() -> UInt64 {
+        let passed = max(countedNs, clock.monotonicNanoseconds()) - countedNs
+        countedNs += passed
+        meters.worked(nanoseconds: passed)
+        return passed
     }
 
     // MARK: Decided entries
 
     /// - Parameter isLast: the lane has little to do afterwards.
     private func apply(_ entries: [DecidedEntry], isLast: Bool = false) {
+        // The jobs before these entries belong to no shard.
+        countWork()
         var applied: [ShardID: LogIndex] = [:]
         for decided in entries {
             if held[decided.shard] != nil {
@@ -187,7 +202,9 @@ final class ApplyLoop: @unchecked Sendable {
                 payloadBytes: entry.payload.count, waiters: decided.waiters, loop: self))
         precondition(
             files.position(of: shard)?.index == entry.index, "a state machine writes every entry")
-        meters.applied(commands: batch.commands.count)
+        meters.applied(
+            commands: batch.commands.count, bytes: entry.payload.count, nanoseconds: countWork(),
+            to: shard)
     }
 
     /// See ``DecidedBatch/write(_:timeMs:isErasing:)``.
