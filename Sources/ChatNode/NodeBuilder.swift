@@ -47,6 +47,9 @@ final class NodeBuilder {
     private lazy var lists = ListCache(
         shards: storage.opening.shards, bytesMax: configuration.memoryBudget / 32)
     private lazy var admission = DiskAdmission(disk: storage.disk, tree: store.tree)
+    private lazy var loadMeter = LoadMeter(
+        store: store, map: storage.opening.shards, meters: meters, clock: seams.clock,
+        cores: configuration.cores)
 
     // MARK: Accounts and people
 
@@ -131,7 +134,7 @@ final class NodeBuilder {
         leases: leases, signingKey: signingKey,
         workers: ChatMachine.Workers(
             feeds: feeds, media: media, pushes: pushes, participation: participation,
-            lookUps: liveLookUps),
+            lookUps: liveLookUps, loadMeter: loadMeter),
         configuration: configuration, meters: meters, shares: quotas.work)
     private lazy var live = LiveSessions(
         shards: shards, store: store, machine: machine, lookUps: liveLookUps, quotas: quotas,
@@ -142,7 +145,7 @@ final class NodeBuilder {
     lazy var membership = Membership(shards: shards, store: store, media: media)
     lazy var participation = Participation(
         shards: shards, store: store, meters: meters, acceptance: acceptance, voters: voters,
-        notice: notice)
+        loadMeter: loadMeter, notice: notice)
     private lazy var acceptance = Acceptance(
         cluster: store.cluster, meters: meters, isSoleVoter: storage.opening.soleVoter.isTrue,
         directory: configuration.directory, notice: notice)
@@ -160,7 +163,8 @@ final class NodeBuilder {
         directory: configuration.directory, files: seams.fileSystem, random: random)
     lazy var reports = NodeReports(
         store: store, media: media, disk: storage.disk, meters: meters, quotas: quotas,
-        tails: tails, searchFigures: storage.searchFigures, publicURL: configuration.publicURL)
+        loadMeter: loadMeter, tails: tails, searchFigures: storage.searchFigures,
+        publicURL: configuration.publicURL)
 
     // MARK: What the front end asks
 

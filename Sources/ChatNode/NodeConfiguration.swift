@@ -37,6 +37,8 @@ package struct NodeConfiguration: Sendable {
     package var scrubBytesPerSecond = 4 << 20
     /// Cost of one password hash.
     package var passwordCost = PasswordHash.Cost.standard
+    /// The cores that the process may use; its load is measured against them.
+    package var cores = 1
     /// Threads for cold reads.
     package var readLanes = 2
     /// Threads for password hashing.

@@ -37,9 +37,6 @@ package final class NodeMeters: Sendable {
         isHeld.store(why != nil, ordering: .relaxed)
     }
 
-    /// Live sockets as a share of what one node takes, 0…1.
-    var load: Double { min(1, Double(sockets.load(ordering: .relaxed)) / 50_000) }
-
     /// True when the node serves: clients are well advised to come here.
     package var isReady: Bool {
         isCaughtUp.load(ordering: .acquiring) && isInTouch.load(ordering: .relaxed)

@@ -16,7 +16,7 @@ package protocol GatewayHost: Sendable {
     /// The cluster's nodes that clients may use, this one included.
     func nodes() -> [NodeView]
     /// The node where a user's sockets should go; nil: this one.
-    func home(of user: UserID) -> NodeView?
+    func home(of user: UserID, isSigningIn: Bool) -> NodeView?
     /// Carries out a request whose right is checked. `asker` is the operator's account, or nil for
     /// the operator's token. Throws ``ServiceError``.
     func administer(_ request: AdminRequest, by asker: Identity?) async throws -> AdminAnswer

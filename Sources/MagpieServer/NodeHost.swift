@@ -56,7 +56,9 @@ final class NodeHost: GatewayHost {
 
     func nodes() -> [NodeView] { source.reports.nodes().filter(\.isReady).map(show) }
 
-    func home(of user: UserID) -> NodeView? { source.reports.home(of: user).map(show) }
+    func home(of user: UserID, isSigningIn: Bool) -> NodeView? {
+        source.reports.home(of: user, isSigningIn: isSigningIn).map(show)
+    }
 
     private func show(_ report: NodeReport) -> NodeView {
         NodeView(

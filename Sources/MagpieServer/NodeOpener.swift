@@ -26,6 +26,7 @@ final class NodeOpener: Sendable {
         logger: Logger, onFailure: @escaping @Sendable (String) -> Void
     ) throws {
         var node = configuration.node
+        node.cores = System.coreCount
         node.openFilesMax = NodeConfiguration.openFiles(ofAllowed: openFilesMax)
         connectionsMax = max(8, openFilesMax - node.openFilesMax - Self.reserve)
         self.configuration = node

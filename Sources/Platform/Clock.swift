@@ -7,6 +7,13 @@ package protocol Clock: Sendable {
     func monotonicNanoseconds() -> UInt64
     /// Milliseconds since 1970; may jump.
     func wallMilliseconds() -> WallMilliseconds
+    /// The processor time that all threads of this process have used.
+    func processorNanoseconds() -> UInt64
+}
+
+extension Clock {
+    /// Work takes no time on a simulated clock.
+    package func processorNanoseconds() -> UInt64 { 0 }
 }
 
 /// Randomness as a seam: unpredictable bytes in production, a seeded stream in the simulator.

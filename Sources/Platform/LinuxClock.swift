@@ -15,6 +15,11 @@ package struct LinuxClock: Clock {
         Self.read(CLOCK_REALTIME) / 1_000_000
     }
 
+    /// CLOCK_PROCESS_CPUTIME_ID includes the time that the kernel works for the process.
+    package func processorNanoseconds() -> UInt64 {
+        Self.read(CLOCK_PROCESS_CPUTIME_ID)
+    }
+
     private static func read(_ clock: clockid_t) -> UInt64 {
         var time = timespec()
         let code = clock_gettime(clock, &time)

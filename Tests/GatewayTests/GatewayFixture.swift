@@ -25,7 +25,7 @@ struct FakeHost: GatewayHost {
     func status(forOperator: Bool) -> any Encodable { Status(operator: forOperator) }
     func metrics() -> String { "magpie_up 1\n" }
     func nodes() -> [NodeView] { [NodeView(id: "node", url: "", load: 0.5, isSelf: true)] }
-    func home(of user: UserID) -> NodeView? { nil }
+    func home(of user: UserID, isSigningIn: Bool) -> NodeView? { nil }
     func administer(_ request: AdminRequest, by asker: Identity?) async throws -> AdminAnswer {
         onAdminRequest(request)
         guard case .people = request else { return .json(AdminAnswer.Done()) }

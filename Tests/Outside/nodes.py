@@ -69,7 +69,7 @@ class Node:
             raise
 
     def await_acquainted(self) -> None:
-        """Waits until it has heard that all nodes serve. Only then is a user's home node fixed."""
+        """Waits until it has heard that all nodes serve. Until then, it names other home nodes."""
 
         def knows_all() -> bool:
             return all(node["ready"] for node in self.site.call("GET", "/status").json()["nodes"])

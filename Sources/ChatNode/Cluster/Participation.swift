@@ -18,18 +18,20 @@ final class Participation: Sendable {
     private let meters: NodeMeters
     private let acceptance: Acceptance
     private let voters: VoterWatch
+    private let loadMeter: LoadMeter
     private let notice: @Sendable (String) -> Void
     private let secondsLeaving = Atomic(0)
 
     init(
         shards: Shards, store: ShardStore, meters: NodeMeters, acceptance: Acceptance,
-        voters: VoterWatch, notice: @escaping @Sendable (String) -> Void
+        voters: VoterWatch, loadMeter: LoadMeter, notice: @escaping @Sendable (String) -> Void
     ) {
         self.shards = shards
         self.store = store
         self.meters = meters
         self.acceptance = acceptance
         self.voters = voters
+        self.loadMeter = loadMeter
         self.notice = notice
     }
 
@@ -93,7 +95,7 @@ final class Participation: Sendable {
         let isOut = meters.isOut.load(ordering: .relaxed)
         let isLeaving = !meters.isMember.load(ordering: .relaxed)
         // The others let a node go that is not ready and has no load.
-        let shown = isOut ? 0 : isLeaving ? max(meters.load, Gossip.loadMin) : meters.load
+        let shown = isOut ? 0 : isLeaving ? max(loadMeter.load, Gossip.loadMin) : loadMeter.load
         store.tellPeers(load: shown, isReady: meters.isReady)
     }
 

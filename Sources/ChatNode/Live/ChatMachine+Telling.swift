@@ -17,11 +17,11 @@ extension ChatMachine {
             let place = Self.joining(in: event)
             let joining = rest.prefix { place != nil && Self.joining(in: $0) == place }
             if joining.count > Self.joiningMax {
-                for event in joining { chargeAuthor(of: event) { tellNewcomer(event) } }
-                if let last = joining.last { chargeAuthor(of: last) { tellHead(last) } }
+                for event in joining { charge(for: event) { tellNewcomer(event) } }
+                if let last = joining.last { charge(for: last) { tellHead(last) } }
                 rest = rest.dropFirst(joining.count)
             } else {
-                chargeAuthor(of: event) { tell(event) }
+                charge(for: event) { tell(event) }
                 rest = rest.dropFirst()
             }
         }
@@ -46,18 +46,20 @@ extension ChatMachine {
             SharedEvent(.frame(.gap(entry.conversation, head: entry.seq))), to: audience.members)
     }
 
-    /// Whoever caused an event is charged for each socket that hears of it.
-    private func chargeAuthor(of event: Event, _ telling: () -> Void) {
+    /// Whoever caused an event is charged for each socket that hears of it, and so is its
+    /// conversation.
+    private func charge(for event: Event, _ telling: () -> Void) {
         let before = hub.deliveredCount
         telling()
-        let author: UserID
+        let (conversation, author): (ConversationID, UserID)
         switch event {
-        case .entry(let entry, _) where entry.from != .server: author = entry.from
-        case .mark(_, let mark, _): author = mark.user
+        case .entry(let entry, _): (conversation, author) = (entry.conversation, entry.from)
+        case .mark(let id, let mark, _): (conversation, author) = (id, mark.user)
         default: return
         }
         let told = Int(hub.deliveredCount &- before)
-        if told > 0 { shares.charge(.user(author), WorkShares.telling * told) }
+        busyConversations.note(conversation, deliveries: told)
+        if told > 0, author != .server { shares.charge(.user(author), WorkShares.telling * told) }
     }
 
     private func tell(_ event: Event) {

@@ -32,6 +32,7 @@ final class ChatMachine: StateMachine, PresenceOwner, @unchecked Sendable {
         let pushes: Pushes
         let participation: Participation
         let lookUps: LiveLookUps
+        let loadMeter: LoadMeter
     }
 
     let workers: Workers
@@ -58,6 +59,7 @@ final class ChatMachine: StateMachine, PresenceOwner, @unchecked Sendable {
     /// Counts changes of relations, for those who read relations on another lane.
     let relationChanges = Atomic<Int>(0)
     var hub = Hub()
+    var busyConversations = BusyConversations()
     var presence: PresenceTable
     private let expiry = ExpiryPacer()
     var sockets: [SessionEndpoint: Socket] = [:]
@@ -236,6 +238,7 @@ final class ChatMachine: StateMachine, PresenceOwner, @unchecked Sendable {
         }
         meters.sockets.store(hub.endpointCount, ordering: .relaxed)
         meters.deliveries.store(Int(hub.deliveredCount), ordering: .relaxed)
+        workers.loadMeter.sample(busyConversations.take())
     }
 
     var moment: PresenceMoment { Self.moment(clock) }

@@ -17,19 +17,21 @@ package final class NodeReports: Sendable {
     private let disk: DiskWatch
     private let meters: NodeMeters
     private let quotas: Quotas
+    private let loadMeter: LoadMeter
     private let tails: TailCache
     private let searchFigures: SearchFigures
     private let publicURL: String?
 
     init(
         store: ShardStore, media: MediaKeeper, disk: DiskWatch, meters: NodeMeters, quotas: Quotas,
-        tails: TailCache, searchFigures: SearchFigures, publicURL: String?
+        loadMeter: LoadMeter, tails: TailCache, searchFigures: SearchFigures, publicURL: String?
     ) {
         self.store = store
         self.media = media
         self.disk = disk
         self.meters = meters
         self.quotas = quotas
+        self.loadMeter = loadMeter
         self.tails = tails
         self.searchFigures = searchFigures
         self.publicURL = publicURL
@@ -66,6 +68,9 @@ package final class NodeReports: Sendable {
     /// How the files of this node stand.
     package func files() -> MediaReport { media.report }
 
+    /// Where this node's work has come from lately.
+    package func load() -> LoadReport { loadMeter.report() }
+
     /// What the log and the apply lane count.
     package var storeMeters: StoreMeters { store.meters }
 
@@ -87,7 +92,7 @@ package final class NodeReports: Sendable {
                 NodeReport(
                     number: cluster.node, url: publicURL ?? "", peerAddress: "",
                     isSelf: true, isConnected: true,
-                    isReady: meters.isReady, load: meters.load,
+                    isReady: meters.isReady, load: loadMeter.load,
                     groupsLed: store.leadership.count, media: media.report)
             ]
         }
@@ -101,7 +106,7 @@ package final class NodeReports: Sendable {
                 isConnected: isSelf || peer?.isConnected ?? false,
                 isReady: isSelf
                     ? meters.isReady : gossip?.isReady ?? false,
-                isLeaving: node.isLeaving, load: isSelf ? meters.load : gossip?.load ?? 0,
+                isLeaving: node.isLeaving, load: isSelf ? loadMeter.load : gossip?.load ?? 0,
                 groupsLed: isSelf ? store.leadership.count : gossip?.groupsLed ?? 0,
                 refusal: refusals[node.number], media: media.report(of: node.number),
                 discord: discord(with: node.number))
@@ -117,13 +122,9 @@ package final class NodeReports: Sendable {
             + "move its data directory away, and start it with an empty one."
     }
 
-    /// The node where a user's sockets should go: the same for everybody who asks, as long as the
-    /// same nodes live. Nil when this node is alone.
-    package func home(of user: UserID) -> NodeReport? {
-        if cluster.isAlone { return nil }
-        let reports = nodes().filter(\.isReady)
-        let order = Placement.rank(reports.map(\.number), seed: user.high ^ user.low)
-        return reports.first { $0.number == order.first }
+    /// The node where a user's sockets should go, or nil if this node is alone; see ``Homes``.
+    package func home(of user: UserID, isSigningIn: Bool = false) -> NodeReport? {
+        cluster.isAlone ? nil : Homes(among: nodes()).home(of: user, isSigningIn: isSigningIn)
     }
 
     /// The map that this node goes by: as configured, or as the meta shard has it.

@@ -129,7 +129,8 @@ extension Routes {
     ) -> Response {
         reply(request, status) {
             $0.signedIn(
-                signedIn, websocketURL: websocketURL(context, of: signedIn.user.id),
+                signedIn,
+                websocketURL: websocketURL(context, of: signedIn.user.id, isSigningIn: true),
                 nodes: nodes(context))
         }
     }
@@ -165,7 +166,7 @@ extension Routes {
         return reply(request) {
             $0.me(
                 user, device: identity.device,
-                websocketURL: websocketURL(context, of: identity.user),
+                websocketURL: websocketURL(context, of: identity.user, isSigningIn: false),
                 nodes: nodes(context), limits: limits, jitsiURL: configuration.jitsiURL,
                 offersEncryption: node.identities.isOffered)
         }

@@ -251,9 +251,9 @@ struct Routes: Sendable {
         return (caller.isSecure ? "https://" : "http://") + authority + caller.prefix
     }
 
-    /// Where this client opens its WebSocket: at the user's home, which every node names alike.
-    func websocketURL(_ context: GatewayContext, of user: UserID) -> String {
-        let home = host.home(of: user).map(\.url) ?? ""
+    /// Where this client opens its WebSocket: at the user's home.
+    func websocketURL(_ context: GatewayContext, of user: UserID, isSigningIn: Bool) -> String {
+        let home = host.home(of: user, isSigningIn: isSigningIn).map(\.url) ?? ""
         let base = home.isEmpty ? baseURL(context) : home
         return (base.hasPrefix("https") ? "wss" + base.dropFirst(5) : "ws" + base.dropFirst(4))
             + UpgradeRules.path

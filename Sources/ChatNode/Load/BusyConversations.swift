@@ -1,0 +1,52 @@
+import ChatModel
+
+/// Finds the conversations that cause the most work, in constant memory.
+///
+/// This is Space-Saving (Metwally, Agrawal and El Abbadi, 2005): a conversation without a counter
+/// takes over the lightest one, with its weight. So each conversation with more than a 32nd of the
+/// work has a counter in the end. Its counts start at the takeover, and are never too high.
+struct BusyConversations {
+    static let countersMax = 32
+
+    /// What one conversation has caused.
+    struct Count: Equatable {
+        let conversation: ConversationID
+        var changes = 0
+        var deliveries = 0
+
+        var weight: Int { changes * WorkShares.change + deliveries * WorkShares.telling }
+
+        mutating func add(_ other: Count) {
+            changes += other.changes
+            deliveries += other.deliveries
+        }
+    }
+
+    private var counters: [(count: Count, weight: Int)] = []
+
+    /// Counts one entry or read mark, and the sockets that heard of it.
+    mutating func note(_ conversation: ConversationID, deliveries: Int) {
+        let new = Count(conversation: conversation, changes: 1, deliveries: deliveries)
+        var lightest = (place: 0, weight: Int.max)
+        for place in counters.indices {
+            if counters[place].count.conversation == conversation {
+                counters[place].count.add(new)
+                counters[place].weight += new.weight
+                return
+            }
+            let weight = counters[place].weight
+            if weight < lightest.weight { lightest = (place, weight) }
+        }
+        if counters.count < Self.countersMax {
+            counters.append((new, new.weight))
+        } else {
+            counters[lightest.place] = (new, lightest.weight + new.weight)
+        }
+    }
+
+    /// Returns the counts, and starts again from nothing.
+    mutating func take() -> [Count] {
+        defer { counters.removeAll(keepingCapacity: true) }
+        return counters.map(\.count)
+    }
+}

@@ -1,0 +1,92 @@
+import ChatEngine
+import ChatModel
+import ShardStore
+
+/// Turns a node's counters into averages over the last 30 seconds.
+///
+/// The time before the first sample counts as idle, so that a start does not look like overload.
+struct LoadWindow {
+    private static let nanoseconds: UInt64 = 30_000_000_000
+    private static let silenceNsMax: UInt64 = 3_000_000_000
+    private static let conversationsMax = 10
+
+    /// The counters at one moment.
+    struct Sample {
+        var nowNs: UInt64
+        var busyNs: UInt64 = 0
+        var processorNs: UInt64 = 0
+        var shards: [ShardID: ShardWork] = [:]
+        /// Unlike the other counters, these cover only the time since the previous sample.
+        var conversations: [BusyConversations.Count] = []
+    }
+
+    private var first: Sample
+    private var later: [Sample] = []
+    private var saturatedSinceNs: UInt64?
+
+    init(from first: Sample) { self.first = first }
+
+    private var last: Sample { later.last ?? first }
+    private var seconds: Double { Double(max(Self.nanoseconds, last.nowNs - first.nowNs)) / 1e9 }
+
+    /// The share of the time in which the apply lane worked.
+    var busyRatio: Double { min(1, rate { $0.busyNs } / 1e9) }
+
+    /// How many cores the process kept busy.
+    var busyCores: Double { rate { $0.processorNs } / 1e9 }
+
+    mutating func add(_ sample: Sample) {
+        guard sample.nowNs >= last.nowNs else { return }
+        later.append(sample)
+        while later[0].nowNs + Self.nanoseconds <= sample.nowNs { first = later.removeFirst() }
+        let isSaturated = busyRatio >= LoadReport.saturatedRatio
+        saturatedSinceNs = isSaturated ? saturatedSinceNs ?? sample.nowNs : nil
+    }
+
+    /// Returns the window as it stands at a later time. The apply lane takes the samples, so a
+    /// lane that has sent none for seconds is stuck in its work.
+    func extended(to nowNs: UInt64) -> LoadWindow {
+        guard nowNs > last.nowNs + Self.silenceNsMax else { return self }
+        var (window, sample) = (self, last)
+        sample.busyNs += nowNs - last.nowNs
+        sample.nowNs = nowNs
+        sample.conversations = []
+        window.add(sample)
+        return window
+    }
+
+    func report(tableBytes: [(shard: ShardID, bytes: UInt64)], map: ShardMap) -> LoadReport {
+        var report = LoadReport()
+        report.busyRatio = busyRatio
+        report.saturatedSeconds = Int(
+            (last.nowNs - (saturatedSinceNs ?? last.nowNs)) / 1_000_000_000)
+        report.shards = tableBytes.map { shard, bytes in
+            let busyNs = rate { $0.shards[shard]?.nanoseconds }
+            return LoadReport.Shard(
+                shard: shard, tableBytes: bytes,
+                commandsPerSecond: rate { $0.shards[shard]?.commands },
+                bytesPerSecond: rate { $0.shards[shard]?.bytes }, busyRatio: min(1, busyNs / 1e9))
+        }
+        report.conversations = rankedConversations.prefix(Self.conversationsMax).map {
+            LoadReport.Conversation(
+                conversation: $0.conversation, shard: map.shard(of: $0.conversation.slot),
+                changesPerSecond: Double($0.changes) / seconds,
+                deliveriesPerSecond: Double($0.deliveries) / seconds)
+        }
+        return report
+    }
+
+    private var rankedConversations: [BusyConversations.Count] {
+        var sums: [ConversationID: BusyConversations.Count] = [:]
+        for count in later.flatMap(\.conversations) {
+            sums[count.conversation, default: .init(conversation: count.conversation)].add(count)
+        }
+        return sums.values.sorted { ($0.weight, $0.conversation) > ($1.weight, $1.conversation) }
+    }
+
+    /// Returns how much a counter grew in a second.
+    private func rate(of counter: (Sample) -> UInt64?) -> Double {
+        let (old, new) = (counter(first) ?? 0, counter(last) ?? 0)
+        return Double(new - min(old, new)) / seconds
+    }
+}
