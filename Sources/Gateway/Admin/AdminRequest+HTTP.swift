@@ -13,6 +13,8 @@ extension AdminRequest {
         case .server: Self.call("GET", "server")
         case .nodes: Self.call("GET", "nodes")
         case .shards: Self.call("GET", "shards")
+        case .load: Self.call("GET", "load")
+        case .hot: Self.call("GET", "hot")
         case .media: Self.call("GET", "media")
         case .verifyMedia: Self.call("POST", "media/verify")
         case .transfer(let shard, let node):

@@ -12,6 +12,10 @@ package enum AdminRequest: Equatable, Sendable {
     case nodes
     /// All shards as this node has them.
     case shards
+    /// How busy the nodes and the shards are.
+    case load
+    /// The same, with the busiest conversations and with advice.
+    case hot
     /// How the files of all nodes stand.
     case media
     /// Have all nodes read their files; the answer is how they stood before.
@@ -53,9 +57,9 @@ package enum AdminRequest: Equatable, Sendable {
         switch self {
         // Accounts neither see who talks to whom, nor take over a group.
         case .inventory(.conversations), .inventory(.conversation), .inventory(.members),
-            .inventory(.deletion), .people(.nameOwner):
+            .inventory(.deletion), .people(.nameOwner), .hot:
             .token
-        case .people(.report), .people(.eraseReported), .people(.invitation):
+        case .people(.report), .people(.eraseReported), .people(.invitation), .load:
             .account
         case .nodes, .shards, .media, .verifyMedia, .transfer, .addNode, .replaceNode, .removeNode,
             .newKey, .searchFiles, .purge, .people(.handOver), .people(.retention(.some)),
@@ -73,7 +77,7 @@ package enum AdminRequest: Equatable, Sendable {
     var auditText: String? {
         let words: String? =
             switch self {
-            case .server, .nodes, .shards, .media: nil
+            case .server, .nodes, .shards, .load, .hot, .media: nil
             case .inventory: nil
             case .verifyMedia: "verify files"
             case .transfer(let shard, let node): "give shard \(shard) to node \(node)"

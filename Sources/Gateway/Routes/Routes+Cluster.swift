@@ -10,6 +10,8 @@ extension Routes {
             admin(.get, "/admin/server") { _, _ in .server },
             admin(.get, "/admin/nodes") { _, _ in .nodes },
             admin(.get, "/admin/shards") { _, _ in .shards },
+            admin(.get, "/admin/load") { _, _ in .load },
+            admin(.get, "/admin/hot") { _, _ in .hot },
             admin(.get, "/admin/media") { _, _ in .media },
             admin(.post, "/admin/media/verify") { _, _ in .verifyMedia },
             admin(.post, "/admin/erasure/search", checking: .token) { request, _ in

@@ -12,6 +12,11 @@ struct MetricLines {
         text += "magpie_\(name){\(labels)} \(value)\n"
     }
 
+    mutating func ratio(_ name: String, _ help: String, _ value: Double) {
+        start(name, help)
+        text += "magpie_\(name) \(value)\n"
+    }
+
     mutating func count(_ name: String, _ help: String, _ value: some BinaryInteger) {
         add(name, help, value, kind: "counter")
     }

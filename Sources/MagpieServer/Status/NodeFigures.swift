@@ -28,6 +28,7 @@ struct NodeFigures {
     var refusals: [(limit: String, count: UInt64)]
     var gateway: GatewayFigures
     var hasBackupFailed: Bool
+    var load = LoadReport()
 
     /// `/metrics`, in the Prometheus text format.
     var metrics: String {
@@ -65,6 +66,9 @@ struct NodeFigures {
         lines.count("page_misses_total", "Newest pages looked up in the rows.", pages.misses)
         lines.count("page_shared_total", "Readers that shared another one's look-up.", pages.shared)
         lines.text += ShardStatus.metrics(shards)
+        lines.add("nodes", "Nodes in the cluster.", nodes.count)
+        let ownLoad = nodes.first(where: \.isSelf)?.load ?? 0
+        lines.text += LoadStatus.metrics(load, load: ownLoad, store: store)
         addRefusals(to: &lines)
         lines.count(
             "peer_frames_dropped_total",

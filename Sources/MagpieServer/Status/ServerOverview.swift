@@ -25,6 +25,7 @@ struct ServerOverview {
     var placeWarnings: [String] = []
     /// Where people reach the server from elsewhere, when that is known.
     var outsideURL: String?
+    var load = LoadReport()
 
     /// The time of the file `last-backup`, which each complete backup renews.
     static func lastBackupMs(in directory: String) async -> Milliseconds? {
@@ -41,7 +42,8 @@ struct ServerOverview {
     var warnings: [String] {
         let urgent = [diskWarning, corruptionWarning, lostFilesWarning] + nodes.map(Self.warning)
         let rest = [certificateWarning, providerWarning, registrationWarning, backupWarning]
-        return (urgent + rest + [backupPlaceWarning]).compactMap(\.self) + placeWarnings
+        let others = (rest + [backupPlaceWarning]).compactMap(\.self) + placeWarnings
+        return urgent.compactMap(\.self) + LoadAdvice(report: load, nodes: nodes).warnings + others
     }
 
     private var diskWarning: String? {

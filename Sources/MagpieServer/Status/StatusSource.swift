@@ -35,7 +35,8 @@ struct StatusSource: Sendable {
             storage: reports.storage(), search: reports.search(), media: reports.files(),
             push: pushes.report, nodes: reports.nodes(), shards: reports.shards(),
             pages: reports.pageCounts, refusals: reports.refusals, gateway: gateway.figures,
-            hasBackupFailed: nightly?.status.map { $0.failure != nil || $0.isLacking } ?? false)
+            hasBackupFailed: nightly?.status.map { $0.failure != nil || $0.isLacking } ?? false,
+            load: reports.load())
     }
 
     func overview() async -> ServerOverview {
@@ -47,6 +48,6 @@ struct StatusSource: Sendable {
             lastBackupMs: await ServerOverview.lastBackupMs(in: directory),
             certificate: certificate?.shown.validity, providerWarning: providerWarning(),
             nightly: nightly?.status, placeWarnings: nightly?.places.warnings ?? [],
-            outsideURL: outsideURL)
+            outsideURL: outsideURL, load: reports.load())
     }
 }

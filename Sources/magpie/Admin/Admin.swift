@@ -24,7 +24,7 @@ struct Admin: AsyncParsableCommand {
             """,
         subcommands: [
             Server.self, User.self, Conversation.self,
-            Invite.self, Report.self, Settings.self, Status.self,
+            Invite.self, Report.self, Settings.self, Status.self, Hot.self,
             Nodes.self, Shards.self, Transfer.self, AddNode.self, RemoveNode.self, ReplaceNode.self,
             NewKey.self, Media.self, Retention.self, Erasure.self,
         ])
