@@ -9,6 +9,7 @@ import { sizeOf, t } from "../parts/words.js";
 import { groupHead, openGroups } from "../people/groups.js";
 import { invitationsPage } from "../people/invitations.js";
 import { accountsPage } from "./accounts.js";
+import { loadPlot } from "./load.js";
 import { reportsPage } from "./reports.js";
 
 const MODES = {
@@ -52,6 +53,7 @@ async function status(api) {
       nodes > 1 && fact("server", t("nodes"), t("nodesReady", { ready: nodesReady, count: nodes })),
       fact("check", t("version"), version),
     ),
+    ...(await loadPlot(api)),
   ];
 }
 
