@@ -31,6 +31,12 @@ struct Chat: AsyncParsableCommand {
     @Option(help: "Messages a second, over all groups.")
     var rate = 100
 
+    @Option(
+        help: ArgumentHelp(
+            "Send this share of the messages to the group \"load 0\", and the rest to any.",
+            valueName: "PERCENT"))
+    var skew = 0
+
     @Option(help: "Pages read a second, over all groups.")
     var pages = 0
 
@@ -66,6 +72,7 @@ struct Chat: AsyncParsableCommand {
             throw ValidationError("\(name): at least 1")
         }
         guard pages >= 0 else { throw ValidationError("--pages: at least 0") }
+        guard (0...100).contains(skew) else { throw ValidationError("--skew: 0 to 100") }
         guard users >= 2 else { throw ValidationError("--users: at least 2") }
         guard (2...1_000).contains(members), members <= users else {
             throw ValidationError("--members: 2 to 1,000, and not more than --users")

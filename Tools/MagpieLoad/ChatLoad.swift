@@ -103,7 +103,8 @@ final class ChatLoad: Sendable {
             let dueCount = min(
                 plan.messageCount, Int(now / 1_000 * UInt64(plan.rate) / 1_000_000) + 1)
             while next < dueCount {
-                let room = rooms[Int(random.next() % UInt64(rooms.count))]
+                let isSkewed = plan.skew > 0 && random.next() % 100 < UInt64(plan.skew)
+                let room = rooms[isSkewed ? 0 : Int(random.next() % UInt64(rooms.count))]
                 let sender = room.members[Int(random.next() % UInt64(room.members.count))]
                 let cid = Self.cid(runID, 2, UInt64(next))
                 let dueNs = startNs + UInt64(next) * 1_000_000_000 / UInt64(plan.rate)
