@@ -70,7 +70,7 @@ def test_the_rules_name_only_metrics_that_exist(site: Site) -> None:
     """An alert on a misspelt metric would never fire."""
     metrics = site.call("GET", "/metrics").body.decode()
     named = set(re.findall(r"magpie_\w+", RULES.read_text()))
-    assert named and named <= set(re.findall(r"^magpie_\w+", metrics, re.MULTILINE))
+    assert named and named <= set(re.findall(r"# TYPE (\w+)", metrics))
 
 
 @pytest.mark.slow
