@@ -76,7 +76,10 @@ def unlocked(tabs: Tabs, person: Keyholder) -> Core:
     """A browser of theirs whose service worker has all files."""
     core = Core.of(tabs, person)
     core.unlock(phrase_of(person.keys.secret))
-    core.until("navigator.serviceWorker.controller", seconds=120)
+    # Unlocking replaces the worker. Under Playwright, a reload during that change can hang.
+    worker = "navigator.serviceWorker.controller"
+    is_final = f"{worker}?.scriptURL.includes('decrypting') && {worker}.state === 'activated'"
+    core.until(is_final, seconds=120)
     return core
 
 
