@@ -13,6 +13,7 @@ import { logParts } from "./timeline.js";
 const AROUND = 12;
 const STEP = 4; // entries beyond each edge of the screen, and how many of them one task adds
 const AT_ONCE = 10; // new messages that one task lays out
+const AT_FIRST = 2; // The first such task also compiles the code and lays out the pane.
 const LINE_PIXELS = 38; // of a message of one line
 const READ_PIXELS = 60;
 const END_PIXELS = 8;
@@ -41,6 +42,7 @@ export class Log {
   reachesEnd = false;
   hasHole = false;
   isVeiled = false;
+  batch = AT_FIRST; // A task lays out so many when more than AT_ONCE are new.
   timer;
 
   constructor(store, selection) {
@@ -49,7 +51,8 @@ export class Log {
     $("next-call").onclick = () => this.show(this.nextCall.seq).catch(ignoreExpected);
     this.box.onscroll = () => this.scrolled();
     this.box.addEventListener("keydown", (event) => this.walk(event));
-    new ResizeObserver(() => this.paint()).observe(this.box);
+    // The observer runs in the task of a frame, which may have laid out its batch already.
+    new ResizeObserver(() => (this.isVeiled ? this.paintLater() : this.paint())).observe(this.box);
   }
 
   open(c) {
@@ -226,9 +229,14 @@ export class Log {
   veil(shown) {
     const added = this.nodes.filter((node) => node.entry && !shown.has(node.key));
     if (!this.place) added.reverse();
-    for (const [index, node] of added.entries()) node.classList.toggle("veiled", index >= AT_ONCE);
     this.isVeiled = added.length > AT_ONCE;
-    if (!this.isVeiled) return;
+    const count = this.isVeiled && !this.place ? this.batch : AT_ONCE;
+    for (const [index, node] of added.entries()) node.classList.toggle("veiled", index >= count);
+    if (added.length) this.batch = AT_ONCE;
+    if (this.isVeiled) this.paintLater();
+  }
+
+  paintLater() {
     clearTimeout(this.timer);
     this.timer = setTimeout(() => this.paint());
   }
