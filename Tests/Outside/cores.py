@@ -6,7 +6,7 @@ from encrypting import phrase_of
 from keyholders import Keyholder
 from people import Person
 from playwright.sync_api import Page
-from tabs import Tabs, is_listed
+from tabs import Tabs, is_listed, reload
 
 # The page keeps its store to itself, but calls this method whenever the window gets the focus.
 FIND_STORE = """async () => {
@@ -50,7 +50,7 @@ class Core:
 
     def reload(self) -> None:
         """Loads the page anew."""
-        self.page.reload()
+        reload(self.page)
         self.attach()
 
     def run(self, expression: str, room: str = "", x: object = None) -> Any:

@@ -76,7 +76,7 @@ def unlocked(tabs: Tabs, person: Keyholder) -> Core:
     """A browser of theirs whose service worker has all files."""
     core = Core.of(tabs, person)
     core.unlock(phrase_of(person.keys.secret))
-    # Unlocking replaces the worker. Under Playwright, a reload during that change can hang.
+    # Unlocking replaces the worker, whose downloads would disturb the measurement.
     worker = "navigator.serviceWorker.controller"
     is_final = f"{worker}?.scriptURL.includes('decrypting') && {worker}.state === 'activated'"
     core.until(is_final, seconds=120)

@@ -73,6 +73,18 @@ def has_its_files(page: Page) -> None:
     wait_until(lambda: page.evaluate("!!navigator.serviceWorker.controller"), "the worker", 120)
 
 
+def reload(page: Page) -> None:
+    """Loads the page anew, once no service worker is about to take over.
+
+    Chromium can hang a load that meets a change of worker while a debugger is attached to the
+    workers, as Playwright is. A device changes its worker when it first meets encryption.
+    """
+    is_changing = """navigator.serviceWorker?.getRegistration().then((one) =>
+        Boolean(one?.installing || one?.waiting))"""
+    wait_until(lambda: not page.evaluate(is_changing), "the change of worker", 120)
+    page.reload()
+
+
 def front(page: Page) -> Locator:
     """The topmost dialog, or else the page."""
     return page.locator("body, dialog[open]").last

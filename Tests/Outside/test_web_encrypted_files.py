@@ -20,7 +20,7 @@ from pairs import Pair, await_decrypting_worker, has_loaded, saved
 from people import PASSWORD, Site
 from playwright.sync_api import Browser, Page, expect, sync_playwright
 from servers import wait_until
-from tabs import Tabs, confirm, press, sees, write
+from tabs import Tabs, confirm, press, reload, sees, write
 from test_locations import has_location, make, run
 from test_web_failover import NO_NODE
 from test_web_faults import picture
@@ -187,7 +187,7 @@ def test_a_large_file_continues_after_a_reload(pair: Pair, tabs: Tabs, own_folde
     await_held(page)
     wait_until(lambda: page.evaluate(SHELVED_PATHS, pair.ann.id), "the upload is on the shelf")
     assert not pair.has_sent("heliotrope") and pair.has_sent(f"filetype {b64(OPAQUE.encode())}")
-    page.reload()
+    reload(page)
     assert saved(page, message(page, "Everything").locator(".file")) == ("all.zip", content)
     assert pair.has_sent(f"Upload-Offset: {8 * MB}") and not pair.has_sent("Upload-Offset: 0")
     assert pair.files(pair.await_message(pair.secret))[0][1] == content

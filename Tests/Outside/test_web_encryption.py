@@ -39,7 +39,7 @@ from keyholders import Keyholder, new_cid
 from people import PASSWORD, Site
 from playwright.sync_api import Browser, Page, expect
 from servers import wait_until
-from tabs import Tabs, confirm, enter, go_to, is_listed, press, row, sees, switch, write
+from tabs import Tabs, confirm, enter, go_to, is_listed, press, reload, row, sees, switch, write
 from test_web_data import NO_SERVER
 from test_web_newcomers import PICTURE
 
@@ -316,7 +316,7 @@ def test_a_stolen_device_leads_to_new_keys(site: Site, tabs: Tabs, shoot: Shoot)
     assert shown_phrase(hers) == phrase
     shoot(hers, "settings-phrase")
 
-    other.reload()
+    reload(other)
     open_conversation(other, "Bob")
     expect(bar(other)).to_contain_text("Your keys were replaced. Enter the new phrase.")
     shoot(other, "replaced")
@@ -397,7 +397,7 @@ def test_refused_keys_leave_the_earlier_phrase_in_force(serve: Serve, tabs: Tabs
     type_two_words(page, phrase)
     page.locator("#dialog").get_by_role("button", name="Replace keys").click()
     sees(page, "These new words open nothing, so keep your earlier phrase.")
-    page.reload()
+    reload(page)
     is_listed(page)
     open_settings(page)
     press(page, "Show phrase")
@@ -583,10 +583,10 @@ def test_the_offer_comes_once_and_on_an_iphone_only_from_the_home_screen(
         enter(page, ann.name)
         assert offers() == 0
         context.add_init_script("navigator.standalone = true")
-        page.reload()
+        reload(page)
         assert offers() == 1
         press(page, "Not now")
-        page.reload()
+        reload(page)
         assert offers() == 0
 
 

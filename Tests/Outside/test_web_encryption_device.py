@@ -10,7 +10,7 @@ from keyholders import IDENTITIES, Keyholder
 from people import Site
 from playwright.sync_api import Page, Route, expect
 from servers import wait_until
-from tabs import Tabs, confirm, enter, go_to, has_its_files, is_listed
+from tabs import Tabs, confirm, enter, go_to, has_its_files, is_listed, reload
 from test_web_data import NO_SERVER, magpie
 
 # How many records each part of the vault has, and whether the tab has secrets.
@@ -63,7 +63,7 @@ def test_somebody_without_encryption_loads_none_of_its_code(tabs: Tabs, site: Si
     assert page.evaluate(is_kept, "words/more/de.json")
 
     ann.set_up()
-    page.reload()
+    reload(page)
     wait_until(lambda: page.evaluate(is_kept, "encryption/export.js"), "all files are kept", 120)
 
 
@@ -174,7 +174,7 @@ def test_signing_out_erases_the_secrets_without_their_code(tabs: Tabs, site: Sit
             : real(url, init);"""
     )
     page.evaluate("sessionStorage.fails = 'yes'")
-    page.reload()
+    reload(page)
     is_listed(page)
     assert "secrets" in kept(page, ann)
     go_to(page, "Sign out")
