@@ -37,10 +37,12 @@ struct LoadWindow {
 
     mutating func add(_ sample: Sample) {
         guard sample.nowNs >= last.nowNs else { return }
+        // A sample that spans more than a window stands for all the windows within it.
+        let sinceNs = min(sample.nowNs, last.nowNs + Self.nanoseconds)
         later.append(sample)
         while later[0].nowNs + Self.nanoseconds <= sample.nowNs { first = later.removeFirst() }
         let isSaturated = busyRatio >= LoadReport.saturatedRatio
-        saturatedSinceNs = isSaturated ? saturatedSinceNs ?? sample.nowNs : nil
+        saturatedSinceNs = isSaturated ? saturatedSinceNs ?? sinceNs : nil
     }
 
     /// Returns the window as it stands at a later time. The apply lane takes the samples, so a

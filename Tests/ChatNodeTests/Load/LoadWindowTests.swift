@@ -47,6 +47,19 @@ import Testing
         #expect(window.extended(to: 200_000_000_000).busyRatio == 1)
     }
 
+    @Test("A stuck lane is saturated for as long as it is stuck, also once it goes on")
+    func stuckForMinutes() {
+        work(seconds: 60, busyMs: 0)
+        let before = window
+        window = before.extended(to: 390_000_000_000)
+        #expect(report.saturatedSeconds == 300)
+        window = before
+        sample.nowNs += 330_000_000_000
+        sample.busyNs += 330_000_000_000
+        work(seconds: 1, busyMs: 1_000)
+        #expect(report.saturatedSeconds == 301)
+    }
+
     @Test("A busy start is no overload")
     func start() {
         #expect(report.busyRatio == 0)
