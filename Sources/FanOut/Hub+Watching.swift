@@ -59,6 +59,9 @@ extension Hub {
     /// True when some socket here watches the user.
     package func isWatched(_ user: UserID) -> Bool { userWatchers[user] != nil }
 
+    /// The users whom some socket here watches, in order.
+    package var watchedUsers: [UserID] { userWatchers.keys.sorted() }
+
     /// The sockets of a user that watch others, and whom.
     package func watches(of user: UserID) -> [(endpoint: SessionEndpoint, users: [UserID])] {
         (seats[user] ?? []).compactMap { seat in
@@ -75,7 +78,10 @@ extension Hub {
     }
 
     func endpoint(_ seat: Seat) -> SessionEndpoint {
-        SessionEndpoint(loop: outboxes[Int(seat.loop)].loop, slot: seat.slot)
+        guard let loop = outboxes[Int(seat.loop)].loop else {
+            preconditionFailure("a loop is kept while it has sockets")
+        }
+        return SessionEndpoint(loop: loop, slot: seat.slot)
     }
 
     func seat(of endpoint: SessionEndpoint) -> Seat? {
@@ -85,9 +91,11 @@ extension Hub {
     /// The socket's seat; its loop gets a number when it is new.
     mutating func makeSeat(_ endpoint: SessionEndpoint) -> Seat? {
         if let known = seat(of: endpoint) { return known }
-        guard outboxes.count < limits.loops else { return nil }
-        let number = Int32(outboxes.count)
-        outboxes.append(Outbox(loop: endpoint.loop))
+        let place = outboxes.firstIndex { $0.loop == nil } ?? outboxes.count
+        guard place < limits.loops else { return nil }
+        if place == outboxes.count { outboxes.append(Outbox()) }
+        outboxes[place].loop = endpoint.loop
+        let number = Int32(place)
         loopNumbers[ObjectIdentifier(endpoint.loop)] = number
         return Seat(loop: number, slot: endpoint.slot)
     }

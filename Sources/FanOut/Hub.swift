@@ -25,7 +25,9 @@ package struct Hub {
     }
 
     struct Outbox {
-        let loop: any DeliveryLoop
+        /// Nil once it has no sockets; another loop then gets its number.
+        var loop: (any DeliveryLoop)?
+        var socketCount = 0
         /// What the next flush hands over.
         var batch: [Delivery] = []
         /// Receivers of the event being published.
@@ -54,7 +56,7 @@ package struct Hub {
     package var endpointCount: Int { records.count }
 
     /// True while an event loop is far behind, so that events that can wait should wait.
-    package var isBacklogged: Bool { outboxes.contains { $0.loop.isBacklogged } }
+    package var isBacklogged: Bool { outboxes.contains { $0.loop?.isBacklogged == true } }
 
     /// True when the user has a socket here.
     package func isOnline(_ user: UserID) -> Bool { seats[user] != nil }
@@ -62,6 +64,11 @@ package struct Hub {
     /// The user's sockets, oldest first.
     package func endpoints(of user: UserID) -> [SessionEndpoint] {
         (seats[user] ?? []).map(endpoint)
+    }
+
+    /// The device of each of the user's sockets.
+    package func devices(of user: UserID) -> [DeviceID] {
+        (seats[user] ?? []).compactMap { records[$0]?.device }
     }
 
     /// Adds a socket. A socket that is there already keeps its place.
@@ -88,6 +95,7 @@ package struct Hub {
         guard mine.count < limits.endpointsPerUser else { return false }
         if mine.isEmpty { sortedOnline = nil }
         mine.append(seat)
+        outboxes[Int(seat.loop)].socketCount += 1
         seats[user] = mine
         records[seat] = Record(user: user, device: device)
         return true
@@ -108,6 +116,7 @@ package struct Hub {
         }
         for user in record.users { Self.remove(seat, from: &userWatchers, at: user) }
         Self.remove(seat, from: &seats, at: record.user)
+        outboxes[Int(seat.loop)].socketCount -= 1
         if seats[record.user] == nil { sortedOnline = nil }
         return (record.user, record.device)
     }
@@ -155,13 +164,16 @@ package struct Hub {
         collect(event)
     }
 
-    /// Hands every loop what was collected for it, one batch each.
+    /// Hands every loop what was collected for it, one batch each, and forgets those without sockets.
     package mutating func flush() {
         collected = 0
         for index in outboxes.indices where !outboxes[index].batch.isEmpty {
             let batch = outboxes[index].batch
             outboxes[index].batch = []
-            outboxes[index].loop.deliver(batch)
+            outboxes[index].loop?.deliver(batch)
+        }
+        for index in outboxes.indices where outboxes[index].socketCount == 0 {
+            if let loop = outboxes[index].loop.take() { loopNumbers[ObjectIdentifier(loop)] = nil }
         }
     }
 

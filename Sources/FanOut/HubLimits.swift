@@ -4,8 +4,8 @@ package struct HubLimits: Equatable, Sendable {
     package var endpoints = 200_000
     /// Live sockets of one user.
     package var endpointsPerUser = 64
-    /// Event loops that deliver; few, and never forgotten.
-    package let loops = 256
+    /// Event loops and relays that have sockets.
+    package let loops = 512
     /// Conversations that one socket watches.
     package var watchedConversations = 64
     /// Users that one socket watches.

@@ -22,6 +22,18 @@ private final class RecordingLoop: DeliveryLoop {
 }
 
 struct HubTests {
+    @Test("Loops come and go without end")
+    func loopsAreFreed() {
+        var hub = Hub()
+        for _ in 0...HubLimits().loops {
+            let endpoint = SessionEndpoint(loop: RecordingLoop(), slot: 1)
+            let isTaken = hub.attach(endpoint, user: user(1), device: device)
+            #expect(isTaken)
+            hub.detach(endpoint)
+            hub.flush()
+        }
+    }
+
     private func user(_ number: UInt64) -> UserID { UserID(high: 0, low: number) }
     private func conversation(_ number: UInt64) -> ConversationID {
         ConversationID(high: 1, low: number)
