@@ -11,6 +11,8 @@
         case findErased, forgetEdit, searchAfterLeaving, trustOldIndex
         case skipLeaseWait, ignoreBlock
         case lateSend, shareBytes, skipStocktaking, dropCondemned, earlyUploadAnswer
+        case learnerCounts, votersInOneZone, promoteWithoutFiles, ownerStartsEmpty
+        case positionOvertakes, relayKeepsRevoked, cacheSkipsCheck
 
         private static let active = Atomic<UInt8>(0)
 

@@ -3,10 +3,11 @@ import ChatModel
 import Platform
 import Replication
 import Secrets
+import ShardStore
 import Synchronization
 
 /// One file on its way from other nodes into the store. The next piece is fetched while the last is
-/// written, so two are in memory at most.
+/// written, and between zones up to eight are, so that the round trip does not set the pace.
 // Confined to the media lane; `writer` and `digest` to one job of the writers at a time.
 final class Copy: @unchecked Sendable {
     enum Outcome: Equatable {
@@ -28,10 +29,16 @@ final class Copy: @unchecked Sendable {
     private var source: NodeNumber?
     private var writer: BlobWriter?
     private var digest = SHA256Stream()
-    private var fetchedBytes: UInt64 = 0
-    /// Fetched, and not yet given to the writers.
-    private var piece: [UInt8]?
-    private var isFetching = false
+    private var askedBytes: UInt64 = 0
+    /// So much was given to the writers.
+    private var givenBytes: UInt64 = 0
+    /// Fetched, and not yet given to the writers, by offset.
+    private var pieces: [UInt64: [UInt8]] = [:]
+    private var fetchCount = 0
+    /// How many of the site's spare pieces this copy has.
+    private var borrowed = 0
+    /// On a slow link, more pieces would only wait until they are asked for a second time.
+    private static let promptMs: Milliseconds = 1_000
     private var isWriting = false
     private var outcome: Outcome?
 
@@ -45,34 +52,46 @@ final class Copy: @unchecked Sendable {
         self.reader = reader
         self.delay = delay
         self.done = done
-        if record.size == 0 { piece = [] }
+        if record.size == 0 { pieces[0] = [] }
     }
 
     /// Starts what can be started.
     func advance() {
         if let outcome {
-            if !isFetching, !isWriting { end(outcome) }
+            if fetchCount == 0, !isWriting { end(outcome) }
             return
         }
-        if !isWriting, let bytes = piece.take() {
-            write(bytes, isLast: fetchedBytes == record.size)
+        if !isWriting, let bytes = pieces.removeValue(forKey: givenBytes) {
+            givenBytes += UInt64(bytes.count)
+            write(bytes, isLast: givenBytes == record.size)
         }
-        guard !isFetching, piece == nil, fetchedBytes < record.size else { return }
-        isFetching = true
-        let range = fetchedBytes..<min(record.size, fetchedBytes + site.options.pieceBytes)
-        site.lane.submit(after: delay(UInt64(range.count))) { [self] in fetch(range) }
+        while askedBytes < record.size, fetchCount + pieces.count <= borrowed {
+            let range = askedBytes..<min(record.size, askedBytes + site.options.pieceBytes)
+            (askedBytes, fetchCount) = (range.upperBound, fetchCount + 1)
+            site.lane.submit(after: delay(UInt64(range.count))) { [self] in fetch(range) }
+        }
+    }
+
+    /// Takes one more of the spare pieces after a prompt answer, and returns all after a slow one.
+    private func adjustWindow(tookMs: Milliseconds) {
+        let isPrompt = tookMs < Self.promptMs && !site.cluster.map.isPlain
+        site.sparePieces.withLock { spare in
+            let change = isPrompt ? min(1, spare) : -borrowed
+            (spare, borrowed) = (spare - change, borrowed + change)
+        }
     }
 
     private func fetch(_ range: Range<UInt64>) {
-        reader.read(record, range, preferring: source) { [self] found in
+        reader.read(record, range, preferring: source) { [self, askedMs = site.nowMs] found in
+            adjustWindow(tookMs: site.nowMs - askedMs)
             switch found {
             case .piece(let bytes, let node):
-                (piece, source, fetchedBytes) = (bytes, node, range.upperBound)
+                (pieces[range.lowerBound], source) = (bytes, node)
                 site.report.withLock { $0.copiedBytes += UInt64(bytes.count) }
             case .absent: outcome = outcome ?? .absent(range)
             case .unreachable: outcome = outcome ?? .unreachable
             }
-            isFetching = false
+            fetchCount -= 1
             advance()
         }
     }
@@ -115,6 +134,7 @@ final class Copy: @unchecked Sendable {
     private func end(_ outcome: Outcome) {
         // Giving up removes a file; when the lanes are full, the writer's own end does it.
         if outcome != .held, let writer { _ = site.writers.run { writer.abandon() } }
+        site.sparePieces.withLock { $0 += borrowed }
         done(outcome)
     }
 }

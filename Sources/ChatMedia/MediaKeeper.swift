@@ -110,12 +110,14 @@ package final class MediaKeeper: Sendable {
 
     /// Why no upload could get its copies now; nil when enough nodes are connected.
     package var refusal: ServiceError? {
-        let peers = site.peers
-        return peers.count(where: site.cluster.isConnected) < (peers.count + 1) / 2
-            ? .tooFewCopies : nil
+        let cluster = site.cluster
+        if cluster.isAlone { return nil }
+        let voters = cluster.voters
+        let present = voters.count { $0 == cluster.node || cluster.isConnected($0) }
+        return present * 2 > voters.count ? nil : .tooFewCopies
     }
 
-    /// Answers once a majority of the nodes has synced a file that is durable here.
+    /// Answers once a majority of the voters has synced a file that is durable here.
     package func spread(_ record: BlobRecord, answer: @escaping Answer<Void>) {
         guard stock.claim(record.name) else { return answer(.failure(Self.damaged)) }
         if site.cluster.isAlone { return answer(.success(())) }
@@ -220,9 +222,23 @@ package final class MediaKeeper: Sendable {
         let isTold = report != last || quietTurns == 4
         if isTold { site.cluster.tellAll(MediaFrame.report(report).encoded) }
         peerReports.withLock { $0 = $0.filter { site.cluster.isConnected($0.key) } }
+        noteFilledNodes()
         site.lane.submit(after: .seconds(1)) { [weak self] in
             self?.tellPeers(last: report, quietTurns: isTold ? 0 : quietTurns + 1)
         }
+    }
+
+    /// While a node is away, no file is known to be lost. So a node also counts as filled if it lacks
+    /// no more than the best of the others.
+    private func noteFilledNodes() {
+        var reports = peerReports.withLock { $0 }
+        reports[site.cluster.node] = report
+        let areAllCompared =
+            site.cluster.connected.allSatisfy { reports[$0]?.isCompared == true }
+            && report.isCompared
+        let fewest = areAllCompared ? reports.values.map(\.missingFiles).min() : nil
+        site.cluster.note(
+            filled: Set(reports.filter { $1.isFilled || $1.missingFiles == fewest }.keys))
     }
 
     private func take(_ bytes: [UInt8], from node: NodeNumber) {

@@ -25,6 +25,8 @@ final class MediaSite: @unchecked Sendable {
     let upkeep: any Lane
     let report = Mutex(MediaReport())
     weak var stock: Stocktaking?
+    /// How many more pieces all copies together may fetch ahead.
+    let sparePieces = Mutex(7)
     private let clock: any Clock
 
     init(

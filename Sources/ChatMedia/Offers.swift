@@ -4,7 +4,7 @@ import Platform
 import Replication
 import ShardStore
 
-/// Uploads that wait until a majority of the nodes has synced them.
+/// Uploads that wait until a majority of the voters has synced them.
 // Confined to the media lane.
 final class Offers: @unchecked Sendable {
     private struct Offer {
@@ -52,13 +52,19 @@ final class Offers: @unchecked Sendable {
 
     private func decide(_ blob: BlobID) {
         guard let offer = offers[blob] else { return }
-        let replies = site.peers.map { offer.replies[$0] }
+        let voters = site.cluster.voters
+        let needed = voters.count / 2 + 1
+        let replies = voters.map { $0 == site.cluster.node ? .held : offer.replies[$0] }
         #if PlantedBugs
             if PlantedBug.earlyUploadAnswer.isOn, replies.contains(.copying) {
                 return end(blob, nil)
             }
+            if PlantedBug.learnerCounts.isOn,
+                offer.replies.count(where: { $0.value == .held }) + 1 >= needed
+            {
+                return end(blob, nil)
+            }
         #endif
-        let needed = (replies.count + 1) / 2
         if replies.count(where: { $0 == .held }) >= needed { return end(blob, nil) }
         if replies.count(where: { $0 != .noRoom && $0 != .failed }) < needed {
             end(blob, .tooFewCopies)

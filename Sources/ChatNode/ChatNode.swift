@@ -38,6 +38,8 @@ package final class ChatNode: Sendable {
     package let reports: NodeReports
     /// Adds and removes nodes.
     package let membership: Membership
+    /// Decides who votes and who leads.
+    package let placements: Placements
     /// Secrets that all nodes share.
     package let secrets: ClusterSecrets
     /// Accounts that sign in with OpenID Connect.
@@ -84,6 +86,7 @@ package final class ChatNode: Sendable {
         ports = parts.ports
         reports = parts.reports
         membership = parts.membership
+        placements = parts.placements
         secrets = parts.secrets
         providerAccounts = parts.providerAccounts
         backups = parts.backups
@@ -135,7 +138,11 @@ package final class ChatNode: Sendable {
         parts.retention.start()
         upkeep.watchDisk()
         parts.accounts.start()
-        if !shards.isAlone { every(.seconds(1)) { [participation] in participation.tick() } }
+        if shards.isAlone { return }
+        every(.seconds(1)) { [participation, placements] in
+            participation.tick()
+            placements.tick()
+        }
     }
 
     private func every(_ interval: Duration, _ job: @escaping @Sendable () -> Void) {

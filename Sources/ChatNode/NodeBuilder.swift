@@ -142,7 +142,10 @@ final class NodeBuilder {
 
     // MARK: The cluster and its operators
 
-    lazy var membership = Membership(shards: shards, store: store, media: media)
+    private lazy var maps = MapChanges(shards: shards, store: store)
+    lazy var membership = Membership(maps: maps, media: media)
+    lazy var placements = Placements(
+        maps: maps, store: store, reports: reports, configuration: configuration, notice: notice)
     lazy var participation = Participation(
         shards: shards, store: store, meters: meters, acceptance: acceptance, voters: voters,
         loadMeter: loadMeter, notice: notice)

@@ -13,11 +13,15 @@ package struct ClusterSettings: Codable, Equatable, Sendable {
         package var peer: String
         /// Where clients reach it.
         package var url: String
+        var region: String?
+        var zone: String?
+        var standby: Bool?
 
-        package init(number: UInt16, peer: String, url: String) {
+        package init(number: UInt16, peer: String, url: String, zone: String? = nil) {
             self.number = number
             self.peer = peer
             self.url = url
+            self.zone = zone
         }
     }
 
@@ -97,7 +101,11 @@ package struct ClusterSettings: Codable, Equatable, Sendable {
         return ClusterConfiguration(
             name: name, node: number,
             nodes: nodes.map {
-                ClusterMap.Node(number: $0.number, peerAddress: $0.peer, url: $0.url)
+                ClusterMap.Node(
+                    number: $0.number, peerAddress: $0.peer, url: $0.url,
+                    site: Site(
+                        region: $0.region ?? "", zone: $0.zone ?? "", isStandby: $0.standby ?? false
+                    ))
             }, isExposed: tls == nil && !isOnOneMachine)
     }
 
@@ -113,6 +121,9 @@ package struct ClusterSettings: Codable, Equatable, Sendable {
                     .init(key: "number", form: .number(1...65_535)),
                     .init(key: "peer", form: .peer),
                     .init(key: "url", form: .url),
+                    .init(key: "region", form: .text, isRequired: false),
+                    .init(key: "zone", form: .text, isRequired: false),
+                    .init(key: "standby", form: .toggle, isRequired: false),
                 ]))),
         .init(
             key: "tls",

@@ -26,7 +26,8 @@ final class NodeHost: GatewayHost {
             outsideURL: outsideURL, clock: seams.clock, startedMs: seams.clock.wallMilliseconds())
         admin = AdminCalls(
             operators: node.ports.operators, registrations: node.ports.registrations,
-            signIns: node.ports.signIns, membership: node.membership, secrets: node.secrets,
+            signIns: node.ports.signIns, membership: node.membership, placements: node.placements,
+            secrets: node.secrets,
             retention: node.retention, store: node.store, media: node.media, status: source)
         token = OperatorToken(secrets: node.secrets)
         random = seams.random

@@ -166,6 +166,14 @@ extension Replica {
         roleChanges.append(RoleChange(role: newRole, term: term, leader: newLeader))
     }
 
+    /// Changes the shortest election timeout.
+    package mutating func setElectionTicks(_ ticks: Int) {
+        guard ticks != options.electionTicks else { return }
+        options.electionTicks = ticks
+        options.check()
+        resetElectionTimer()
+    }
+
     /// Draws the next timeout: random, so that candidates seldom split the votes.
     mutating func resetElectionTimer() {
         electionElapsed = 0

@@ -21,7 +21,7 @@ package struct Replica: Sendable {
     /// This replica.
     package let id: ReplicaID
     /// Limits and times.
-    package let options: RaftOptions
+    package internal(set) var options: RaftOptions
     /// Who belongs to the group: the newest configuration in the log, decided or not.
     package internal(set) var configuration: Configuration
     /// Term and vote, as they are in memory.

@@ -37,6 +37,13 @@ extension Replicator {
         return groups[position].replica.transferLeadership(to: peer)
     }
 
+    /// Makes the shortest election timeout of all groups `ticks`, or the configured one if longer.
+    package func stretchElections(toTicks ticks: Int) {
+        for position in groups.indices {
+            groups[position].replica.setElectionTicks(max(ticks, options.raft.electionTicks))
+        }
+    }
+
     /// Notes that the way to some replicas is gone: groups that follow one of them need not wait
     /// for the whole election timeout.
     package func lost(_ isLost: (ReplicaID) -> Bool) {

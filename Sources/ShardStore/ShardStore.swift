@@ -26,6 +26,8 @@ package final class ShardStore: Sendable {
         package var notice: @Sendable (String) -> Void = { _ in }
         /// This node leads a shard from now on, or does so no more.
         package var led: @Sendable (ShardID, Bool) -> Void = { _, _ in }
+        /// The channel to a node has opened or closed; frames on an earlier one may be lost.
+        package var channel: @Sendable (NodeNumber) -> Void = { _ in }
         /// A frame of the service on another node.
         package var frame: @Sendable (NodeNumber, [UInt8]) -> Void = { _, _ in }
         /// Another node goes by this map.
@@ -120,7 +122,8 @@ package final class ShardStore: Sendable {
             shards: shards, keyspaces: options.tree.keyspaces, clock: clock,
             lane: lanes.exports, firstExport: firstExport,
             pin: { [applyBox] in applyBox.putCompletion(.pin($0, answer: $1)) },
-            send: { [cluster] in _ = cluster.send($0, to: $1) }, failed: failed)
+            send: { [cluster] in _ = cluster.send($0, to: $1) },
+            takesStream: { [cluster] in cluster.shares(.careful, with: $0) }, failed: failed)
         let fetcher = SnapshotFetcher(
             tree: files.tree, shards: shards, keyspaces: options.tree.keyspaces, clock: clock,
             lane: lanes.rebuild,
@@ -132,7 +135,8 @@ package final class ShardStore: Sendable {
             clock: clock, lane: lanes.apply, meters: meters, leadership: leadership,
             machine: machine, outlets: applyOutlets)
         let consensus = ConsensusLoop(
-            files: files, clock: clock, cluster: cluster, meters: meters, leadership: leadership,
+            files: files, clock: clock, tickLength: options.tick, cluster: cluster, meters: meters,
+            leadership: leadership,
             reports: reports, outlets: consensusOutlets(source, fetcher), events: events)
         parts.withLock {
             $0 = Parts(source: source, fetcher: fetcher, apply: apply, consensus: consensus)

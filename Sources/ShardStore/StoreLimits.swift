@@ -38,6 +38,8 @@ package enum StoreLimits {
 
     // MARK: Snapshots of shards
 
+    /// The rate at which a node fetches a shard, so that its disk stays free for those who chat.
+    package static let snapshotBytesPerSecond: UInt64 = 64 << 20
     /// States of shards that are pinned for other nodes, those being pinned included.
     static let exportsMax = 4
     /// Such a state is let go of when nobody has asked for it for so long.
@@ -51,8 +53,8 @@ package enum StoreLimits {
 
     // MARK: Clusters
 
-    /// Nodes of a cluster, and so replicas of a shard: every node answers from its own rows.
-    package static let nodesMax = 5
+    /// The shortest election timeout, in round trips between voters.
+    static let electionRoundTrips: UInt64 = 10
     /// Ticks that a command waits for a leader or a decision: 5 s, then its outcome is unknown.
     static let commandTicks: UInt64 = 100
     /// Ticks that a batch may be under way to a node that no longer leads its shard: 300 ms.

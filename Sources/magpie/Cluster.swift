@@ -19,10 +19,14 @@ struct Cluster: AsyncParsableCommand {
             Examples:
               magpie cluster --nodes 3 --data ./cluster --port 8081
               magpie cluster --nodes 3 --data ./cluster --port 8081 --tls
+              magpie cluster --nodes 6 --zones 3 --data ./cluster
             """)
 
-    @Option(help: "How many nodes, 1 to 5.")
+    @Option(help: "How many nodes, 1 to 16.")
     var nodes = 3
+
+    @Option(help: "Deal the nodes out to so many zones: zone-1, zone-2 and so on.")
+    var zones: Int?
 
     @Option(help: "Directory of all nodes' data and configuration.")
     var data: String
@@ -43,7 +47,10 @@ struct Cluster: AsyncParsableCommand {
     var shards: Int?
 
     func validate() throws {
-        guard (1...5).contains(nodes) else { throw ValidationError("--nodes: 1 to 5") }
+        guard (1...16).contains(nodes) else { throw ValidationError("--nodes: 1 to 16") }
+        guard (1...nodes).contains(zones ?? 1) else {
+            throw ValidationError("--zones: 1 to \(nodes), since each zone needs a node")
+        }
         guard port > 0, port + 1_000 + nodes <= 65_535 else {
             throw ValidationError("--port: 1 to \(64_535 - nodes)")
         }
@@ -55,7 +62,7 @@ struct Cluster: AsyncParsableCommand {
 
     func run() async throws {
         let layout = ClusterLayout(
-            directory: data, nodes: nodes, port: port, usesTLS: tls,
+            directory: data, nodes: nodes, zones: zones, port: port, usesTLS: tls,
             isRateLimited: rateLimits == .on, memory: memory, shards: shards)
         let processes = ClusterProcesses(layout)
         try processes.requireNobodyElse()

@@ -5,6 +5,7 @@ import MagpieServer
 struct ClusterLayout: Sendable {
     let directory: String
     let nodes: Int
+    let zones: Int?
     let port: Int
     let usesTLS: Bool
     let isRateLimited: Bool
@@ -51,6 +52,8 @@ struct ClusterLayout: Sendable {
     func directory(_ number: Int) -> String { "\(root)/node-\(number)" }
     private func peer(_ number: Int) -> String { "127.0.0.1:\(port + 999 + number)" }
 
+    private func zone(_ number: Int) -> String? { zones.map { "zone-\((number - 1) % $0 + 1)" } }
+
     /// Writes every node's configuration, and certificates when they are wanted.
     func writeConfigurations() throws {
         // What the nodes keep is nobody else's, and they inherit this.
@@ -62,7 +65,7 @@ struct ClusterLayout: Sendable {
             _ = try files.make(nodes: numbers.map { (UInt16($0), ["127.0.0.1"]) })
         }
         let members = numbers.map {
-            ClusterSettings.Node(number: UInt16($0), peer: peer($0), url: url($0))
+            ClusterSettings.Node(number: UInt16($0), peer: peer($0), url: url($0), zone: zone($0))
         }
         for number in numbers {
             let tls = ClusterSettings.TLS(

@@ -1,5 +1,6 @@
 import Bytes
 import ChatModel
+import Fuzz
 import Testing
 
 @Suite struct ClusterMapTests {
@@ -33,6 +34,18 @@ import Testing
             #expect(throws: DecodeError.self) { try decode(Array(bytes[..<length])) }
         }
         #expect(throws: DecodeError.self) { try decode(bytes + [0]) }
+    }
+
+    @Test("Sites and layout follow the nodes, and name no stranger")
+    func layout() throws {
+        var map = Samples.zonedMap
+        let parts = [
+            "020101000000", "01", "0172017a00", "0000000ae0a71280dddb01c0cf2400", "0101", "010101",
+        ]
+        #expect(Hex.encode(encode(map)) == parts.joined())
+        #expect(try decode(encode(map)) == map)
+        map.layout?.voters = [1, 2]
+        #expect(throws: DecodeError.self) { try decode(encode(map)) }
     }
 
     @Test("Node 0, nodes out of order, too many and text that is none are refused")

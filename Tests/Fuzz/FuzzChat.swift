@@ -5,7 +5,9 @@ import ChatModel
 /// What the chat stores: commands in the log, and entries in rows; and what nodes say about files.
 enum FuzzChat {
     static let commandSeeds =
-        Samples.commands.map { CommandBatch(stampMs: 1, [$0]).encoded() }
+        (Samples.commands + [.setMap(Samples.zonedMap)]).map {
+            CommandBatch(stampMs: 1, [$0]).encoded()
+        }
         + [CommandBatch(stampMs: 1, level: .newest, Samples.commands).encoded()]
 
     static let entrySeeds = Samples.entries.map(encode)

@@ -24,6 +24,14 @@ package enum Samples {
             + encryptionCommands
     }
 
+    /// A map with a layout. It is not among ``commands``, since its beginning is a map too.
+    package static var zonedMap: ClusterMap {
+        ClusterMap(
+            epoch: 2,
+            nodes: [.init(number: 1, peerAddress: "", url: "", site: Site(region: "r", zone: "z"))],
+            layout: ShardLayout(voters: [1], leaders: [.init(node: 1, isPinned: true)]))
+    }
+
     /// Texts for 90 days, files until they are received.
     package static let retention = Retention(
         text: Lifetime(ms: 90 * 86_400_000), files: Lifetime(endsWhenReceived: true))

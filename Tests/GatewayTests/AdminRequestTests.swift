@@ -11,6 +11,9 @@ struct AdminRequestTests {
 
     private static let needingToken: [AdminRequest] = [
         .nodes, .shards, .media, .verifyMedia, .transfer(shard: 3, node: 2), .removeNode(4),
+        .plan(without: nil), .plan(without: 2),
+        .labelNode(2, SiteChange(region: "", zone: "a&b", isStandby: false)),
+        .placement(PlacementChange()),
         .retention(.set(RetentionPolicy(), delayMs: 600_000)),
         .addNode(number: 4, peer: "[::1]:9080", url: "https://db4/a+b?c=d&e"),
         .replaceNode(number: 2, peer: "db2:9080", url: "http://db2:8080"), .newKey, .purge,

@@ -34,18 +34,30 @@ final class Acceptance: Sendable {
     func tick() {
         if cluster.isAlone { return }
         let count = cluster.map.nodes.count
-        let unheard = count - 1 - cluster.connected.count
-        let left = unheard * 2 > count ? ticksLeft.load(ordering: .relaxed) : 0
+        let unheard = cluster.map.nodes.map(\.number).filter {
+            $0 != cluster.node && !cluster.isConnected($0)
+        }
+        let left = couldServe(unheard) ? ticksLeft.load(ordering: .relaxed) : 0
         ticksLeft.store(max(0, left - 1), ordering: .relaxed)
         let objection = objection(nodeCount: count)
         if let objection, objection != meters.holdReason { notice("this node \(objection)") }
         meters.hold(objection ?? (left > 0 ? Self.hearing : nil))
     }
 
+    /// Whether these peers could be a majority without this node. A restored node has lost the layout,
+    /// so it cannot tell which of them vote, and two may be enough.
+    private func couldServe(_ peers: [NodeNumber]) -> Bool {
+        let map = cluster.map
+        if map.isPlain { return peers.count * 2 > map.nodes.count }
+        let voters = cluster.voters
+        return peers.count(where: voters.contains) * 2 > voters.count
+            || map.layout == nil && peers.count { !map.site(of: $0).isStandby } >= 2
+    }
+
     private func objection(nodeCount: Int) -> String? {
         let disownings = cluster.disownings
         let rivals = disownings.filter { $0.value == .otherCluster }.keys.sorted()
-        if rivals.count * 2 > nodeCount {
+        if couldServe(rivals) {
             let nodes = rivals.map { "\($0)" }.joined(separator: " and ")
             return "serves nobody, because the nodes \(nodes) run another cluster, as when a "
                 + "backup was restored beside them. One lost disk needs no restore: stop this "

@@ -35,7 +35,10 @@ final class VoterWatch: Sendable {
             // After a failure it is still news at the next tick.
             shards.onUpkeepLane(.any, { _ in }) { [soleVoter] _ in try soleVoter.note(isSole) }
         }
-        let isFilled = shards.isCaughtUp && reports.allSatisfy { $0.role != "learner" }
+        let awaitsVote =
+            store.cluster.voters.contains(store.cluster.node)
+            && reports.contains { $0.role == "learner" }
+        let isFilled = shards.isCaughtUp && !awaitsVote
         if isFilled, hasFormerData.exchange(false, ordering: .relaxed) { removeFormerData() }
     }
 

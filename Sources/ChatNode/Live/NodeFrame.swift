@@ -84,7 +84,7 @@ enum NodeFrame: Equatable, Sendable {
         let epoch = try reader.readCounter()
         let key = Array(try reader.readRaw(32))
         let names = try reader.readFlag() ? Array(try reader.readRaw(32)) : nil
-        let count = try reader.readCount(max: StoreLimits.nodesMax)
+        let count = try reader.readCount(max: ShardLayout.votersMax)
         var founders: [Formation.Founder] = []
         for _ in 0..<count {
             let place = reader.offset

@@ -3,6 +3,7 @@ import Replication
 import ShardStore
 
 /// Chooses the node for a user's sockets: the first in the user's ranking that has free capacity.
+/// A client stays in the region that it has come to.
 package struct Homes {
     /// Below this load a node has free capacity, however idle the others are.
     private static let loadMin = 0.25
@@ -12,13 +13,17 @@ package struct Homes {
     private let loadMax: Double
 
     package init(among nodes: [NodeReport]) {
-        ready = nodes.filter(\.isReady)
+        let region = nodes.first(where: \.isSelf)?.site.region
+        let near = nodes.filter { $0.isReady && $0.site.region == region }
+        ready = near.isEmpty ? nodes.filter(\.isReady) : near
         let mean = ready.map(\.load).reduce(0, +) / Double(max(1, ready.count))
         loadMax = max(Self.loadMin, Self.meanFactor * mean)
     }
 
     /// Whether new clients are sent past a node that serves. That never holds for all nodes.
-    package func isOverloaded(_ node: NodeReport) -> Bool { node.isReady && node.load > loadMax }
+    package func isOverloaded(_ node: NodeReport) -> Bool {
+        node.load > loadMax && ready.contains { $0.number == node.number }
+    }
 
     /// Connected clients ask again and again, and follow the answer. They must not all move at
     /// once. So an overloaded node keeps those that it has, and the others return at different

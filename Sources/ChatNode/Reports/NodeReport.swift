@@ -1,4 +1,5 @@
 package import ChatMedia
+package import ChatModel
 package import Replication
 
 /// How a node of a cluster is, as its peers and clients see it.
@@ -27,4 +28,8 @@ package struct NodeReport: Equatable, Sendable {
     package var media: MediaReport?
     /// For the operator: that it does not belong with the other nodes, and what to do.
     package var discord: String?
+    /// Where it stands.
+    package var site = Site()
+    /// False for a node that is not meant to vote.
+    package var isVoter = true
 }

@@ -96,7 +96,7 @@ package final class NodeReports: Sendable {
                     groupsLed: store.leadership.count, media: media.report)
             ]
         }
-        let refusals = cluster.refusals
+        let (refusals, voters) = (cluster.refusals, cluster.voters)
         return cluster.map.nodes.map { node in
             let isSelf = node.number == cluster.node
             let peer = cluster.peer(node.number)
@@ -109,7 +109,8 @@ package final class NodeReports: Sendable {
                 isLeaving: node.isLeaving, load: isSelf ? loadMeter.load : gossip?.load ?? 0,
                 groupsLed: isSelf ? store.leadership.count : gossip?.groupsLed ?? 0,
                 refusal: refusals[node.number], media: media.report(of: node.number),
-                discord: discord(with: node.number))
+                discord: discord(with: node.number), site: node.site,
+                isVoter: voters.contains(node.number))
         }
     }
 
@@ -154,7 +155,10 @@ package final class NodeReports: Sendable {
             $0.number != own.number && !cluster.isConnected($0.number)
         }
         // With a majority there is a leader for every shard, sooner or later.
-        if missing.count * 2 >= map.nodes.count { return Self.wait(for: missing) }
+        let voters = cluster.voters
+        if missing.count(where: { voters.contains($0.number) }) * 2 >= voters.count {
+            return Self.wait(for: missing)
+        }
         return awaitedShards
     }
 

@@ -34,6 +34,9 @@ extension ShardLevel {
     var delaysRetention: Bool { self >= .careful }
     /// Shards keep identities and key epochs, and take encrypted messages.
     var hasEncryption: Bool { self >= .careful }
+    /// The cluster's map can have sites and a layout.
+    var hasZones: Bool { self >= .careful }
+
     /// An empty batch takes a shard's time back to the leader's clock.
     var correctsTimeAhead: Bool { self >= .discreet }
 }

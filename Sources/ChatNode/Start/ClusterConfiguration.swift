@@ -32,8 +32,8 @@ package struct ClusterConfiguration: Equatable, Sendable {
     /// Why it can't be, or nil.
     package var objection: String? {
         if name.isEmpty || name.utf8.count > 64 { return "cluster.name: 1 to 64 bytes" }
-        if nodes.count > StoreLimits.nodesMax {
-            return "cluster.nodes: at most \(StoreLimits.nodesMax)"
+        if nodes.count > ClusterMap.nodesMax {
+            return "cluster.nodes: at most \(ClusterMap.nodesMax)"
         }
         for (index, node) in nodes.enumerated() {
             if node.number == 0 { return "cluster.nodes: numbers start at 1" }
@@ -44,6 +44,6 @@ package struct ClusterConfiguration: Equatable, Sendable {
         if !nodes.contains(where: { $0.number == node }) {
             return "cluster.number: \(node) is not among cluster.nodes"
         }
-        return nil
+        return Planner(ClusterMap(epoch: 1, nodes: nodes)).objection.map { "cluster.nodes: \($0)" }
     }
 }

@@ -9,7 +9,8 @@ import ShardStore
 /// must not be one of them, or it would vote as its old self. So:
 ///
 /// - the node with the lowest number founds the cluster, and only after it has heard from **all**
-///   other nodes that they belong to none: the founders are the incarnations it heard;
+///   other nodes that they belong to none: the founders are the incarnations it heard, as far
+///   as they are to vote;
 /// - every other node takes the formation from a node that has one. Whoever stands in it with its
 ///   number *and* incarnation is a founder; whoever does not comes later, and is let into each
 ///   group as a learner.
@@ -107,8 +108,11 @@ package final class ClusterFormation: @unchecked Sendable {
         try FormerData(in: directory.path, seams.fileSystem).requireNone()
         var block = directory.superblock
         let own = Formation.Founder(number: block.number, incarnation: block.incarnation)
+        let map = ClusterMap(epoch: 1, nodes: configuration.cluster?.nodes ?? [])
+        let voters = others.isEmpty ? [own.number] : Planner.layout(of: map, shards: 0).voters
         block.formation = Formation(
-            founders: [own] + others, dataShards: configuration.dataShards, random: seams.random)
+            founders: ([own] + others).filter { voters.contains($0.number) },
+            dataShards: configuration.dataShards, random: seams.random)
         try block.write(in: directory.path, seams.fileSystem)
     }
 

@@ -61,7 +61,7 @@ struct Superblock: Equatable, Sendable {
             let number: NodeNumber = try reader.readFixed()
             let isFormed = try reader.readByte()
             let count = Int(try reader.readByte())
-            guard number > 0, isFormed <= 1, count <= StoreLimits.nodesMax else { return nil }
+            guard number > 0, isFormed <= 1, count <= ShardLayout.votersMax else { return nil }
             var block = Superblock(
                 number: number, node: Array(try reader.readRaw(16)),
                 incarnation: try reader.readFixed())

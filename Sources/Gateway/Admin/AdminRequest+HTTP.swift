@@ -19,10 +19,13 @@ extension AdminRequest {
         case .verifyMedia: Self.call("POST", "media/verify")
         case .transfer(let shard, let node):
             Self.call("POST", "transfer", ["shard": "\(shard)", "node": "\(node)"])
-        case .addNode(let number, let peer, let url):
-            Self.call("POST", "nodes", ["node": "\(number)", "peer": peer, "url": url])
-        case .replaceNode(let number, let peer, let url):
-            Self.call("PUT", "nodes", ["node": "\(number)", "peer": peer, "url": url])
+        case .addNode(let number, let peer, let url, let site):
+            Self.call("POST", node: number, site, peer: peer, url: url)
+        case .replaceNode(let number, let peer, let url, let site):
+            Self.call("PUT", node: number, site, peer: peer, url: url)
+        case .labelNode(let number, let site): Self.call("PATCH", node: number, site)
+        case .placement(let change): Self.call(for: change)
+        case .plan(let node): Self.call("GET", "plan", ["withoutNode": node?.description])
         case .removeNode(let number): Self.call("DELETE", "nodes", ["node": "\(number)"])
         case .newKey: Self.call("POST", "key")
         case .inventory(let request): Self.call(for: request)
@@ -41,6 +44,31 @@ extension AdminRequest {
             Self.call("POST", "users", ["name": name, "displayName": displayName])
         case .people(let request): Self.call(for: request)
         }
+    }
+
+    private static func call(
+        _ method: String, node: UInt16, _ site: SiteChange, peer: String? = nil, url: String? = nil
+    ) -> Call {
+        call(
+            method, "nodes",
+            [
+                "node": "\(node)", "peer": peer, "url": url, "region": site.region,
+                "zone": site.zone, "standby": site.isStandby?.description,
+            ])
+    }
+
+    private static func call(for change: PlacementChange) -> Call {
+        call(
+            "PATCH", "placement",
+            [
+                "survive": change.survive?.rawValue, "leaderRegion": change.leaderRegion,
+                "roundTripMs": change.roundTripMs?.description,
+                "gainPercent": change.gainPercent?.description,
+                "sustainMs": change.sustainMs?.description,
+                "cooldownMs": change.cooldownMs?.description,
+                "warmupMs": change.warmupMs?.description, "paused": change.isPaused?.description,
+                "unpin": change.unpins ? "true" : nil,
+            ])
     }
 
     private static func call(for request: InventoryRequest) -> Call {

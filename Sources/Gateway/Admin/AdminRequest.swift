@@ -20,12 +20,18 @@ package enum AdminRequest: Equatable, Sendable {
     case media
     /// Have all nodes read their files; the answer is how they stood before.
     case verifyMedia
-    /// Hand a shard, led here, to a node.
+    /// Have a node lead a shard.
     case transfer(shard: UInt32, node: UInt16)
     /// Add a node to the cluster.
-    case addNode(number: UInt16, peer: String, url: String)
+    case addNode(number: UInt16, peer: String, url: String, site: SiteChange = SiteChange())
     /// Say where the node with a number, lost and replaced, is now.
-    case replaceNode(number: UInt16, peer: String, url: String)
+    case replaceNode(number: UInt16, peer: String, url: String, site: SiteChange = SiteChange())
+    /// Change where a node stands.
+    case labelNode(UInt16, SiteChange)
+    /// Change what the planner is asked for.
+    case placement(PlacementChange)
+    /// What the planner has left to do, or would do without a node.
+    case plan(without: UInt16?)
     /// Take a node out of the cluster.
     case removeNode(UInt16)
     /// Sign with another key from now on: everybody signs in again.
@@ -62,7 +68,9 @@ package enum AdminRequest: Equatable, Sendable {
         case .people(.report), .people(.eraseReported), .people(.invitation), .load:
             .account
         case .nodes, .shards, .media, .verifyMedia, .transfer, .addNode, .replaceNode, .removeNode,
-            .newKey, .searchFiles, .purge, .people(.handOver), .people(.retention(.some)),
+            .labelNode, .placement, .plan, .newKey, .searchFiles, .purge,
+            .people(.handOver),
+            .people(.retention(.some)),
             .retention(.set):
             .token
         case .server, .addUser, .people(.accounts), .people(.account), .people(.change),
@@ -77,13 +85,15 @@ package enum AdminRequest: Equatable, Sendable {
     var auditText: String? {
         let words: String? =
             switch self {
-            case .server, .nodes, .shards, .load, .hot, .media: nil
+            case .server, .nodes, .shards, .load, .hot, .media, .plan: nil
             case .inventory: nil
             case .verifyMedia: "verify files"
             case .transfer(let shard, let node): "give shard \(shard) to node \(node)"
-            case .addNode(let number, let peer, _): "add node \(number) at \(peer)"
-            case .replaceNode(let number, let peer, _): "replace node \(number) by \(peer)"
+            case .addNode(let number, let peer, _, _): "add node \(number) at \(peer)"
+            case .replaceNode(let number, let peer, _, _): "replace node \(number) by \(peer)"
             case .removeNode(let number): "remove node \(number)"
+            case .labelNode(let number, _): "label node \(number)"
+            case .placement: "change the placement"
             case .newKey: "make a new key"
             case .searchFiles: "search the raw files"
             case .retention(.forecast): nil

@@ -23,15 +23,54 @@ extension Routes {
             },
             admin(.post, "/admin/nodes") { request, _ in
                 let (number, peer, url) = try Self.place(request)
-                return .addNode(number: number, peer: peer, url: url)
+                return .addNode(number: number, peer: peer, url: url, site: try site(request))
             },
             admin(.put, "/admin/nodes") { request, _ in
                 let (number, peer, url) = try Self.place(request)
-                return .replaceNode(number: number, peer: peer, url: url)
+                return .replaceNode(number: number, peer: peer, url: url, site: try site(request))
             },
             admin(.delete, "/admin/nodes") { request, _ in .removeNode(try Self.node(request)) },
+            admin(.patch, "/admin/nodes") { request, _ in
+                .labelNode(try Self.node(request), try site(request))
+            },
+            admin(.patch, "/admin/placement") { request, _ in .placement(try placement(request)) },
+            admin(.get, "/admin/plan") { request, _ in
+                .plan(
+                    without: try query(request, "withoutNode").map { _ in
+                        try Self.node(request, "withoutNode")
+                    })
+            },
             admin(.post, "/admin/key") { _, _ in .newKey },
         ]
+    }
+
+    private func site(_ request: Request) throws -> SiteChange {
+        SiteChange(
+            region: query(request, "region"), zone: query(request, "zone"),
+            isStandby: try givenFlag(request, "standby"))
+    }
+
+    private func placement(_ request: Request) throws -> PlacementChange {
+        var change = PlacementChange()
+        if let word = query(request, "survive") {
+            guard let survive = PlacementPolicy.Survival(rawValue: word) else {
+                throw ServiceError(.invalidArgument, "survive: auto, node, zone or region")
+            }
+            change.survive = survive
+        }
+        change.leaderRegion = query(request, "leaderRegion")
+        change.roundTripMs = try number(request, "roundTripMs")
+        change.gainPercent = try number(request, "gainPercent")
+        change.sustainMs = try number(request, "sustainMs")
+        change.cooldownMs = try number(request, "cooldownMs")
+        change.warmupMs = try number(request, "warmupMs")
+        change.isPaused = try givenFlag(request, "paused")
+        change.unpins = try flag(request, "unpin")
+        return change
+    }
+
+    private func givenFlag(_ request: Request, _ name: String) throws -> Bool? {
+        query(request, name) == nil ? nil : try flag(request, name)
     }
 
     private static func shard(_ request: Request) throws(ServiceError) -> UInt32 {
@@ -41,9 +80,11 @@ extension Routes {
         return shard
     }
 
-    private static func node(_ request: Request) throws(ServiceError) -> UInt16 {
-        guard let node = request.uri.queryParameters["node"].flatMap({ UInt16($0) }), node > 0
-        else { throw ServiceError(.invalidArgument, "node: the number of a node, from 1") }
+    private static func node(_ request: Request, _ name: Substring = "node") throws(ServiceError)
+        -> UInt16
+    {
+        guard let node = request.uri.queryParameters[name].flatMap({ UInt16($0) }), node > 0
+        else { throw ServiceError(.invalidArgument, "\(name): the number of a node, from 1") }
         return node
     }
 

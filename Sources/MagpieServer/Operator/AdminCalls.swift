@@ -12,6 +12,7 @@ struct AdminCalls: Sendable {
     let registrations: any RegistrationPort
     let signIns: any SignInPort
     let membership: Membership
+    let placements: Placements
     let secrets: ClusterSecrets
     let retention: RetentionCalls
     let store: ShardStore
@@ -34,13 +35,18 @@ struct AdminCalls: Sendable {
             defer { media.verifyEverywhere() }
             return .json(MediaList(status.reports.nodes()))
         case .transfer(let shard, let number):
-            try await answer { membership.transfer(shard: shard, to: number, answer: $0) }
-        case .addNode(let number, let peer, let url):
-            let added = ClusterMap.Node(number: number, peerAddress: peer, url: url)
+            try await answer { placements.transfer(shard: shard, to: number, answer: $0) }
+        case .addNode(let number, let peer, let url, let site):
+            let added = ClusterMap.Node(
+                number: number, peerAddress: peer, url: url, site: site.applied(to: Site()))
             try await answer { membership.addNode(added, answer: $0) }
-        case .replaceNode(let number, let peer, let url):
+        case .replaceNode(let number, let peer, let url, let site):
             let moved = ClusterMap.Node(number: number, peerAddress: peer, url: url)
-            try await answer { membership.replaceNode(moved, answer: $0) }
+            try await answer { membership.replaceNode(moved, site: site, answer: $0) }
+        case .labelNode(let number, let site):
+            try await answer { membership.labelNode(number, site, answer: $0) }
+        case .placement(let change): try await answer { placements.change(change, answer: $0) }
+        case .plan(let node): return .json(try placements.plan(without: node))
         case .removeNode(let number):
             try await answer { membership.removeNode(number, answer: $0) }
         case .addUser(let name, let displayName):

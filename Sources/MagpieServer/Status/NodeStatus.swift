@@ -1,3 +1,4 @@
+import ChatModel
 import ChatNode
 
 /// `GET /admin/nodes`.
@@ -11,7 +12,8 @@ package struct NodeList: Codable, Sendable {
 /// One node of the cluster.
 package struct NodeStatus: Codable, Sendable {
     private enum CodingKeys: String, CodingKey {
-        case node, url, peer, connected, ready, leaving, load, groupsLed, refusal
+        case node, url, peer, connected, ready, leaving, load, groupsLed, refusal, region, zone,
+            role
         case isSelf = "self"
     }
 
@@ -34,6 +36,12 @@ package struct NodeStatus: Codable, Sendable {
     package let groupsLed: Int
     /// Why the channel to the node was refused, if it was.
     package let refusal: String?
+    /// The node's region, if it has one.
+    package let region: String?
+    /// The node's zone, if it has one.
+    package let zone: String?
+    /// `standby` or `learner` for a node that is not meant to vote.
+    package let role: String?
 
     /// Only the operator sees the addresses between nodes, and why a channel was refused.
     init(_ report: NodeReport, forOperator: Bool) {
@@ -47,5 +55,8 @@ package struct NodeStatus: Codable, Sendable {
         load = report.load
         groupsLed = report.groupsLed
         refusal = forOperator ? report.refusal : nil
+        region = report.site.region.isEmpty ? nil : report.site.region
+        zone = report.site.zone.isEmpty ? nil : report.site.zone
+        role = report.site.isStandby ? "standby" : report.isVoter ? nil : "learner"
     }
 }

@@ -27,7 +27,7 @@ package struct ShardStatus: Codable, Sendable {
     let base: QuotedInteger
     /// The nodes that vote.
     package let voters: [UInt16]
-    /// The nodes that are catching up.
+    /// The nodes that get the log and do not vote.
     package let learners: [UInt16]
     /// How many entries the slowest voter lacks. Only the leader knows.
     package let lag: UInt64?
@@ -86,6 +86,14 @@ package struct ShardStatus: Codable, Sendable {
             $0.verifiedIndex
         }
         add("lag_entries", "On the leader: entries that the slowest voter lacks.") { $0.lag }
+        lines.start(
+            "shard_learner_lag_entries",
+            "On the leader: decided entries that a standby or learner lacks.")
+        for shard in shards {
+            for (node, lag) in shard.learnerLags.sorted(by: <) {
+                lines.add(lag, #"shard="\#(shard.shard)",node="\#(node)""#)
+            }
+        }
         return lines.text
     }
 }

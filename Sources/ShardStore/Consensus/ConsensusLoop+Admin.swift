@@ -24,12 +24,14 @@ package struct ShardReport: Equatable, Sendable {
     package var baseIndex: UInt64
     /// Nodes that vote.
     package var voters: [NodeNumber]
-    /// Nodes that catch up.
+    /// Nodes that get the log and do not vote.
     package var learners: [NodeNumber]
     /// On a leader: how many entries the slowest voter lacks.
     package var lag: UInt64?
     /// The last entry at which the rows here were found equal to another node's.
     package var verifiedIndex: UInt64?
+    /// On a leader: how many decided entries each learner lacks.
+    package var learnerLags: [NodeNumber: UInt64] = [:]
 }
 
 extension ConsensusLoop {
@@ -71,6 +73,12 @@ extension ConsensusLoop {
             case .candidate, .preCandidate: "candidate"
             }
         let matches = configuration.voters.compactMap { replica.peerStatus(of: $0)?.match }
+        var learnerLags: [NodeNumber: UInt64] = [:]
+        for learner in configuration.learners {
+            learnerLags[ReplicaName.node(of: learner)] = replica.peerStatus(of: learner).map {
+                replica.commitIndex - min(replica.commitIndex, $0.match)
+            }
+        }
         return ShardReport(
             shard: shard, role: role, term: replica.term,
             leader: replica.leader.map { ReplicaName.node(of: $0) },
@@ -80,7 +88,8 @@ extension ConsensusLoop {
             voters: configuration.voters.map { ReplicaName.node(of: $0) },
             learners: configuration.learners.map { ReplicaName.node(of: $0) },
             lag: replica.role == .leader
-                ? matches.min().map { replica.log.lastIndex - min(replica.log.lastIndex, $0) } : nil
-        )
+                ? matches.min().map { replica.log.lastIndex - min(replica.log.lastIndex, $0) }
+                : nil,
+            learnerLags: learnerLags)
     }
 }

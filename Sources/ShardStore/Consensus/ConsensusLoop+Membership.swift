@@ -25,14 +25,16 @@ struct HandOver {
     var deadline: UInt64?
 }
 
-/// Leaders keep their groups as the placement says: a node that has no replica in its group, or
-/// came back with an empty disk, becomes a learner and, when it has caught up, a voter in the place
-/// of what it was before; nodes that don't belong leave; leaderships go where they should be.
+/// Leaders keep their groups as the placement says (``GroupKeeper``), and leaderships go where
+/// they should be.
 extension ConsensusLoop {
     func tickMembership() {
         if cluster.isAlone { return }
         tickHandOver()
         guard tickCount % StoreLimits.membershipTicks == 0, handOver == nil else { return }
+        let timeoutMs = StoreLimits.electionRoundTrips * cluster.layout.policy.roundTripMs
+        replicator.stretchElections(
+            toTicks: Int((Duration.milliseconds(timeoutMs) / tickLength).rounded(.up)))
         let isClockOff = cluster.isClockOff
         if isClockOff != membership.isClockOff {
             membership.isClockOff = isClockOff
@@ -96,34 +98,25 @@ extension ConsensusLoop {
 
     /// Brings a group one step nearer to its placement; true when there was something to do.
     private func keep(_ shard: GroupID, _ replica: Replica) -> Bool {
-        let configuration = replica.configuration
+        let (map, configuration) = (cluster.map, replica.configuration)
         if configuration.isJoint { return true }
-        let wanted = cluster.placement(of: Int(shard))
-        var learners = configuration.learners
-        var voters = configuration.voters
-        for node in wanted {
-            guard let name = name(of: node, in: shard), !voters.contains(name) else { continue }
-            guard let place = learners.firstIndex(of: name) else {
-                learners.removeAll { ReplicaName.node(of: $0) == node }
-                return change(shard, voters, learners + [name])
-            }
-            guard isUpToDate(name, replica) else { continue }
-            learners.remove(at: place)
-            voters.removeAll { ReplicaName.node(of: $0) == node }
-            return change(shard, voters + [name], learners)
+        // Labels that stand only in this node's file take no vote away: older releases may still run.
+        let kept = map.layout == nil ? configuration.voters.map(ReplicaName.node(of:)) : []
+        let wanted = cluster.layout.voters + kept
+        let group = GroupKeeper(
+            map: map, wanted: map.staying.filter(wanted.contains), configuration: configuration,
+            leader: replica.id,
+            present: map.staying.compactMap { name(of: $0, in: shard) },
+            isUpToDate: { $0 == replica.id || self.isUpToDate($0, replica) },
+            knowsMap: { self.cluster.peer($0)?.gossip?.mapEpoch ?? 1 >= map.epoch },
+            mayBecomeVoter: cluster.mayBecomeVoter, isStillServing: isStillServing)
+        switch group.nextStep {
+        case nil: return false
+        case .handOver: return moveAway(shard, replica)
+        case .change(let voters, let learners):
+            _ = replicator.changeMembership(shard, voters: voters, learners: learners)
+            return true
         }
-        // Strangers leave when everybody who belongs is there.
-        let isComplete = wanted.allSatisfy { node in
-            voters.contains { ReplicaName.node(of: $0) == node }
-        }
-        var strangers = (voters + learners).filter { !wanted.contains(ReplicaName.node(of: $0)) }
-        guard isComplete, !strangers.isEmpty else { return false }
-        if strangers.contains(replica.id) { return moveAway(shard, replica) }
-        strangers.removeAll { isStillServing(ReplicaName.node(of: $0)) }
-        if strangers.isEmpty { return false }
-        voters.removeAll { strangers.contains($0) }
-        learners.removeAll { strangers.contains($0) }
-        return change(shard, voters, learners)
     }
 
     /// What a node's replica of a shard is called, when the node is here.
@@ -135,30 +128,32 @@ extension ConsensusLoop {
         return ReplicaName.replica(of: shard, node: node, incarnation: peer.incarnation)
     }
 
-    private func change(
-        _ shard: GroupID, _ voters: [ReplicaID], _ learners: [ReplicaID]
-    ) -> Bool {
-        _ = replicator.changeMembership(shard, voters: voters, learners: learners)
-        return true
-    }
-
-    /// Hands a leadership to the node that should have it, when that node is up to date.
+    /// Hands a leadership to the node that should have it, when that node is up to date. While it is
+    /// not, any voter of the leader region will do.
     private func moveToPreferred(_ shard: GroupID, _ replica: Replica) -> Bool {
-        guard let preferred = cluster.placement(of: Int(shard)).first,
-            preferred != cluster.node,
-            cluster.shouldLead(preferred),
-            tickCount >= membership.moved[shard, default: 0]
+        let (map, layout) = (cluster.map, cluster.layout)
+        guard let preferred = layout.leaders.dropFirst(Int(shard)).first?.node,
+            preferred != cluster.node, tickCount >= membership.moved[shard, default: 0]
         else { return false }
-        let target = replica.configuration.voters.first { ReplicaName.node(of: $0) == preferred }
-        guard let target, isUpToDate(target, replica) else { return false }
-        return transfer(shard, to: target)
+        let region = layout.policy.leaderRegion
+        let near = layout.voters.filter { !region.isEmpty && map.site(of: $0).region == region }
+        for node in [preferred] + (near.contains(cluster.node) ? [] : near)
+        where cluster.shouldLead(node) {
+            let target = replica.configuration.voters.first { ReplicaName.node(of: $0) == node }
+            if let target, isUpToDate(target, replica) { return transfer(shard, to: target) }
+        }
+        return false
     }
 
     private func moveAway(_ shard: GroupID, _ replica: Replica) -> Bool {
         let targets = replica.configuration.voters.filter {
             $0 != replica.id && cluster.isReady(ReplicaName.node(of: $0))
         }
-        guard let target = targets.first(where: { isUpToDate($0, replica) }) else { return false }
+        // Two voters that are both to lose their vote would hand the shard back and forth.
+        let wanted = targets.filter { cluster.layout.voters.contains(ReplicaName.node(of: $0)) }
+        guard let target = (wanted + targets).first(where: { isUpToDate($0, replica) }) else {
+            return false
+        }
         return transfer(shard, to: target)
     }
 

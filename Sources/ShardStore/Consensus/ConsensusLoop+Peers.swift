@@ -18,12 +18,14 @@ extension ConsensusLoop {
                         + "data: it gets none until it runs that of the others")
             }
             events.notice("node \(hello.node) is connected")
+            events.channel(hello.node)
         case .disconnected(let node, _):
             events.notice("node \(node) is gone")
             guard !cluster.isConnected(node) else { return nil }
             replicator.lost { ReplicaName.node(of: $0) == node }
             loseForwarded(to: node)
             loseAsked(of: node)
+            events.channel(node)
         case .refused(_, let reason): events.notice(reason)
         case .disowned: break
         case .frame(let hello, let bytes):

@@ -110,6 +110,7 @@ final class ConsensusLoop: @unchecked Sendable {
     private let files: StoreFiles
     let replicator: Replicator
     let clock: any Clock
+    let tickLength: Duration
     let meters: StoreMeters
     private let leadership: Leadership
     private let reports: SharedReports
@@ -136,13 +137,15 @@ final class ConsensusLoop: @unchecked Sendable {
     var outgoing: [NodeNumber: ByteWriter] = [:]
 
     init(
-        files: StoreFiles, clock: any Clock, cluster: ClusterLinks, meters: StoreMeters,
+        files: StoreFiles, clock: any Clock, tickLength: Duration, cluster: ClusterLinks,
+        meters: StoreMeters,
         leadership: Leadership, reports: SharedReports, outlets: Outlets,
         events: ShardStore.Events
     ) {
         self.files = files
         replicator = files.replicator
         self.clock = clock
+        self.tickLength = tickLength
         self.cluster = cluster
         self.meters = meters
         self.leadership = leadership

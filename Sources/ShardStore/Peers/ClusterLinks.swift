@@ -1,3 +1,4 @@
+import Bytes
 package import ChatModel
 package import Replication
 import Synchronization
@@ -30,7 +31,8 @@ package final class ClusterLinks: Sendable {
         /// With the seconds since it was told.
         var disownings: [NodeNumber: (why: Disowning, age: Int)] = [:]
         var map: ClusterMap
-        var placement: Placement
+        var layout: ShardLayout
+        var filled: Set<NodeNumber> = []
         /// The highest by which a shard goes here.
         var level = ShardLevel.first
     }
@@ -53,8 +55,8 @@ package final class ClusterLinks: Sendable {
         self.shards = shards
         self.port = port
         isAlone = nodes.count <= 1
-        let placement = Placement(shards: shards, on: nodes.map(\.number))
-        state = Mutex(State(map: ClusterMap(epoch: 1, nodes: nodes), placement: placement))
+        let map = ClusterMap(epoch: 1, nodes: nodes)
+        state = Mutex(State(map: map, layout: Planner.layout(of: map, shards: shards)))
     }
 
     /// Those of a store that has no peers.
@@ -103,9 +105,28 @@ package final class ClusterLinks: Sendable {
         state.withLock { state in state.peers[node].map { $0.newest >= state.level } ?? false }
     }
 
-    /// Which nodes should hold a shard, the one that should lead it first.
-    func placement(of shard: Int) -> [NodeNumber] {
-        state.withLock { $0.placement.nodes[shard] }
+    /// Who should vote and lead under the present map.
+    package var layout: ShardLayout { state.withLock { $0.layout } }
+
+    /// The nodes of which a majority counts: all of a plain map, and otherwise those that should vote.
+    package var voters: [NodeNumber] {
+        state.withLock { $0.map.isPlain ? $0.map.nodes.map(\.number) : $0.layout.voters }
+    }
+
+    /// Notes which nodes have all the files that can be had.
+    package func note(filled: Set<NodeNumber>) { state.withLock { $0.filled = filled } }
+
+    /// Whether a node that has no vote may get one. Its zone must not count before it has the files.
+    func mayBecomeVoter(_ node: NodeNumber) -> Bool {
+        #if PlantedBugs
+            if PlantedBug.promoteWithoutFiles.isOn { return true }
+        #endif
+        return state.withLock { $0.map.isPlain || $0.filled.contains(node) }
+    }
+
+    /// Whether the programs of this node and of another both know a level, and so its frames.
+    package func shares(_ level: ShardLevel, with node: NodeNumber) -> Bool {
+        newest >= level && peer(node)?.newest ?? .first >= level
     }
 
     /// Goes by another map from now on; false when it is not newer.
@@ -115,7 +136,7 @@ package final class ClusterLinks: Sendable {
         let isNew = state.withLock { state in
             guard map.epoch > state.map.epoch else { return false }
             state.map = map
-            state.placement = Placement(shards: shards, on: map.staying)
+            state.layout = Planner.layout(of: map, shards: shards)
             return true
         }
         if isNew { port?.setPeers(map.nodes) }

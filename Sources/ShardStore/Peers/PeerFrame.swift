@@ -26,7 +26,7 @@ enum PeerFrame: Equatable, Sendable {
     /// True for frames of the store.
     static func isOwn(_ bytes: [UInt8]) -> Bool {
         switch bytes.first ?? 0 {
-        case 3...10, 13...15: true
+        case 3...10, 13...15, streamedChunkKind: true
         default: false
         }
     }
@@ -89,4 +89,6 @@ struct SnapshotChunk: Equatable, Sendable {
     var isFinished: Bool
     /// Rows as the tree packs them.
     var rows: [UInt8]
+    /// In a stream: the key that these rows follow, so that a lost chunk is noticed.
+    var previousKey: [UInt8]?
 }

@@ -7,6 +7,8 @@ import Replication
 extension PeerFrame {
     /// Bytes of this kind's frame up to its messages.
     static let raftKind: UInt8 = 3
+    /// Kinds this high travel on the bulk connection, where they delay no heartbeat.
+    static let streamedChunkKind: UInt8 = 38
 
     func encoded() -> [UInt8] {
         var writer = ByteWriter(capacity: 64)
@@ -89,7 +91,7 @@ extension PeerFrame {
     }
 
     private static func write(_ chunk: SnapshotChunk, _ writer: inout ByteWriter) {
-        writer.write(UInt8(9))
+        writer.write(chunk.previousKey == nil ? 9 : streamedChunkKind)
         for field in [UInt64(chunk.shard), chunk.export, chunk.index, chunk.term] {
             writer.write(varint: field)
         }
@@ -99,6 +101,7 @@ extension PeerFrame {
         writer.write(chunk.range)
         writer.write(flag: chunk.isFinished)
         writer.write(prefixed: chunk.rows)
+        if let key = chunk.previousKey { writer.write(prefixed: key) }
     }
 
     // MARK: Reading
@@ -124,7 +127,8 @@ extension PeerFrame {
                         shard: try readShard(&reader), export: try reader.readVarint(),
                         keyspace: try reader.readByte(), range: try reader.readByte(),
                         lastKey: try reader.readPrefixedBytes()))
-            case 9: .snapshotChunk(try readChunk(&reader))
+            case 9: .snapshotChunk(try readChunk(&reader, isStreamed: false))
+            case streamedChunkKind: .snapshotChunk(try readChunk(&reader, isStreamed: true))
             case 10:
                 .snapshotRefused(
                     shard: try readShard(&reader), export: try reader.readVarint())
@@ -180,13 +184,16 @@ extension PeerFrame {
         return ReadAnswer(shard: shard, index: index == 0 ? nil : index - 1)
     }
 
-    private static func readChunk(_ reader: inout ByteReader) throws -> SnapshotChunk {
+    private static func readChunk(_ reader: inout ByteReader, isStreamed: Bool) throws
+        -> SnapshotChunk
+    {
         SnapshotChunk(
             shard: try readShard(&reader), export: try reader.readVarint(),
             index: try reader.readCounter(), term: try reader.readCounter(),
             hash: try reader.readFixed(), configuration: try reader.readPrefixedBytes(),
             keyspace: try reader.readByte(), range: try reader.readByte(),
-            isFinished: try reader.readFlag(), rows: try reader.readPrefixedBytes())
+            isFinished: try reader.readFlag(), rows: try reader.readPrefixedBytes(),
+            previousKey: isStreamed ? try reader.readPrefixedBytes() : nil)
     }
 
     private static func readMark(_ reader: inout ByteReader) throws -> StateMarks.Mark {

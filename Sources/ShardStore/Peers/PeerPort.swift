@@ -83,7 +83,7 @@ package final class PeerPort: Sendable {
     }
 
     private func take(_ event: PeerEvent) {
-        if case .frame(let peer, let frame) = event, Self.isBulk(frame) {
+        if case .frame(let peer, let frame) = event, Self.isBulk(frame), !PeerFrame.isOwn(frame) {
             state.withLock { $0.takeBulk }?(frame, peer.node)
             return
         }

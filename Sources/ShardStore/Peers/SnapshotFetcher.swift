@@ -7,9 +7,9 @@ import Replication
 /// The receiver's side of shard snapshots: one shard at a time, chunk by chunk, into sorted tables
 /// that take the place of the shard's rows in one step at the end.
 ///
-/// Memory is a chunk. The pace is bounded, so that a rebuild does not take the disk from those who
-/// chat. A chunk that does not come is asked for again, from wherever this side stands; only when
-/// the sender has forgotten the state does the shard begin anew.
+/// Memory is a ``ChunkWindow``. The pace is bounded, so that a rebuild does not take the disk from
+/// those who chat. A chunk that does not come is asked for again, from wherever this side stands;
+/// only when the sender has forgotten the state does the shard begin anew.
 // Confined to its lane, but for `want` and `take`.
 final class SnapshotFetcher: @unchecked Sendable {
     typealias Install =
@@ -35,12 +35,16 @@ final class SnapshotFetcher: @unchecked Sendable {
         var phase = Phase.paused
         var askedMs: Milliseconds = 0
         var tries = 0
+
+        /// A stream's chunks also come during a pause, which holds back only the next question.
+        func awaits(_ chunk: SnapshotChunk) -> Bool {
+            guard let key = chunk.previousKey else { return phase == .asked }
+            return phase != .installing && key == cursor.lastKey
+        }
     }
 
     private static let retryMs: Milliseconds = 2_000
     private static let triesMax = 5
-    /// Bytes a second of rebuilding.
-    private static let paceBytes: UInt64 = 64 << 20
 
     private let tree: Tree
     private let ranges: [ShardID: [KeyRange]]
@@ -165,7 +169,7 @@ final class SnapshotFetcher: @unchecked Sendable {
     }
 
     private func take(_ chunk: SnapshotChunk, from node: NodeNumber) {
-        guard var fetch = current, fetch.phase == .asked, fetch.shard == chunk.shard,
+        guard var fetch = current, fetch.awaits(chunk), fetch.shard == chunk.shard,
             fetch.node == node, fetch.cursor.keyspace == chunk.keyspace,
             fetch.cursor.range == chunk.range, answers(chunk, fetch.cursor, from: node)
         else { return }
@@ -211,7 +215,8 @@ final class SnapshotFetcher: @unchecked Sendable {
         return exports[node] != chunk.export
     }
 
-    private static func ends(of rows: [UInt8]) throws -> (first: [UInt8], last: [UInt8])? {
+    /// The first and the last key of packed rows.
+    static func ends(of rows: [UInt8]) throws -> (first: [UInt8], last: [UInt8])? {
         try rows.withUnsafeBytes { raw -> (first: [UInt8], last: [UInt8])? in
             var reader = PackedRowReader(raw)
             guard let first = try reader.next() else { return nil }
@@ -256,10 +261,10 @@ final class SnapshotFetcher: @unchecked Sendable {
 
     private func pace(_ bytes: Int) {
         let now = nowMs
-        paceMs = max(paceMs, now) + UInt64(bytes) * 1_000 / Self.paceBytes
+        paceMs = max(paceMs, now) + UInt64(bytes) * 1_000 / StoreLimits.snapshotBytesPerSecond
         if paceMs <= now + 20 { return askForMore() }
-        lane.submit(after: .milliseconds(Int64(paceMs - now))) { [self] in
-            if current?.phase == .paused { askForMore() }
+        lane.submit(after: .milliseconds(Int64(paceMs - now))) { [self, dueMs = paceMs] in
+            if current?.phase == .paused, paceMs == dueMs { askForMore() }
         }
     }
 

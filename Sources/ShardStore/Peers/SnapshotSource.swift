@@ -6,7 +6,7 @@ import RaftCore
 import Replication
 
 /// The sender's side of shard snapshots: pins a state of the tree together with the position it
-/// stands for, and reads rows from it, a chunk for each question.
+/// stands for, and reads rows from it, a few chunks ahead of the questions.
 ///
 /// The receiver asks at its own pace and names where it stands, so nothing is buffered here, a
 /// question may be repeated, and a broken connection costs nothing: the state stays pinned for a
@@ -28,6 +28,7 @@ final class SnapshotSource: @unchecked Sendable {
         var endMs: Milliseconds
         /// The receiver has asked for more of it, so it got the first answer.
         var isKnown = false
+        var window = ChunkWindow()
     }
 
     private static let chunkBytes = 512 << 10
@@ -39,6 +40,8 @@ final class SnapshotSource: @unchecked Sendable {
     /// Pins the state of a shard, on the apply lane, and answers it.
     private let pin: Pin
     private let send: @Sendable (PeerFrame, NodeNumber) -> Void
+    /// Whether a node takes chunks that it has not asked for yet.
+    private let takesStream: @Sendable (NodeNumber) -> Bool
     private let failed: @Sendable (StoreFailure) -> Void
     private var exports: [Export] = []
     /// Which shard is being pinned for a node.
@@ -50,6 +53,7 @@ final class SnapshotSource: @unchecked Sendable {
         shards: [ShardPlacement], keyspaces: [KeyspaceOptions], clock: any Clock, lane: any Lane,
         firstExport: UInt64, pin: @escaping Pin,
         send: @escaping @Sendable (PeerFrame, NodeNumber) -> Void,
+        takesStream: @escaping @Sendable (NodeNumber) -> Bool = { _ in false },
         failed: @escaping @Sendable (StoreFailure) -> Void
     ) {
         ranges = Dictionary(uniqueKeysWithValues: shards.map { ($0.shard, $0.ranges) })
@@ -58,6 +62,7 @@ final class SnapshotSource: @unchecked Sendable {
         self.lane = lane
         self.pin = pin
         self.send = send
+        self.takesStream = takesStream
         self.failed = failed
         nextExport = firstExport
     }
@@ -142,11 +147,25 @@ final class SnapshotSource: @unchecked Sendable {
     }
 
     private func answer(_ cursor: SnapshotCursor, _ place: Int) {
+        let isStreamed = takesStream(exports[place].node)
+        exports[place].endMs = max(exports[place].endMs, nowMs + StoreLimits.exportGraceMs)
+        exports[place].window.noteAsked(cursor)
+        while let next = exports[place].window.next {
+            let lastKey = sendChunk(at: next, place, isStreamed: isStreamed)
+            exports[place].window.noteSent(upTo: lastKey)
+        }
+    }
+
+    /// Returns the chunk's last key if the stream goes on behind it.
+    private func sendChunk(at cursor: SnapshotCursor, _ place: Int, isStreamed: Bool) -> [UInt8]? {
         let export = exports[place]
         guard cursor.shard == export.position.shard, let ranges = ranges[cursor.shard],
             let keyspace = keyspaces.first(where: { $0.keyspace.rawValue == cursor.keyspace }),
             Int(cursor.range) < ranges.count
-        else { return refuse(cursor, export.node) }
+        else {
+            refuse(cursor, export.node)
+            return nil
+        }
         let range = ranges[Int(cursor.range)]
         // Behind the last key: that key with a zero byte.
         #if PlantedBugs
@@ -168,15 +187,19 @@ final class SnapshotSource: @unchecked Sendable {
                         term: position.term, hash: position.hash,
                         configuration: position.configuration.encoded(),
                         keyspace: cursor.keyspace, range: cursor.range,
-                        isFinished: chunk.isFinished, rows: chunk.packed)),
+                        isFinished: chunk.isFinished, rows: chunk.packed,
+                        previousKey: isStreamed ? cursor.lastKey : nil)),
                 export.node)
             let isLast =
                 chunk.isFinished && Int(cursor.range) + 1 == ranges.count
                 && cursor.keyspace == keyspaces.last?.keyspace.rawValue
             exports[place].endMs =
                 nowMs + (isLast ? StoreLimits.exportGraceMs : StoreLimits.exportIdleMs)
+            return isStreamed && !chunk.isFinished
+                ? try SnapshotFetcher.ends(of: chunk.packed)?.last : nil
         } catch {
             failed(.tree(error))
+            return nil
         }
     }
 

@@ -26,6 +26,7 @@ struct Admin: AsyncParsableCommand {
             Server.self, User.self, Conversation.self,
             Invite.self, Report.self, Settings.self, Status.self, Hot.self,
             Nodes.self, Shards.self, Transfer.self, AddNode.self, RemoveNode.self, ReplaceNode.self,
+            LabelNode.self, Placement.self, Plan.self,
             NewKey.self, Media.self, Retention.self, Erasure.self,
         ])
 
@@ -63,8 +64,9 @@ struct Admin: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Hand a shard's leadership to another node.",
             discussion: """
-                Ask the node that leads the shard. No data moves. It is for the moment: a shard \
-                returns to the node that the placement prefers once that node is up to date.
+                No data moves. The shard stays with that node, and returns to it after a failure, \
+                until "magpie admin placement set --unpin". While some node runs 0.3.0 or \
+                older, ask the shard's leader; the shard then soon returns to where it was.
                 """)
         @OptionGroup var target: Target
         @Option(help: "The shard.") var shard: UInt32
@@ -101,9 +103,13 @@ extension ServerStatus: ShownAnswer {
             leaderless.isEmpty
             ? "all \(shards.count) shards have a leader"
             : "shards without a leader: \(list(leaderless))"
-        let behind = shards.filter { !$0.learners.isEmpty }
+        let settled = (nodes ?? []).filter { $0.role != nil && $0.ready }.map(\.node)
         return [leaders]
-            + behind.map { "shard \($0.shard): node \(list($0.learners)) is catching up" }
+            + shards.compactMap { shard in
+                let behind = shard.learners.filter { !settled.contains($0) }
+                return behind.isEmpty
+                    ? nil : "shard \(shard.shard): node \(list(behind)) is catching up"
+            }
     }
 }
 
@@ -133,9 +139,13 @@ private func table(of nodes: [NodeStatus]) -> [String] {
         let state =
             !node.connected
             ? "unreachable" : node.leaving ? "leaving" : node.ready ? "ready" : "starting"
+        let labels: [String] = [
+            node.region.map { "region " + $0 }, node.zone.map { "zone " + $0 }, node.role,
+        ].compactMap(\.self)
+        let site = labels.isEmpty ? "" : "  (\(labels.joined(separator: ", ")))"
         lines.append(
             column("\(node.node)", 6) + column(state, 14) + column("\(node.groupsLed)", 7)
-                + column("\(Int(node.load * 100)) %", 6) + node.url)
+                + column("\(Int(node.load * 100)) %", 6) + node.url + site)
         if let refusal = node.refusal { lines.append("      \(refusal)") }
     }
     return lines

@@ -53,7 +53,7 @@ extension Admin {
             discussion: """
                 Start the new node with a configuration file that names all nodes, itself \
                 included; it waits until this command tells the others. It gets every shard's \
-                state, and then votes.
+                state, and then votes if the placement has a use for its vote.
 
                 Example:
                   magpie admin add-node --node 4 --peer db4:9080 --node-url https://db4:8080
@@ -62,10 +62,12 @@ extension Admin {
         @Option(help: "The new node's number.") var node: UInt16
         @Option(help: "Where other nodes reach it, HOST:PORT.") var peer: String
         @Option(name: .customLong("node-url"), help: "Where clients reach it.") var nodeURL: String
+        @OptionGroup var site: SiteOptions
 
         func run() async throws {
+            try await site.requireSupport(by: target)
             try await target.change(
-                .addNode(number: node, peer: peer, url: nodeURL),
+                .addNode(number: node, peer: peer, url: nodeURL, site: site.change),
                 saying: "node \(node) is added; see: magpie admin status")
         }
     }
@@ -94,7 +96,9 @@ extension Admin {
                 "Node \(node) at \(leaving.url), which \(state), gives up its copy of all data.",
                 "Copies stay on \(counted(left, "node")).",
             ]
-            if left < 3 { lines.append("The cluster then stops whenever one node does.") }
+            if others.count(where: { !$0.leaving && $0.role != "standby" }) < 3 {
+                lines.append("The cluster then stops whenever one node does.")
+            }
             return Destruction(
                 losses: lines, question: "Remove node \(node)?", unattended: .proceeds,
                 keepsOutputClean: true,
@@ -121,9 +125,11 @@ extension Admin {
         @Option(help: "The node's number.") var node: UInt16
         @Option(help: "Where other nodes reach it now, HOST:PORT.") var peer: String
         @Option(name: .customLong("node-url"), help: "Where clients reach it.") var nodeURL: String
+        @OptionGroup var site: SiteOptions
         @OptionGroup var consent: Consent
 
         func survey() async throws -> Destruction {
+            try await site.requireSupport(by: target)
             let (old, others) = try await target.find(node: node)
             if let other = others.first(where: { $0.peer == peer }) {
                 throw CommandFailure("\(peer) is the address of node \(other.node): check --peer")
@@ -140,7 +146,7 @@ extension Admin {
                 keepsOutputClean: true,
                 perform: {
                     try await target.change(
-                        .replaceNode(number: node, peer: peer, url: nodeURL),
+                        .replaceNode(number: node, peer: peer, url: nodeURL, site: site.change),
                         saying: "node \(node) is at \(peer) now; see: magpie admin status")
                 })
         }

@@ -29,6 +29,9 @@ final class Gate: Sendable {
         state.change { $0.waiting.append(job) }
     }
 
+    /// Forgets the job that has waited longest.
+    func loseFirst() { state.change { $0.waiting.removeFirst() } }
+
     func close() { state.change { $0.isOpen = false } }
 
     func open() {
@@ -67,7 +70,7 @@ final class FetchBench {
     private var sent: UInt64 = 0
 
     /// The sender begins with `messages` of `bytes` each.
-    init(seed: UInt64, messages: Int = 20, bytes: Int = 40) throws {
+    init(seed: UInt64, messages: Int = 20, bytes: Int = 40, isStreamed: Bool = false) throws {
         (sender, ann, bob) = try SimulatedNode.withAnnAndBob(seed: seed) { $0.dataShards = 1 }
         let running = sender.node
         let node = try #require(running)
@@ -89,6 +92,7 @@ final class FetchBench {
                 record.change { $0.said.append(frame) }
                 answers.pass { receiver.value?.take(frame, from: 1) }
             },
+            takesStream: { _ in isStreamed },
             failed: { _ in })
         fetcher = SnapshotFetcher(
             tree: store.tree, shards: node.store.shards, keyspaces: KeySchema.all,

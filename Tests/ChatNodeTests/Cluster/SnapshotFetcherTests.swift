@@ -28,6 +28,26 @@ import Testing
         bench.stop()
     }
 
+    @Test("A stream runs ahead of the questions, and a lost chunk leaves no hole")
+    func stream() throws {
+        let bench = try FetchBench(seed: 30, messages: 200, bytes: 16_000, isStreamed: true)
+        bench.offer()
+        bench.run { bench.asked.contains { !$0.lastKey.isEmpty } }
+        while !bench.isHere, !bench.hasGivenUp {
+            bench.answers.close()
+            bench.sender.pass(.milliseconds(80))
+            if bench.answers.waiting > 1 { break }
+            bench.answers.open()
+        }
+        try #require(bench.answers.waiting > 1)
+        bench.answers.loseFirst()
+        bench.answers.open()
+        bench.run { bench.isHere }
+        #expect(!bench.hasGivenUp)
+        try bench.expectEqual()
+        bench.stop()
+    }
+
     @Test("A state whose receiver falls silent half-way is let go of after a minute")
     func silence() throws {
         let bench = try FetchBench(seed: 32)

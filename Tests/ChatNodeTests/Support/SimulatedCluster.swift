@@ -28,7 +28,7 @@ final class SimulatedCluster {
     let seed: UInt64
     let scheduler: SimulatedScheduler
     let peers = MemoryPeers()
-    let numbers: [NodeNumber] = [1, 2, 3]
+    let numbers: [NodeNumber]
     let shards: [UInt32] = [0, 1, 2]
     private(set) var disks: [NodeNumber: SimulatedFileSystem] = [:]
     private(set) var incidents = Box<[String]>([])
@@ -40,15 +40,16 @@ final class SimulatedCluster {
     /// Prepares the machine of a node that starts.
     var onMachine: (NodeNumber, SimulatedMachine) -> Void = { _, _ in }
 
-    init(seed: UInt64) {
+    init(seed: UInt64, nodes: NodeNumber = 3) {
+        numbers = Array(1...nodes)
         self.seed = seed
         scheduler = SimulatedScheduler(seed: seed)
         for number in numbers { disks[number] = SimulatedFileSystem(seed: seed &+ UInt64(number)) }
     }
 
     /// A cluster whose nodes are all ready.
-    static func started(seed: UInt64) -> SimulatedCluster {
-        let new = SimulatedCluster(seed: seed)
+    static func started(seed: UInt64, nodes: NodeNumber = 3) -> SimulatedCluster {
+        let new = SimulatedCluster(seed: seed, nodes: nodes)
         for number in new.numbers { new.start(number) }
         #expect(new.runUntilReady(), "seed \(seed)")
         return new

@@ -99,7 +99,10 @@ struct RepairPositions {
         for line in lines { add(line, to: report, file: file) }
         let standings = Set(lines.map(\.standing))
         let isCluster = lines.contains { line in
-            (line.position?.configuration.members.count ?? line.coverage?.voters.count ?? 0) > 1
+            guard let position = line.position else { return line.coverage?.voters.count ?? 0 > 1 }
+            // The only voter cannot be rebuilt from its learners.
+            let group = position.configuration
+            return group.members.count > 1 && group.voters != [position.replica]
         }
         if lines.isEmpty {
             advise(

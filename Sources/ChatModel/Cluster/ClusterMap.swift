@@ -1,8 +1,7 @@
 package import Bytes
 
-/// The nodes of a cluster, as the meta shard keeps them. All nodes derive from it, by the same
-/// rule, which node holds and leads which shard. A request names the epoch of the map that it was
-/// routed by.
+/// The nodes of a cluster, as the meta shard keeps them. All nodes learn from it which of them vote
+/// and which leads a shard. A request names the epoch of the map that it was routed by.
 ///
 /// A node that is leaving holds and leads nothing by the rule. It remains a peer until the last
 /// group has removed it, because the groups need its vote for that.
@@ -19,26 +18,47 @@ package struct ClusterMap: Equatable, Sendable {
         package var url: String
         /// Its replicas are leaving their groups.
         package var isLeaving: Bool
+        /// Where it stands.
+        package var site: Site
 
-        package init(number: UInt16, peerAddress: String, url: String, isLeaving: Bool = false) {
+        package init(
+            number: UInt16, peerAddress: String, url: String, isLeaving: Bool = false,
+            site: Site = Site()
+        ) {
             self.number = number
             self.peerAddress = peerAddress
             self.url = url
             self.isLeaving = isLeaving
+            self.site = site
         }
     }
 
-    /// The most nodes that a stored map may list, those that leave included.
-    package static let encodedNodesMax = 15
+    /// The most nodes of a cluster, those that leave included.
+    package static let nodesMax = 16
+    /// Releases before level 3 read no more.
+    private static let plainNodesMax = 15
+    private static let layoutMark: UInt8 = 1
     /// Grows by one with each change; a configured map that nobody has changed has 1.
     package var epoch: UInt64
     /// Ascending by number.
     package var nodes: [Node]
+    /// Nil while a fixed rule is enough. Sites are stored only together with a layout.
+    package var layout: ShardLayout?
+
+    /// True for a map by which all nodes vote, and which older releases understand.
+    package var isPlain: Bool {
+        layout == nil && staying.count <= ShardLayout.votersMax
+            && nodes.allSatisfy { $0.site == Site() }
+    }
+
+    /// Where a node stands; a stranger has no labels.
+    package func site(of node: UInt16) -> Site { nodes.first { $0.number == node }?.site ?? Site() }
 
     /// The numbers of those who stay, ascending.
     package var staying: [UInt16] { nodes.filter { !$0.isLeaving }.map(\.number) }
 
-    package init(epoch: UInt64, nodes: [Node]) {
+    package init(epoch: UInt64, nodes: [Node], layout: ShardLayout? = nil) {
+        self.layout = layout
         self.epoch = epoch
         self.nodes = nodes.sorted { $0.number < $1.number }
     }
@@ -53,12 +73,16 @@ package struct ClusterMap: Equatable, Sendable {
             writer.write(text: node.url)
             writer.write(UInt8(node.isLeaving ? 1 : 0))
         }
+        guard let layout else { return }
+        writer.write(Self.layoutMark)
+        for node in nodes { node.site.write(to: &writer) }
+        layout.write(to: &writer)
     }
 
-    /// Reads a map; every byte is suspected.
+    /// Reads a map, which must be the last thing that the reader has; every byte is suspected.
     package init(from reader: inout ByteReader) throws(DecodeError) {
         let epoch = try reader.readCounter()
-        let count = try reader.readCount(max: Self.encodedNodesMax)
+        let count = try reader.readCount(max: Self.nodesMax)
         var nodes: [Node] = []
         for _ in 0..<count {
             let place = reader.offset
@@ -74,6 +98,12 @@ package struct ClusterMap: Equatable, Sendable {
                 Node(number: number, peerAddress: peerAddress, url: url, isLeaving: flag == 1))
         }
         self.init(epoch: epoch, nodes: nodes)
+        if reader.remaining == 0, count <= Self.plainNodesMax { return }
+        guard try reader.readByte() == Self.layoutMark else {
+            throw .invalid(offset: reader.offset - 1, what: "layout of a cluster map")
+        }
+        for place in nodes.indices { self.nodes[place].site = try Site(from: &reader) }
+        layout = try ShardLayout(from: &reader, nodes: staying)
     }
 }
 

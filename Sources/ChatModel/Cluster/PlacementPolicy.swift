@@ -1,0 +1,65 @@
+import Bytes
+
+/// What the operator asks of the planner.
+package struct PlacementPolicy: Equatable, Codable, Sendable {
+    /// The loss after which a majority of the voters must be left.
+    package enum Survival: String, CaseIterable, Codable, Sendable {
+        /// A zone where the labels allow it, and otherwise as many nodes as possible.
+        case auto
+        case node, zone, region
+    }
+
+    /// The loss that the cluster must survive.
+    package var survive = Survival.auto
+    /// The region of all leaders; empty for any.
+    package var leaderRegion = ""
+    /// The longest round trip between two voters.
+    package var roundTripMs: UInt64 = 0
+    /// A leader moves only to a node that is then less busy by this share of its capacity.
+    package var gainPercent: UInt64 = 10
+    /// How long that gain must last first.
+    package var sustainMs: UInt64 = 300_000
+    /// How long a shard stays with a new leader.
+    package var cooldownMs: UInt64 = 3_600_000
+    /// How long a node's load means nothing after its start.
+    package var warmupMs: UInt64 = 600_000
+    /// No leader moves because of load.
+    package var isPaused = false
+
+    package init() {}
+
+    /// What is wrong with a value, or nil.
+    package var objection: String? {
+        if roundTripMs > 400 {
+            return "round trip: at most 400 ms; make nodes that are further away standbys"
+        }
+        if !(1...100).contains(gainPercent) { return "gain: 1 to 100 percent" }
+        guard [sustainMs, cooldownMs, warmupMs].allSatisfy((1_000...30 * 86_400_000).contains)
+        else {
+            return "sustain, cooldown and warmup: between a second and 30 days"
+        }
+        return Site.objection(to: leaderRegion, as: "leader region")
+    }
+
+    init(reading reader: inout ByteReader) throws(DecodeError) {
+        let start = reader.offset
+        survive = Survival.allCases[try reader.readCount(max: Survival.allCases.count - 1)]
+        leaderRegion = try reader.readText()
+        roundTripMs = try reader.readVarint()
+        gainPercent = try reader.readVarint()
+        sustainMs = try reader.readVarint()
+        cooldownMs = try reader.readVarint()
+        warmupMs = try reader.readVarint()
+        isPaused = try reader.readFlag()
+        guard objection == nil else { throw .invalid(offset: start, what: "placement policy") }
+    }
+
+    func write(to writer: inout ByteWriter) {
+        writer.write(varint: UInt64(Survival.allCases.firstIndex(of: survive) ?? 0))
+        writer.write(text: leaderRegion)
+        for number in [roundTripMs, gainPercent, sustainMs, cooldownMs, warmupMs] {
+            writer.write(varint: number)
+        }
+        writer.write(flag: isPaused)
+    }
+}

@@ -1,0 +1,31 @@
+package import ChatModel
+
+/// `GET /admin/plan`: where a cluster is heading, why, and what it survives once it is there.
+package struct ClusterPlan: Codable, Sendable {
+    /// One thing that is still to happen.
+    package struct Step: Codable, Sendable {
+        /// What happens.
+        package let action: String
+        /// Why it does, or what it waits for.
+        package let reason: String
+        /// About how much must be copied first.
+        package var bytes: UInt64 = 0
+        /// The least time that it will take.
+        package var seconds: UInt64 = 0
+    }
+
+    /// What the operator asked for.
+    package let policy: PlacementPolicy
+    /// The nodes that are to vote.
+    package let voters: [UInt16]
+    /// The node that is to lead each shard.
+    package let leaders: [UInt16]
+    /// The shards whose leader an operator has chosen.
+    package let pinned: [Int]
+    /// The losses that leave a majority, out of `node`, `zone` and `region`.
+    package let survives: [String]
+    /// Sentences about the losses that do not, with remedies.
+    package let risks: [String]
+    /// Empty when the cluster is as planned.
+    package let steps: [Step]
+}

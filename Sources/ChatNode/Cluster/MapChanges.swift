@@ -1,0 +1,80 @@
+import ChatEngine
+import ChatModel
+import ShardStore
+
+/// Makes the cluster's next map from a change, with voters and leaders to match, and proposes it.
+struct MapChanges: Sendable {
+    typealias Change = (inout ClusterMap) throws -> Void
+
+    let shards: Shards
+    let store: ShardStore
+    private var cluster: ClusterLinks { store.cluster }
+
+    /// The map after a change. Throws a ``ServiceError`` if its policy cannot be met.
+    func preview(_ change: Change) throws -> ClusterMap {
+        if cluster.isAlone {
+            throw ServiceError(
+                .conflict,
+                "this node is configured to be alone: name the cluster's nodes in its "
+                    + "configuration file and start it again")
+        }
+        var map = cluster.map
+        let present = layout(of: map)
+        try change(&map)
+        map = ClusterMap(epoch: map.epoch + 1, nodes: map.nodes, layout: map.layout)
+        if map.isPlain { return map }
+        guard shards.level.hasZones else { throw ServiceError.olderNodes }
+        map.layout = map.layout ?? present
+        // A node that is away and never got its vote has no claim to it.
+        let voting = Set(store.reports.get().flatMap(\.voters))
+        map.layout?.voters.removeAll { !isPresent($0) && !voting.contains($0) }
+        let planner = Planner(map, absent: Set(map.staying.filter { !isPresent($0) }))
+        if let objection = planner.objection { throw ServiceError(.invalidArgument, objection) }
+        map.layout = planner.layout(shards: shards.map.all.count)
+        return map
+    }
+
+    /// Proposes the map after a change, unless that or `check` throws.
+    func propose(
+        _ answer: @escaping Answer<Void>, check: (ClusterMap) throws -> Void = { _ in },
+        change: Change
+    ) {
+        do {
+            let map = try preview(change)
+            try check(map)
+            shards.propose(.setMap(map), orRefuse: answer) { _ in answer(.success(())) }
+        } catch {
+            shards.refuse(answer, error as? ServiceError ?? ServiceError(.internal, "\(error)"))
+        }
+    }
+
+    /// Throws unless most of those who would vote under a map are there to take over.
+    func requireMajority(under map: ClusterMap, _ circumstance: String = "after this change") throws
+    {
+        let voters = layout(of: map).voters
+        let alive = voters.count(where: isPresent)
+        if alive > voters.count / 2 { return }
+        throw ServiceError(
+            .conflict,
+            "\(circumstance) only \(alive) of \(voters.count) \(map.isPlain ? "nodes" : "voters") "
+                + "are there, no majority: bring the others back first")
+    }
+
+    func layout(of map: ClusterMap) -> ShardLayout {
+        Planner.layout(of: map, shards: shards.map.all.count)
+    }
+
+    func isPresent(_ node: UInt16) -> Bool { node == cluster.node || cluster.isConnected(node) }
+}
+
+extension ClusterMap {
+    /// The index of a node that stays; throws for any other number.
+    func place(of number: UInt16) throws -> Int {
+        guard let place = nodes.firstIndex(where: { $0.number == number && !$0.isLeaving }) else {
+            let known = staying.map { "\($0)" }.joined(separator: ", ")
+            throw ServiceError(
+                .notFound, "no node \(number) stays in this cluster, which has \(known)")
+        }
+        return place
+    }
+}

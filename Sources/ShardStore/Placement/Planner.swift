@@ -1,0 +1,96 @@
+import Bytes
+package import ChatModel
+package import Replication
+
+/// Chooses the voters and leaders for a map. It is a pure function, and changes as little as it can.
+///
+/// Sixteen nodes have fewer than 7,000 sets of up to five, so it scores them all. It runs only when
+/// an operator changes something; ``Balancer`` follows the load.
+package struct Planner {
+    private let map: ClusterMap
+    private let present: ShardLayout
+    private let absent: Set<NodeNumber>
+    private let candidates: [ClusterMap.Node]
+    private var policy: PlacementPolicy { present.policy }
+
+    /// Starts from the map's own layout. Nodes that are `absent` get a vote last.
+    package init(_ map: ClusterMap, absent: Set<NodeNumber> = []) {
+        self.map = map
+        self.absent = absent
+        present = map.layout ?? ShardLayout()
+        candidates = map.nodes.filter { !$0.isLeaving && !$0.site.isStandby }
+    }
+
+    /// The layout that holds under a map: the stored one, or else the one that all nodes derive.
+    package static func layout(of map: ClusterMap, shards: Int) -> ShardLayout {
+        map.layout ?? Planner(map).layout(shards: shards)
+    }
+
+    /// Why the policy cannot be met and what would help, or nil.
+    package var objection: String? {
+        if let objection = policy.objection { return objection }
+        if let objection = map.nodes.compactMap(\.site.objection).first { return objection }
+        if candidates.isEmpty { return "only standbys would be left: one node at least must vote" }
+        if !policy.leaderRegion.isEmpty, !candidates.contains(where: isInLeaderRegion) {
+            return "no voter would be in the leader region \(policy.leaderRegion): "
+                + "label one with 'magpie admin label-node', or choose another with "
+                + "'magpie admin placement set --leader-region'"
+        }
+        return FailureDomain(policy.survive)?.objection(toSurvivingWith: candidates)
+    }
+
+    /// The best layout, which meets the policy unless there is an ``objection``.
+    package func layout(shards: Int) -> ShardLayout {
+        var layout = present
+        let voters = chooseVoters()
+        layout.voters = voters.map(\.number)
+        let near = voters.filter(isInLeaderRegion).map(\.number)
+        let eligible = near.isEmpty ? layout.voters : near
+        let spread = Placement(shards: shards, on: eligible).nodes.compactMap(\.first)
+        layout.leaders = spread.enumerated().map { shard, node in
+            let kept = present.leaders.dropFirst(shard).first
+            guard let kept, (kept.isPinned ? layout.voters : eligible).contains(kept.node) else {
+                return ShardLayout.Leader(node: node)
+            }
+            return kept
+        }
+        return layout
+    }
+
+    private func chooseVoters() -> [ClusterMap.Node] {
+        #if PlantedBugs
+            if PlantedBug.votersInOneZone.isOn {
+                return candidates.sorted { $0.site.zone < $1.site.zone }.prefix(
+                    ShardLayout.votersMax
+                )
+                .sorted { $0.number < $1.number }
+            }
+        #endif
+        var sets: [[ClusterMap.Node]] = [[]]
+        for node in candidates {
+            sets += sets.filter { $0.count < ShardLayout.votersMax }.map { $0 + [node] }
+        }
+        // While an operator labels one node after the other, no vote is taken away.
+        let wantsZones = policy.survive != .node && candidates.allSatisfy { !$0.site.zone.isEmpty }
+        let scored = sets.map { (voters: $0, score: score($0, wantsZones: wantsZones)) }
+        return scored.max { $0.score.lexicographicallyPrecedes($1.score) }?.voters ?? []
+    }
+
+    /// What speaks for a set of voters, beginning with what matters most.
+    private func score(_ voters: [ClusterMap.Node], wantsZones: Bool) -> [Int] {
+        let near = voters.count(where: isInLeaderRegion)
+        return [
+            policy.survive == .region && FailureDomain.region.isSurvived(by: voters) ? 1 : 0,
+            min(near, 1),
+            wantsZones && FailureDomain.zone.isSurvived(by: voters) ? 1 : 0,
+            voters.count,
+            min(near, voters.count / 2 + 1),
+            voters.count { present.voters.contains($0.number) },
+            voters.count { !absent.contains($0.number) },
+        ]
+    }
+
+    private func isInLeaderRegion(_ node: ClusterMap.Node) -> Bool {
+        !policy.leaderRegion.isEmpty && node.site.region == policy.leaderRegion
+    }
+}

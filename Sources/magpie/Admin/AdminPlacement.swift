@@ -1,0 +1,133 @@
+import ArgumentParser
+import ChatModel
+import Gateway
+
+extension PlacementPolicy.Survival: ExpressibleByArgument {}
+
+/// The commands of `magpie admin` that say where nodes stand and what the cluster must survive.
+extension Admin {
+    /// Where a node stands.
+    struct SiteOptions: ParsableArguments {
+        @Option(help: "Its region: zones that lie close together, such as eu.")
+        var region: String?
+        @Option(help: "Its zone: machines that can fail together, such as eu-1.")
+        var zone: String?
+        @Flag(inversion: .prefixedNo, help: "A standby holds everything and never votes.")
+        var standby: Bool?
+
+        var change: SiteChange { SiteChange(region: region, zone: zone, isStandby: standby) }
+
+        /// An older server would ignore these options, and give a standby a vote.
+        func requireSupport(by target: Target) async throws {
+            guard change != SiteChange(),
+                try await target.access.find().answer(.plan(without: nil)).status == 404
+            else { return }
+            throw CommandFailure("this server's release knows no zones: upgrade all nodes first")
+        }
+    }
+
+    /// Changes the labels of a node.
+    struct LabelNode: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Say in which region and zone a node stands, or make it a standby.",
+            discussion: """
+                Votes move if the cluster survives more that way. What you leave out stays as it \
+                is, and an empty label removes it. Write the labels into the configuration files \
+                too: those count after a restore.
+
+                Examples:
+                  magpie admin label-node --node 1 --region eu --zone eu-1
+                  magpie admin label-node --node 4 --no-standby
+                """)
+        @OptionGroup var target: Target
+        @Option(help: "The node's number.") var node: UInt16
+        @OptionGroup var site: SiteOptions
+
+        func validate() throws {
+            guard site.change == SiteChange() else { return }
+            throw ValidationError("give --region, --zone, --standby or --no-standby")
+        }
+
+        func run() async throws {
+            try await site.requireSupport(by: target)
+            try await target.change(
+                .labelNode(node, site.change),
+                saying: "node \(node) is labelled; see: magpie admin plan")
+        }
+    }
+
+    /// What the planner is asked for.
+    struct Placement: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Say what the cluster must survive, and where its leaders belong.",
+            discussion: "\"magpie admin plan\" shows what is in force.",
+            subcommands: [SetPlacement.self])
+    }
+
+    /// `magpie admin placement set`.
+    struct SetPlacement: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "set", abstract: "Change the placement; what you leave out stays.",
+            discussion: """
+                A placement that the nodes cannot meet is refused, and so is any later change of \
+                nodes that would break it. docs/GROWING.md has more.
+
+                Examples:
+                  magpie admin placement set --survive zone --leader-region eu --round-trip 80
+                  magpie admin placement set --gain 20 --sustain 10min --cooldown 6h
+                """)
+        @OptionGroup var target: Target
+        @Option(help: "The loss that must leave a majority; auto is a zone where that is possible.")
+        var survive: PlacementPolicy.Survival?
+        @Option(help: "The region of all leaders; empty for any.")
+        var leaderRegion: String?
+        @Option(
+            help: "Milliseconds between the furthest voters and back; elections wait for ten.",
+            transform: Self.milliseconds)
+        var roundTrip: UInt64?
+        @Option(help: "By how many percent of its capacity a new leader is less busy; at first 10.")
+        var gain: UInt64?
+        @Option(help: "How long that must last; at first 5min.", transform: TimeSpan.init)
+        var sustain: TimeSpan?
+        @Option(help: "How long a shard then stays; at first 1h.", transform: TimeSpan.init)
+        var cooldown: TimeSpan?
+        @Option(
+            help: "How long a node is left alone after its start; at first 10min.",
+            transform: TimeSpan.init)
+        var warmup: TimeSpan?
+        @Flag(help: "Let the planner move the leaders that were chosen with transfer.")
+        var unpin = false
+
+        private static func milliseconds(_ text: String) throws -> UInt64 {
+            guard let digits = text.wholeMatch(of: /([0-9]+) ?(ms)?/)?.1, let count = UInt64(digits)
+            else {
+                throw ValidationError("expected whole milliseconds, such as 80")
+            }
+            return count
+        }
+
+        private var change: PlacementChange {
+            var change = PlacementChange()
+            change.survive = survive
+            change.leaderRegion = leaderRegion
+            change.roundTripMs = roundTrip
+            change.gainPercent = gain
+            change.sustainMs = sustain?.milliseconds
+            change.cooldownMs = cooldown?.milliseconds
+            change.warmupMs = warmup?.milliseconds
+            change.unpins = unpin
+            return change
+        }
+
+        func validate() throws {
+            if change == PlacementChange() {
+                throw ValidationError("name what to change, such as --survive zone")
+            }
+        }
+
+        func run() async throws {
+            try await target.change(
+                .placement(change), saying: "the placement is set; see: magpie admin plan")
+        }
+    }
+}

@@ -1,0 +1,80 @@
+import ArgumentParser
+import ChatModel
+import ChatNode
+import Gateway
+
+extension Admin {
+    /// `magpie admin plan` shows what the planner does and why.
+    struct Plan: AsyncParsableCommand {
+        enum Action: String, CaseIterable, ExpressibleByArgument { case pause, resume }
+
+        static let configuration = CommandConfiguration(
+            abstract: "Show who should vote and lead, what that survives, and the steps left.",
+            discussion: """
+                While the plan is paused, no leader moves because of load. Elections and your own \
+                changes go on.
+
+                Examples:
+                  magpie admin plan
+                  magpie admin plan --without-node 2
+                  magpie admin plan pause
+                """)
+        @OptionGroup var target: Target
+        @Argument(help: "Stop moving leaders because of load, or begin again.")
+        var action: Action?
+        @Option(help: "Show what removing this node would lead to, and change nothing.")
+        var withoutNode: UInt16?
+
+        func validate() throws {
+            guard let action, withoutNode != nil else { return }
+            throw ValidationError("--without-node does not go with \(action)")
+        }
+
+        func run() async throws {
+            guard let action else {
+                return try await target.show(ClusterPlan.self, .plan(without: withoutNode))
+            }
+            var change = PlacementChange()
+            change.isPaused = action == .pause
+            try await target.change(
+                .placement(change), saying: "moves because of load are \(action)d")
+        }
+    }
+}
+
+extension ClusterPlan: ShownAnswer {
+    var lines: [String] {
+        let region = policy.leaderRegion.isEmpty ? "any region" : policy.leaderRegion
+        let roundTrip = policy.roundTripMs > 0 ? ", round trip \(policy.roundTripMs) ms" : ""
+        let balancing =
+            "gain \(policy.gainPercent) %, sustain \(policy.sustainMs / 1_000) s, "
+            + "cooldown \(policy.cooldownMs / 1_000) s, warmup \(policy.warmupMs / 1_000) s"
+        let losses = survives.map { $0 == "node" && voters.count == 5 ? "two nodes" : "one \($0)" }
+        let summary = [
+            "placement  survive \(policy.survive), leaders in \(region)\(roundTrip)",
+            "balancing  " + (policy.isPaused ? "paused" : balancing),
+            "survives   "
+                + (losses.isEmpty ? "no loss" : "the loss of " + losses.joined(separator: " or ")),
+        ]
+        let parts = [
+            summary, ["voter  should lead shards"] + voters.map(line), risks,
+            steps.isEmpty ? ["Nothing is left to do."] : ["Still to happen:"] + stepLines,
+        ]
+        return Array(parts.filter { !$0.isEmpty }.joined(separator: [""]))
+    }
+
+    private func line(of voter: UInt16) -> String {
+        let led = leaders.indices.filter { leaders[$0] == voter }.map {
+            pinned.contains($0) ? "\($0) (pinned)" : "\($0)"
+        }
+        return column("\(voter)", 7) + (led.isEmpty ? "-" : led.joined(separator: ", "))
+    }
+
+    private var stepLines: [String] {
+        steps.enumerated().map { index, step in
+            let size = step.bytes >= 1_000_000 ? "; \(megabytes(step.bytes)) to copy" : ""
+            let time = step.seconds > 0 ? "; at least \(step.seconds) s" : ""
+            return "\(index + 1). \(step.action): \(step.reason)\(size)\(time)"
+        }
+    }
+}
