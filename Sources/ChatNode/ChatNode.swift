@@ -103,7 +103,8 @@ package final class ChatNode: Sendable {
         storage.indexer.start()
         participation.readMap()
         try store.start(
-            parts.machine, firstExport: seams.random.word() >> 8, events: events(parts.peerFrames))
+            parts.machine, firstExport: seams.random.word() >> 8,
+            events: events(parts.peerFrames, parts.machine.presence))
         parts.machine.readKey()
         media.start(scrubBytesPerSecond: UInt64(configuration.scrubBytesPerSecond))
         startJobs(parts)
@@ -112,7 +113,7 @@ package final class ChatNode: Sendable {
 
     // MARK: Starting
 
-    private func events(_ frames: PeerFrames) -> ShardStore.Events {
+    private func events(_ frames: PeerFrames, _ presence: PresenceStore) -> ShardStore.Events {
         var events = ShardStore.Events()
         events.notice = hooks.incident
         events.led = { [feeds, pushes] _, isLed in
@@ -120,6 +121,7 @@ package final class ChatNode: Sendable {
             pushes.noteLeadership()
         }
         events.frame = { node, frame in frames.handle(frame, from: node) }
+        events.channel = { [store] node in store.runCompletion { presence.noteChannel(to: node) } }
         events.map = { [participation] in participation.adopt($0) }
         events.left = { [membership] in membership.finishLeaving($0) }
         events.inTouch = { [participation] in participation.note(isInTouch: $0) }

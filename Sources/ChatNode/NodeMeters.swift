@@ -4,6 +4,8 @@ package import Synchronization
 package final class NodeMeters: Sendable {
     /// Live sockets.
     package let sockets = Atomic<Int>(0)
+    /// Users whose presence this node holds.
+    package let presenceRecords = Atomic<Int>(0)
     /// Events handed to sockets since the start.
     package let deliveries = Atomic<Int>(0)
     /// Errors that a client was told to look up in the log.

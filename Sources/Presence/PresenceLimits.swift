@@ -42,16 +42,3 @@ package struct LeaseID: Hashable, Sendable {
 
     package init(rawValue: UInt64) { self.rawValue = rawValue }
 }
-
-/// A last seen time on its way to the store.
-package struct LastSeenRow: Equatable, Sendable {
-    /// Whose.
-    package var user: UserID
-    /// The last activity.
-    package var atMs: Milliseconds
-
-    package init(user: UserID, atMs: Milliseconds) {
-        self.user = user
-        self.atMs = atMs
-    }
-}

@@ -36,8 +36,29 @@ struct PeerFrameTests {
 
     /// Every kind, by name, in the order of the table.
     private static var samples: [(name: String, frame: AnyFrame)] {
-        handshakes + proposals + states
+        handshakes + proposals + states + ofLevelThree
     }
+
+    private static let ofLevelThree: [(name: String, frame: AnyFrame)] = [
+        ("leases ask", .node(.leasesAsk)),
+        (
+            "leases: ring 7, away",
+            .node(.leases(ring: 7, [.init(user: user, lease: 1, what: .away)]))
+        ),
+        ("subscribe: request 3", .node(.subscribe(request: 3, [user]))),
+        (
+            "views: request 3, away since 5",
+            .node(.views(request: 3, [.init(user: user, state: .away, lastSeenMs: 5)]))
+        ),
+        (
+            "streamed chunk: behind 0c",
+            .store(
+                .snapshotChunk(
+                    SnapshotChunk(
+                        shard: 2, export: 6, index: 7, term: 3, hash: 1, configuration: [],
+                        keyspace: 4, range: 1, isFinished: true, rows: [], previousKey: [0x0C])))
+        ),
+    ]
 
     private static let handshakes: [(name: String, frame: AnyFrame)] = [
         ("formation ask", .node(.formationAsk)),
@@ -174,7 +195,7 @@ struct PeerFrameTests {
         for sample in Self.samples {
             #expect(try AnyFrame.decode(sample.frame.encoded()) == sample.frame, "\(sample.name)")
         }
-        #expect(Set(Self.samples.map { $0.frame.encoded()[0] }) == Set(1...15))
+        #expect(Set(Self.samples.map { $0.frame.encoded()[0] }) == Set(1...19).union([38]))
     }
 
     @Test("A shorter frame throws, unless it ends between two messages; so does a longer one")

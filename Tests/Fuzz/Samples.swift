@@ -21,7 +21,7 @@ package enum Samples {
     package static var commands: [Command] {
         chatCommands + peopleCommands + mediaCommands + pushCommands
             + [.setGroupProfile(conversation: id(5), by: id(1), profile)] + keepingCommands
-            + encryptionCommands
+            + encryptionCommands + [.setLastSeenBatch([LastSeenRow(user: id(1), atMs: 300)])]
     }
 
     /// A map with a layout. It is not among ``commands``, since its beginning is a map too.

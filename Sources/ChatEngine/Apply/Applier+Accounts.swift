@@ -129,6 +129,12 @@ extension Applier {
         return .done
     }
 
+    mutating func setLastSeen(_ batch: [LastSeenRow]) throws -> CommandResult {
+        guard level >= .careful else { throw ServiceError.olderNodes }
+        for row in batch { _ = try setLastSeen(row.user, atMs: row.atMs) }
+        return .done
+    }
+
     private func activeProfile(_ user: UserID) throws -> ProfileRow {
         guard try rows.account(user).status == .active else { throw ServiceError.accountClosed }
         return try profile(user)

@@ -86,6 +86,7 @@ struct Applier {
         case .setFate(let blob, let fate): try setFate(blob, fate)
         case .held(let untilMs, let command): try perform(command, untilMs: untilMs)
         case .setLastSeen(let user, let atMs): try setLastSeen(user, atMs: atMs)
+        case .setLastSeenBatch(let batch): try setLastSeen(batch)
         case .setMap(let map): try setMap(map)
         case .setKey(let key): try setKey(key)
         case .people(let command): try perform(command)

@@ -45,6 +45,8 @@ package enum Command: Equatable, Sendable {
     indirect case held(untilMs: Milliseconds, Command)
     /// Last seen times of users that went offline. Partition: the user.
     case setLastSeen(user: UserID, atMs: Milliseconds)
+    /// The same for many users of one shard.
+    case setLastSeenBatch([LastSeenRow])
     /// Replaces the cluster's map by the one with the next epoch. The meta shard's.
     case setMap(ClusterMap)
     /// Replaces the key that the cluster signs with by the next one. The meta shard's.
@@ -75,6 +77,7 @@ package enum Command: Equatable, Sendable {
         case .openDevice(let user, _, _), .useDevice(let user, _), .revokeDevice(let user, _),
             .updateProfile(let user, _), .touchFeed(let user, _), .setLastSeen(let user, _):
             user.slot
+        case .setLastSeenBatch(let rows): rows.first?.user.slot ?? Slot(rawValue: 0)
         case .createGroup(let group): group.conversation.slot
         case .createDirect(let conversation, _, _), .message(let conversation, _, _, _),
             .changeMembers(let conversation, _, _, _), .setTitle(let conversation, _, _),

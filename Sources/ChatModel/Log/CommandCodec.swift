@@ -47,6 +47,7 @@ package enum CommandCodec {
         case .people(let command): command.write(to: &writer)
         case .push(let command): command.write(to: &writer)
         case .encryption(let command): command.write(to: &writer)
+        case .setLastSeenBatch(let rows): rows.write(to: &writer)
         case .setKey(let key): key.write(to: &writer)
         case .setLastSeen(let user, let atMs):
             writer.write(id: user)
@@ -108,6 +109,7 @@ package enum CommandCodec {
         case .retention: 28
         case .imported: 29
         case .encryption: 30
+        case .setLastSeenBatch: 31
         }
     }
 
@@ -198,6 +200,7 @@ package enum CommandCodec {
             return .held(untilMs: try reader.readVarint(), try read(&reader, isHeld: true))
         case 26: return .push(try PushCommand(from: &reader))
         case 30: return .encryption(try EncryptionCommand(from: &reader))
+        case 31: return .setLastSeenBatch(try [LastSeenRow](reading: &reader))
         default: return try readInConversation(kind, &reader)
         }
     }

@@ -85,8 +85,7 @@ extension Command {
         case .held(_, let command): command.isAddition
         case .openDevice, .useDevice, .revokeDevice, .updateProfile, .touchFeed, .setLastSeen,
             .retireBlob, .changeMembers, .setTitle, .setGroupProfile, .setRule, .mark, .clearWork,
-            .setMap,
-            .setKey, .setFate, .push, .retention, .encryption:
+            .setLastSeenBatch, .setMap, .setKey, .setFate, .push, .retention, .encryption:
             false
         }
     }

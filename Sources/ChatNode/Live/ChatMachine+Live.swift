@@ -15,20 +15,12 @@ extension ChatMachine {
             return endpoint.loop.deliver([Delivery(event: event, slots: [endpoint.slot])])
         }
         guard hub.attach(endpoint, user: identity.user, device: identity.device) else { return }
-        if sockets[endpoint] == nil {
-            sockets[endpoint] = Socket(
-                identity: identity, lease: LeaseID(rawValue: nextLease), isActive: true)
-            nextLease += 1
-        }
-        refresh(endpoint, isActive: true)
+        presence.attach(endpoint, for: identity.user)
     }
 
     func detach(_ endpoint: SessionEndpoint, isClean: Bool) {
         hub.detach(endpoint)
-        guard let socket = sockets.removeValue(forKey: endpoint) else { return }
-        presence.disconnect(
-            socket.identity.user, socket.lease, isClean: isClean, at: Self.moment(clock))
-        tell(socket, isClean ? .left : .lost)
+        presence.note(isClean ? .left : .lost, of: endpoint)
     }
 
     /// Closes the sockets of these users for which the rows have no device any more.
@@ -40,8 +32,7 @@ extension ChatMachine {
                 hub.publish(SharedEvent(.accountDisabled(user)), to: user)
             }
             guard let devices = try? queries.devices(user).map(\.id) else { continue }
-            for device in hub.endpoints(of: user).compactMap({ sockets[$0]?.identity.device })
-            where !devices.contains(device) {
+            for device in hub.devices(of: user) where !devices.contains(device) {
                 leases.noteClosed(user, nowMs: Self.moment(clock).nowMs)
                 hub.publish(SharedEvent(.deviceRevoked(device)), to: user)
             }
@@ -62,45 +53,6 @@ extension ChatMachine {
         }
     }
 
-    func refresh(_ endpoint: SessionEndpoint, isActive: Bool) {
-        guard var socket = sockets[endpoint] else { return }
-        let nowMs = Self.moment(clock).nowMs
-        // Other nodes hear of changes, and otherwise often enough to keep the user here.
-        if socket.toldMs == 0 || socket.isActive != isActive
-            || nowMs >= socket.toldMs + leaseMs / 4
-        {
-            socket.toldMs = nowMs
-            tell(socket, isActive ? .active : .away)
-        }
-        socket.isActive = isActive
-        sockets[endpoint] = socket
-        let change = presence.refresh(
-            socket.identity.user, socket.lease, isActive: isActive, at: Self.moment(clock))
-        if let change { announce([change]) }
-    }
-
-    private func tell(_ socket: Socket, _ what: NodeFrame.PresenceNote.What) {
-        presenceNotes.append(
-            NodeFrame.PresenceNote(
-                user: socket.identity.user, lease: socket.lease.rawValue, what: what))
-    }
-
-    /// What sockets of another node did. When that node dies their leases run out by themselves.
-    func take(_ notes: [NodeFrame.PresenceNote], from node: NodeNumber) {
-        for note in notes where note.lease >> 48 == UInt64(node) {
-            let lease = LeaseID(rawValue: note.lease)
-            let moment = Self.moment(clock)
-            switch note.what {
-            case .active, .away:
-                let change = presence.refresh(
-                    note.user, lease, isActive: note.what == .active, at: moment)
-                if let change { announce([change]) }
-            case .left, .lost:
-                presence.disconnect(note.user, lease, isClean: note.what == .left, at: moment)
-            }
-        }
-    }
-
     /// The members of a small conversation hear it, of a large one those who watch it.
     func type(_ conversation: ConversationID, _ user: UserID, _ audience: Audience?) {
         let event = SharedEvent(.frame(.typing(conversation, user)))
@@ -114,7 +66,7 @@ extension ChatMachine {
     /// - Parameter users: what the socket's user may see of those it wishes to watch.
     func watch(
         _ endpoint: SessionEndpoint, conversations: [ConversationID], users: [VisiblePresence],
-        answer: Answer<[PresenceView]>
+        answer: @escaping Answer<[PresenceView]>
     ) {
         let isTaken = hub.watch(
             endpoint, conversations: conversations,
@@ -124,22 +76,12 @@ extension ChatMachine {
                 .invalidArgument, "watch: more conversations or users than one socket may watch")
             return answer(.failure(error))
         }
-        answer(.success(users.map(show)))
-    }
-
-    /// A user's presence as the asker may see it: what the table knows, else what is stored.
-    func show(_ visible: VisiblePresence) -> PresenceView {
-        guard visible.isVisible else {
-            return PresenceView(user: visible.user, state: .offline, lastSeenMs: nil)
-        }
-        var view = presence.view(of: visible.user)
-        if view.state == .offline { view.lastSeenMs = view.lastSeenMs ?? visible.storedMs }
-        return view
+        presence.show(users, answer: answer)
     }
 
     /// Watchers hear of a change. Not everybody wants to be seen, which the rows know: so it goes
     /// by a read lane first.
-    func announce(_ changes: [PresenceView], then next: @escaping @Sendable () -> Void = {}) {
+    func announce(_ changes: [PresenceView], then next: @escaping @Sendable () -> Void) {
         let watched = changes.filter { hub.isWatched($0.user) }
         if watched.isEmpty { return next() }
         workers.lookUps.shown(among: watched) { [self] shown in
@@ -178,14 +120,9 @@ extension ChatMachine {
         }
     }
 
-    /// Last seen times are in the log, or must be tried again.
-    func noteLastSeen(_ rows: [LastSeenRow], isWritten: Bool) {
-        if isWritten { presence.acknowledge(rows) } else { presence.putBack(rows) }
-    }
-
     /// A change went by a read lane: what it says may be over.
     func publishIfStill(_ change: PresenceView) {
-        if presence.view(of: change.user).state == change.state { publish(change) }
+        if presence.state(of: change.user) == change.state { publish(change) }
     }
 
     func publish(_ change: PresenceView) {

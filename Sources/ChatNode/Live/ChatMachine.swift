@@ -15,15 +15,7 @@ import Synchronization
 /// The chat on the store's apply lane: commands become rows, answers and events; live sessions,
 /// presence and fan-out belong to it too, so that what a session hears has one order.
 // Confined to the store's apply lane; others come in through ``ShardStore/run(_:)``.
-final class ChatMachine: StateMachine, PresenceOwner, @unchecked Sendable {
-    /// A live socket, as presence knows it.
-    struct Socket {
-        let identity: Identity
-        let lease: LeaseID
-        var isActive: Bool
-        /// When other nodes last heard of it.
-        var toldMs: Milliseconds = 0
-    }
+final class ChatMachine: StateMachine, PresenceAudience, @unchecked Sendable {
 
     /// The workers that act on what is applied. Each has its own lane or lock.
     struct Workers {
@@ -44,11 +36,10 @@ final class ChatMachine: StateMachine, PresenceOwner, @unchecked Sendable {
     let meters: NodeMeters
     let shares: WorkShares
     private let shards: ShardMap
-    private let leadership: Leadership
+
     private let tails: TailCache
     let touches: SearchTouches
-    /// How long a sign of life counts.
-    let leaseMs: Milliseconds
+
     let smallGroupMembers: Int
     private var engines: [ChatEngine]
     private var level = ShardLevel.first
@@ -60,14 +51,9 @@ final class ChatMachine: StateMachine, PresenceOwner, @unchecked Sendable {
     let relationChanges = Atomic<Int>(0)
     var hub = Hub()
     var busyConversations = BusyConversations()
-    var presence: PresenceTable
-    private let expiry = ExpiryPacer()
-    var sockets: [SessionEndpoint: Socket] = [:]
-    var nextLease: UInt64
+    let presence: PresenceStore
     /// Sockets that signed in with a key below this number are closed.
     private(set) var keyNumber: UInt64 = 0
-    /// What other nodes are to know, until the end of the turn.
-    var presenceNotes: [NodeFrame.PresenceNote] = []
 
     init(
         store: ShardStore, rows: Shards, tails: TailCache, touches: SearchTouches,
@@ -82,24 +68,24 @@ final class ChatMachine: StateMachine, PresenceOwner, @unchecked Sendable {
         self.signingKey = signingKey
         self.workers = workers
         tree = store.tree
-        leadership = store.leadership
+
         self.clock = clock
         self.meters = meters
         self.shares = shares
         self.shards = shards
         self.tails = tails
         self.touches = touches
-        leaseMs = limits.presenceMs
+
         smallGroupMembers = limits.smallGroupMembers
-        nextLease = UInt64(store.cluster.node) << 48 + 1
+
         engines = shards.all.map {
             ChatEngine(
                 shard: UInt16($0), limits: limits, newest: configuration.newestLevel,
                 conversationsMax: NodeLimits.hotConversationsMax / Int(shards.dataShards))
         }
         position = FeedPosition(turns: shards.all.dropFirst().map { Self.turn(of: $0, store.tree) })
-        presence = PresenceTable(
-            limits: PresenceLimits(limits: limits), startingAt: Self.moment(clock).nowMs)
+        presence = PresenceStore(shards: rows, store: store, limits: limits)
+        presence.audience = self
     }
 
     // MARK: Commands
@@ -165,9 +151,7 @@ final class ChatMachine: StateMachine, PresenceOwner, @unchecked Sendable {
     func endTurn() {
         hub.flush()
         touches.flush()
-        if presenceNotes.isEmpty { return }
-        store.cluster.tellAll(NodeFrame.presence(presenceNotes).encoded)
-        presenceNotes.removeAll(keepingCapacity: true)
+        presence.flush()
     }
 
     /// Hands all events to the event loops, and says how far they go.
@@ -227,28 +211,11 @@ final class ChatMachine: StateMachine, PresenceOwner, @unchecked Sendable {
         // A busy event loop drops events.
         dismissSignedOut(
             leases.recentlyClosed(nowMs: Self.moment(clock).nowMs).filter(hub.isOnline))
-        expiry.wake(self)
-        var rows = presence.takeDirty(max: NodeLimits.lastSeenRowsMax)
-        // Every node has seen the user go; the one that leads the user's shard writes it down.
-        let firstOwn = rows.partition { leadership.leads(shards.shard(of: $0.user.slot)) }
-        let own = Array(rows[firstOwn...])
-        presence.acknowledge(Array(rows[..<firstOwn]))
-        if !own.isEmpty {
-            workers.lookUps.write(own) { [self] in noteLastSeen(own, isWritten: $0) }
-        }
+        presence.tick()
+        meters.presenceRecords.store(presence.recordCount, ordering: .relaxed)
         meters.sockets.store(hub.endpointCount, ordering: .relaxed)
         meters.deliveries.store(Int(hub.deliveredCount), ordering: .relaxed)
         workers.loadMeter.sample(busyConversations.take())
-    }
-
-    var moment: PresenceMoment { Self.moment(clock) }
-
-    var isBacklogged: Bool { hub.isBacklogged }
-
-    func run(afterMs delay: Milliseconds, _ job: @escaping @Sendable () -> Void) {
-        if rows.isStopping { return }
-        if delay == 0 { return store.runCompletion(job) }
-        rows.later(after: .milliseconds(delay)) { [store] in store.runCompletion(job) }
     }
 
     // MARK: Keys

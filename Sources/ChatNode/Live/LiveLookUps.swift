@@ -2,12 +2,11 @@ import ChatEngine
 import ChatModel
 import ChatSearch
 import Platform
-import Presence
 import ShardStore
 
 /// Does for ``ChatMachine`` the work that is too slow for the apply lane.
 ///
-/// Each call leaves that lane, reads rows or proposes commands, and brings its result back to the
+/// Each call leaves that lane, reads rows, and brings its result back to the
 /// apply lane. A busy node may drop a call; each says what happens then.
 final class LiveLookUps: Sendable {
     private let shards: Shards
@@ -122,14 +121,4 @@ final class LiveLookUps: Sendable {
         }
     }
 
-    /// Writes last seen times, one command for each user. `next` learns whether all were written.
-    func write(_ rows: [LastSeenRow], then next: @escaping @Sendable (Bool) -> Void) {
-        let tally = Tally(rows.count) { [store] isGood in store.runCompletion { next(isGood) } }
-        for row in rows {
-            shards.propose(.setLastSeen(user: row.user, atMs: row.atMs)) { result in
-                let isGood = if case .success = result { true } else { false }
-                tally.count(if: isGood)
-            }
-        }
-    }
 }

@@ -41,7 +41,9 @@ final class LiveSessions: PresencePort {
         case .detach(let isClean):
             store.runCompletion { [machine] in machine.detach(endpoint, isClean: isClean) }
         case .refreshPresence(let isActive):
-            _ = store.run { [machine] in machine.refresh(endpoint, isActive: isActive) }
+            _ = store.run { [machine] in
+                machine.presence.note(isActive ? .active : .away, of: endpoint)
+            }
         case .unwatch(let conversations, let users):
             _ = store.run { [machine] in
                 machine.hub.unwatch(endpoint, conversations: conversations, users: users)
@@ -67,9 +69,9 @@ final class LiveSessions: PresencePort {
         lookUps.ifMayType(user, in: id) { [machine] audience in machine.type(id, user, audience) }
     }
 
-    /// Notes what the sockets of another node did.
-    func note(_ notes: [NodeFrame.PresenceNote], from node: NodeNumber) {
-        _ = store.run { [machine] in machine.take(notes, from: node) }
+    /// Takes what another node says about presence.
+    func take(_ frame: NodeFrame, from node: NodeNumber) {
+        _ = store.run { [machine] in machine.presence.take(frame, from: node) }
     }
 
     // MARK: Resuming
@@ -112,7 +114,7 @@ final class LiveSessions: PresencePort {
             [names] in
             try $0.visiblePresence(of: users, for: user, names)
         } then: { [store, machine] visible in
-            let isQueued = store.run { answer(.success(visible.map(machine.show))) }
+            let isQueued = store.run { machine.presence.show(visible, answer: answer) }
             if !isQueued { answer(.failure(.overloaded)) }
         }
     }

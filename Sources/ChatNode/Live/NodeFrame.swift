@@ -12,6 +12,14 @@ enum NodeFrame: Equatable, Sendable {
     case formation(Formation?)
     case presence([PresenceNote])
     case typing(ConversationID, UserID)
+    /// Asks for ``leases(ring:_:)``.
+    case leasesAsk
+    /// All of the sender's sockets whose users the receiver owns in the ring with this tag.
+    case leases(ring: UInt64, [PresenceNote])
+    /// Asks an owner how these users are, and to tell of changes for a while.
+    case subscribe(request: UInt64, [UserID])
+    /// The answer to a request, or with request 0, changes.
+    case views(request: UInt64, [PresenceView])
 
     /// A sign of life of a socket on another node.
     struct PresenceNote: Equatable, Sendable {
@@ -34,12 +42,20 @@ enum NodeFrame: Equatable, Sendable {
         case .formation(let formation): Self.write(formation, &writer)
         case .presence(let notes):
             writer.write(UInt8(11))
-            writer.write(varint: UInt64(notes.count))
-            for note in notes {
-                writer.write(id: note.user)
-                writer.write(varint: note.lease)
-                writer.write(note.what.rawValue)
-            }
+            Self.write(notes, &writer)
+        case .leasesAsk: writer.write(UInt8(16))
+        case .leases(let ring, let notes):
+            writer.write(UInt8(17))
+            writer.write(fixed: ring)
+            Self.write(notes, &writer)
+        case .subscribe(let request, let users):
+            writer.write(UInt8(18))
+            writer.write(varint: request)
+            writer.write(ids: users)
+        case .views(let request, let views):
+            writer.write(UInt8(19))
+            writer.write(varint: request)
+            views.write(to: &writer)
         case .typing(let conversation, let user):
             writer.write(UInt8(12))
             writer.write(id: conversation)
@@ -56,6 +72,10 @@ enum NodeFrame: Equatable, Sendable {
             case 2: .formation(try readFormation(&reader))
             case 11: .presence(try readNotes(&reader))
             case 12: .typing(try reader.readID(), try reader.readID())
+            case 16: .leasesAsk
+            case 17: .leases(ring: try reader.readFixed(), try readNotes(&reader))
+            case 18: .subscribe(request: try reader.readVarint(), try reader.readIDs())
+            case 19: .views(request: try reader.readVarint(), try [PresenceView](reading: &reader))
             default: throw DecodeError.invalid(offset: 0, what: "kind of a node's frame")
             }
         }
@@ -102,6 +122,15 @@ enum NodeFrame: Equatable, Sendable {
         return Formation(
             cluster: cluster, epoch: epoch, key: key, names: names, founders: founders,
             dataShards: dataShards)
+    }
+
+    private static func write(_ notes: [PresenceNote], _ writer: inout ByteWriter) {
+        writer.write(varint: UInt64(notes.count))
+        for note in notes {
+            writer.write(id: note.user)
+            writer.write(varint: note.lease)
+            writer.write(note.what.rawValue)
+        }
     }
 
     private static func readNotes(_ reader: inout ByteReader) throws -> [PresenceNote] {

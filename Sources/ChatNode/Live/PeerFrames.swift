@@ -21,11 +21,12 @@ struct PeerFrames: Sendable {
 
     func handle(_ frame: [UInt8], from node: NodeNumber) {
         do {
-            switch try NodeFrame.decode(frame) {
+            let decoded = try NodeFrame.decode(frame)
+            switch decoded {
             case .formationAsk:
                 _ = cluster.send(NodeFrame.formation(formation).encoded(), to: node)
             case .formation: break
-            case .presence(let notes): live.note(notes, from: node)
+            case .presence, .leasesAsk, .leases, .subscribe, .views: live.take(decoded, from: node)
             case .typing(let conversation, let user): live.showTyping(conversation, user)
             }
         } catch {

@@ -37,6 +37,9 @@ extension ShardLevel {
     /// The cluster's map can have sites and a layout.
     var hasZones: Bool { self >= .careful }
 
+    /// Three nodes own a user's presence, and last seen times are written in batches.
+    var partitionsPresence: Bool { self >= .careful }
+
     /// An empty batch takes a shard's time back to the leader's clock.
     var correctsTimeAhead: Bool { self >= .discreet }
 }

@@ -29,6 +29,7 @@ struct NodeFigures {
     var gateway: GatewayFigures
     var hasBackupFailed: Bool
     var load = LoadReport()
+    var presenceRecords = 0
 
     /// `/metrics`, in the Prometheus text format.
     var metrics: String {
@@ -67,6 +68,7 @@ struct NodeFigures {
         lines.count("page_shared_total", "Readers that shared another one's look-up.", pages.shared)
         lines.text += ShardStatus.metrics(shards)
         lines.add("nodes", "Nodes in the cluster.", nodes.count)
+        lines.add("presence_records", "Users whose presence this node holds.", presenceRecords)
         let ownLoad = nodes.first(where: \.isSelf)?.load ?? 0
         lines.text += LoadStatus.metrics(load, load: ownLoad, store: store)
         addRefusals(to: &lines)

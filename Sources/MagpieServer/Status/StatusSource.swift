@@ -36,7 +36,7 @@ struct StatusSource: Sendable {
             push: pushes.report, nodes: reports.nodes(), shards: reports.shards(),
             pages: reports.pageCounts, refusals: reports.refusals, gateway: gateway.figures,
             hasBackupFailed: nightly?.status.map { $0.failure != nil || $0.isLacking } ?? false,
-            load: reports.load())
+            load: reports.load(), presenceRecords: meters.presenceRecords.load(ordering: .relaxed))
     }
 
     func overview() async -> ServerOverview {

@@ -1,0 +1,56 @@
+import ChatEngine
+import ChatModel
+import Platform
+import ShardStore
+
+/// Writes last seen times, with one command for each shard.
+///
+/// All owners see a user go, and one of them writes it at once. But there may be no such node just
+/// then, or it may fail. So the others look at the rows a little later, and write what is missing.
+struct LastSeenWriter: Sendable {
+    /// Called on the apply lane, with rows that are stored or must be tried again.
+    typealias Done = @Sendable ([LastSeenRow], _ isStored: Bool) -> Void
+
+    private static let checkDelay = Duration.seconds(8)
+    /// Owners note the same moment by their own clocks.
+    private static let slackMs: Milliseconds = 1_000
+
+    let shards: Shards
+    let store: ShardStore
+
+    func leadsShard(of user: UserID) -> Bool { shards.leads(shards.map.shard(of: user.slot)) }
+
+    func write(_ rows: [LastSeenRow], done: @escaping Done) {
+        let batches = Dictionary(grouping: rows) { shards.map.shard(of: $0.user.slot) }
+        for (_, batch) in batches.sorted(by: { $0.key < $1.key }) {
+            let commands: [Command] =
+                shards.level.partitionsPresence
+                ? [.setLastSeenBatch(batch)]
+                : batch.map { .setLastSeen(user: $0.user, atMs: $0.atMs) }
+            let tally = Tally(commands.count) { isStored in
+                store.runCompletion { done(batch, isStored) }
+            }
+            for command in commands {
+                shards.propose(command) { tally.count(if: $0 == .success(.done)) }
+            }
+        }
+    }
+
+    func writeIfMissing(_ rows: [LastSeenRow], done: @escaping Done) {
+        if rows.isEmpty { return }
+        let finish: Answer<Set<UserID>> = { result in
+            let stored = (try? result.get()) ?? []
+            store.runCompletion { done(rows.filter { stored.contains($0.user) }, true) }
+            write(rows.filter { !stored.contains($0.user) }, done: done)
+        }
+        shards.later(after: Self.checkDelay) {
+            shards.onUpkeepLane(.any, finish) { queries in
+                let stored = try rows.filter { row in
+                    let storedMs = try queries.lastSeen(row.user, asker: row.user) ?? 0
+                    return storedMs + Self.slackMs >= row.atMs
+                }
+                return Set(stored.map(\.user))
+            }
+        }
+    }
+}
