@@ -147,6 +147,7 @@ let package = Package(
         library("Replication", ["Bytes", "Platform", "RecordLog", "RaftCore"]),
         library("SearchIndex", ["Bytes", "Platform"]),
         library("Presence", ["Bytes", "ChatModel"]),
+        library("RelayCache", ["Bytes", "Platform", "ChatModel"]),
         library("FanOut", ["Bytes", "ChatModel"]),
         library("WireProtocol", ["Bytes", "ChatModel", protobuf], exclude: ["magpie.proto"]),
         library("WebSocketCodec", [nioCore]),
@@ -178,13 +179,7 @@ let package = Package(
                 "Bytes", "Platform", "ChatModel", "Secrets", "BlobStore", "LSMTree", "Replication",
                 "ShardStore", "ChatEngine",
             ]),
-        library(
-            "Gateway",
-            [
-                "Bytes", "Platform", "ChatModel", "WireProtocol", "WebSocketCodec", "Session",
-                "FanOut", httpTypes, nioCore, nioPosix, nioHTTP1, nioHTTPTypes, nioHTTPTypesHTTP1,
-                nioSSL, hummingbird, hummingbirdCore, logging, lifecycle,
-            ]),
+        library("RelayLink", ["Bytes", "ChatModel", "FanOut", "WireProtocol", "Session"]),
         library(
             "PeerLink", ["Bytes", "Platform", "Replication", nioCore, nioPosix, nioSSL, logging]),
         library(
@@ -194,6 +189,14 @@ let package = Package(
                 logging,
             ], settings: unoptimized),
         // Rank 5
+        library(
+            "Gateway",
+            [
+                "Bytes", "Platform", "ChatModel", "WireProtocol", "WebSocketCodec", "Session",
+                "FanOut", "RelayLink", httpTypes, nioCore, nioPosix, nioHTTP1, nioHTTPTypes,
+                nioHTTPTypesHTTP1,
+                nioSSL, hummingbird, hummingbirdCore, logging, lifecycle,
+            ]),
         library(
             "ChatNode",
             [
@@ -213,22 +216,30 @@ let package = Package(
             "MagpieEncryption",
             ["Bytes", "Platform", "ChatModel", "EncryptionCore", "WireProtocol", "MagpieClient"]),
         library(
+            "Relay",
+            [
+                "Platform", "ChatModel", "WebSocketCodec", "WireProtocol", "RelayCache",
+                "RelayLink", "Gateway", asyncHTTPClient, httpTypes, hummingbirdCore, logging,
+                nioCore, nioHTTP1, nioPosix, nioSSL,
+            ]),
+        // Rank 7
+        library(
             "MagpieServer",
             [
                 "Bytes", "Platform", "ChatModel", "RecordLog", "LSMTree", "Replication",
                 "ShardStore", "ChatSearch", "ChatMedia", "ChatNode", "Session", "Secrets",
-                "Gateway", "WebPush", "Backup",
+                "Gateway", "WebPush", "Backup", "Relay", "RelayCache", "RelayLink",
                 "PeerLink", "ACME", "Outbound", "CZlib", asyncHTTPClient, yams,
                 logging, lifecycle, nioCore, nioHTTP1, nioPosix, nioSSL, signals,
             ],
             exclude: ["Web"], plugins: ["EmbedWebClient"], settings: unoptimized),
         .plugin(name: "EmbedWebClient", capability: .buildTool(), path: "Tools/EmbedWebClient"),
-        // Rank 7
+        // Rank 8
         tool(
             "magpie",
             [
                 "Bytes", "Platform", "ChatModel", "ChatImport", "Backup", "ChatNode",
-                "ChatMedia", "Gateway", "WireProtocol", "MagpieServer",
+                "ChatMedia", "Gateway", "WireProtocol", "MagpieServer", "Relay",
                 "Secrets", argumentParser, asyncHTTPClient, logging, nioHTTP1,
             ],
             path: "Sources/magpie", links: ["mimalloc"], settings: unoptimized),
@@ -271,7 +282,7 @@ let package = Package(
             [
                 "Bytes", "Platform", "RaftCore", "ChatModel", "Secrets", "FanOut", "LSMTree",
                 "Replication", "ShardStore", "ChatEngine", "ChatSearch", "Session", "ChatNode",
-                "BlobStore", "ChatMedia", "Backup", "RecordLog",
+                "BlobStore", "ChatMedia", "Backup", "RecordLog", "RelayCache", "RelayLink",
             ], path: "Tests/Simulation"),
         library(
             "Fuzz",
@@ -279,6 +290,7 @@ let package = Package(
                 "Bytes", "Platform", "RaftCore", "ChatModel", "RecordLog", "SortedTable",
                 "LSMTree", "Replication", "SearchIndex", "ShardStore", "MediaPrivacy", "BlobStore",
                 "ChatMedia", "Archive", "ChatImport", "Backup", "ChatEngine", "EncryptionCore",
+                "FanOut", "Session", "RelayLink",
             ], path: "Tests/Fuzz"),
         library("TestSupport", ["Bytes", "LSMTree", "Simulation"], path: "Tests/TestSupport"),
         // These tests name MagpieSim and MagpieLoad only so that building the tests makes every
@@ -325,7 +337,7 @@ let package = Package(
         tests("Presence", ["Bytes", "ChatModel"]),
         tests("ChatImport", ["Bytes", "Archive", "Fuzz"]),
         tests("FanOut", ["Bytes", "ChatModel"]),
-        tests("WireProtocol", ["Bytes", "ChatModel", protobuf]),
+        tests("WireProtocol", ["Bytes", "ChatModel", "FanOut", "RelayLink", protobuf]),
         tests("WebSocketCodec", ["Bytes", nioCore]),
         tests("WebPush", [nioCore]),
         tests(
@@ -350,6 +362,8 @@ let package = Package(
             ],
             copies: ["Golden"]),
         tests("Session", ["Bytes", "ChatModel", "FanOut"]),
+        tests("RelayLink", ["Bytes", "ChatModel", "FanOut", "Session"]),
+        tests("RelayCache", ["Bytes", "Platform", "ChatModel", "Simulation"]),
         tests(
             "ChatNode",
             [

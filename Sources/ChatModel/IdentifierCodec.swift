@@ -89,7 +89,8 @@ extension ByteReader {
         try readFlag() ? try readVarint() : nil
     }
 
-    mutating func readOptionalID<Kind>() throws(DecodeError) -> Identifier<Kind>? {
+    /// Takes 0, or 1 and an identifier.
+    package mutating func readOptionalID<Kind>() throws(DecodeError) -> Identifier<Kind>? {
         try readFlag() ? try readID(Identifier<Kind>.self) : nil
     }
 

@@ -45,12 +45,29 @@ package final class Gateway: Sendable {
         let routes = Routes(node: node, host: host, reception: reception, audit: audit)
         reception.open(
             Reception.House(
-                responder: routes.router().buildResponder(), node: node,
+                .node(
+                    node, routes: routes.router().buildResponder(),
+                    RelayDesk(node: node.sockets, host: host, audit: audit)),
                 loops: SocketLoops(
                     group, node: node.sockets, host: host, configuration: configuration,
                     audit: audit),
-                host: host, nodeURLs: nodeURLs))
+                host: host, publicURL: node.sockets.facts.publicURL, nodeURLs: nodeURLs))
     }
+
+    /// From now on this is a relay's front end: sockets ask `node`, and requests go to `forwarder`.
+    package func open(
+        relayTo node: any SocketPort, _ forwarder: any Forwarder, _ host: any EdgeHost,
+        publicURL: String?
+    ) {
+        let audit = Audit(logger: logger, clock: host.wallMilliseconds)
+        let loops = SocketLoops(
+            group, node: node, host: host, configuration: configuration, audit: audit)
+        reception.open(
+            Reception.House(.relay(forwarder), loops: loops, host: host, publicURL: publicURL))
+    }
+
+    /// The relays that are linked to this node.
+    package var relays: RelayList { RelayList(relays: reception.house?.relayDesk?.relays ?? []) }
 
     /// The policy that is in force.
     package var policy: GatewayPolicy { reception.policy }

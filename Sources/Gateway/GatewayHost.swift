@@ -1,12 +1,21 @@
 package import ChatModel
 package import Session
 
-/// What the front end needs from the program around it.
-package protocol GatewayHost: Sendable {
+/// What connections and sockets need from the program around them, be it a node or a relay.
+package protocol EdgeHost: Sendable {
     /// Milliseconds since 1970.
     func wallMilliseconds() -> Milliseconds
-    /// Whether the node can serve: `/readyz`.
+    /// Whether it can serve: `/readyz`.
     func isReady() -> Bool
+    /// A new random number, for jitter and identifiers.
+    func randomSeed() -> UInt64
+    /// The answer to a certificate authority that asks under `/.well-known/acme-challenge/`; nil
+    /// when it gets no certificates by itself.
+    func answer(toChallenge token: String) -> String?
+}
+
+/// What a node's routes need beyond that.
+package protocol GatewayHost: EdgeHost {
     /// Whether it takes messages too, or is short of disk: `/readyz?writes=1`.
     func takesWrites() -> Bool
     /// `/status`, a JSON object; for others than the operator without addresses between nodes.
@@ -20,13 +29,10 @@ package protocol GatewayHost: Sendable {
     /// Carries out a request whose right is checked. `asker` is the operator's account, or nil for
     /// the operator's token. Throws ``ServiceError``.
     func administer(_ request: AdminRequest, by asker: Identity?) async throws -> AdminAnswer
-    /// A new random number, for jitter and identifiers.
-    func randomSeed() -> UInt64
+
     /// Whether a token proves that the operator asks.
     func isOperator(token: String) -> Bool
     /// Where people reach the server from elsewhere, if that is known: invitations lead there.
     var outsideURL: String? { get }
-    /// The answer to a certificate authority that asks under `/.well-known/acme-challenge/`; nil
-    /// when the node gets no certificates by itself.
-    func answer(toChallenge token: String) -> String?
+
 }

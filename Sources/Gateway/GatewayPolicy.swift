@@ -11,5 +11,16 @@ package struct GatewayPolicy: Equatable, Sendable {
     /// Who may make an account.
     package var registration = Registration.Mode.open
 
+    /// The secrets by which relays may link.
+    package var relayTokens: [String] = []
+
     package init() {}
+
+    /// The comparison takes as long wherever the first difference lies.
+    func admitsRelay(_ token: String) -> Bool {
+        relayTokens.contains { known in
+            known.utf8.count == token.utf8.count
+                && zip(known.utf8, token.utf8).reduce(UInt8(0)) { $0 | ($1.0 ^ $1.1) } == 0
+        }
+    }
 }

@@ -7,10 +7,8 @@ import NIOCore
 import NIOPosix
 import PeerLink
 import Platform
-import ServiceLifecycle
 import Session
 import Synchronization
-import UnixSignals
 
 /// The composition root: opens the node on the real disk, puts the front end before it, and takes
 /// both down in order.
@@ -58,7 +56,8 @@ package struct MagpieServer: Sendable {
         let provider = try ProviderService(configuration, opener.seams, group, logger)
         let push = try PushWiring(configuration)
         let gateway = Gateway(
-            gatewayConfiguration(opener, certificate, provider, push), group: group, logger: logger,
+            try gatewayConfiguration(opener, certificate, provider, push), group: group,
+            logger: logger,
             opening: { opener.progress })
         let announcement = Announcement { url in
             manager.ready("serves \(url)")
@@ -72,7 +71,7 @@ package struct MagpieServer: Sendable {
 
         let (events, ended) = AsyncStream<Event>.makeStream()
         Task {
-            ended.yield(.served(await serve(gateway, announcement)))
+            ended.yield(.served(await listener.serve(gateway, listening: announcement.isListening)))
             manager.stopping()
         }
         Task { ended.yield(.opened(await opener.open { announcement.isReady() })) }
@@ -87,7 +86,10 @@ package struct MagpieServer: Sendable {
                 logger: logger)
             gateway.open(node.ports, host) { [reports = node.reports] in reports.clusterMap.urls }
             announcement.isOpen()
-            let keeping = Task { await certificate?.keep(with: node.secrets, on: group) }
+            let keeping = Task {
+                await certificate?.keep(
+                    accountSeed: node.secrets.secret(for: "certificates"), on: group)
+            }
             let end = await iterator.next()
             keeping.cancel()
             checking.cancel()
@@ -123,26 +125,7 @@ package struct MagpieServer: Sendable {
             providerWarning: { provider.trouble.warning })
     }
 
-    private func serve(_ gateway: Gateway, _ announcement: Announcement) async -> Result<
-        Void, any Error
-    > {
-        let service = GatewayService(
-            gateway: gateway,
-            onReady: { port in announcement.isListening(configuration.url(port: port)) })
-        let services = ServiceGroup(
-            configuration: ServiceGroupConfiguration(
-                // It also ends by ``Gateway/stop()``.
-                services: [
-                    .init(
-                        service: service, successTerminationBehavior: .gracefullyShutdownGroup)
-                ],
-                gracefulShutdownSignals: [.sigterm, .sigint], logger: logger))
-        do {
-            return .success(try await services.run())
-        } catch {
-            return .failure(explain(error))
-        }
-    }
+    private var listener: Listener { Listener(configuration: configuration, logger: logger) }
 
     /// Half of the processors, at least one: the lanes of the node need the rest.
     private static var eventLoops: Int { max(1, System.coreCount / 2) }
@@ -150,16 +133,8 @@ package struct MagpieServer: Sendable {
     private func gatewayConfiguration(
         _ opener: NodeOpener, _ certificate: TLSCertificates?, _ provider: ProviderService,
         _ push: PushWiring
-    ) -> GatewayConfiguration {
-        var gateway = GatewayConfiguration(
-            host: ListenAddress.here(configuration.listen.host), port: configuration.listen.port)
-        if gateway.host != configuration.listen.host {
-            logger.notice("no network here has IPv6: the server listens on IPv4 alone")
-        }
-        gateway.policy = configuration.policy
-        gateway.certificate = certificate?.shown
-        gateway.plain = configuration.plainListen.map { (ListenAddress.here($0.host), $0.port) }
-        gateway.rateFactor = configuration.isRateLimited ? configuration.rateFactor : nil
+    ) throws(ConfigurationError) -> GatewayConfiguration {
+        var gateway = try listener.gatewayConfiguration(certificate)
         gateway.connectionsMax = min(gateway.connectionsMax, opener.connectionsMax)
         gateway.waitingBytesMax = (configuration.memoryMegabytes << 20) / 4
         gateway.staticFiles = WebClient.files
@@ -170,30 +145,6 @@ package struct MagpieServer: Sendable {
         return gateway
     }
 
-    private func explain(_ error: any Error) -> any Error {
-        guard let error = error as? IOError else { return error }
-        let places = [configuration.listen, configuration.plainListen].compactMap { $0 }
-            .map { "\($0)" }.joined(separator: " or ")
-        switch error.errnoCode {
-        case Self.addressInUse:
-            return StartFailure(
-                "\(places) is in use; stop the program that has it, or choose another with "
-                    + "--listen HOST:PORT")
-        case Self.accessDenied:
-            return StartFailure(
-                "this user may not listen on \(places): ports below 1024 are for root and for "
-                    + "programs with the capability CAP_NET_BIND_SERVICE, which the service of the "
-                    + "package has")
-        default:
-            return StartFailure(
-                "cannot listen on \(places): \(error); choose another address with --listen "
-                    + "HOST:PORT")
-        }
-    }
-
-    /// EADDRINUSE and EACCES on Linux.
-    private static let addressInUse: Int32 = 98
-    private static let accessDenied: Int32 = 13
 }
 
 extension ClusterMap {
@@ -203,11 +154,12 @@ extension ClusterMap {
 
 extension ServerConfiguration {
     /// What a running server takes over when it changes.
-    var policy: GatewayPolicy {
+    func readPolicy() throws(ConfigurationError) -> GatewayPolicy {
         var policy = GatewayPolicy()
         policy.allowedOrigins = origins + (cluster?.nodes.map(\.url) ?? [])
         policy.trustedProxies = trustedProxies
         policy.registration = registration
+        if let relayTokenFile { policy.relayTokens = try RelayTokens.read(relayTokenFile) }
         return policy
     }
 
@@ -259,15 +211,5 @@ private final class Announcement: Sendable {
             return state.isReady && state.isOpen ? state.url : nil
         }
         if let url { tell(url) }
-    }
-}
-
-/// The front end as a service of the process.
-private struct GatewayService: Service {
-    let gateway: Gateway
-    let onReady: @Sendable (Int) -> Void
-
-    func run() async throws {
-        try await gateway.run { port in onReady(port) }
     }
 }

@@ -28,16 +28,19 @@ struct Reload: Sendable {
     private func take(_ current: inout ServerConfiguration) {
         certificate?.reload()
         let new: ServerConfiguration
+        let policy: GatewayPolicy
         do {
             new = try reread()
+            policy = try new.readPolicy()
         } catch {
             logger.error("the settings stay as they are: \(error)")
             return
         }
-        let taken = new.changes(from: current).reloadable
+        var taken = new.changes(from: current).reloadable
+        if policy.relayTokens != gateway.policy.relayTokens { taken.append("relay tokens") }
+        gateway.apply(policy)
         let left = new.changes(from: started).needRestart
         let restart = left.isEmpty ? "not needed" : "needed for " + left.joined(separator: ", ")
-        gateway.apply(new.policy)
         LogOutput.standardError.level = new.logLevel
         current = new
         logger.notice(

@@ -18,6 +18,8 @@ package struct ServerConfiguration: Sendable, Equatable {
     package var origins: [String] = []
     /// Proxies whose word counts for where a client comes from.
     package var trustedProxies: [AddressRange] = []
+    /// The file with the tokens of relays.
+    var relayTokenFile: String?
     /// Who may make an account.
     package var registration = Registration.Mode.closed
     /// False switches rate limits off.

@@ -2,7 +2,7 @@ package import ChatModel
 
 /// Estimates of encoded sizes, in bytes: what the session must know of a backlog between two
 /// reports of the true one. JSON's escapes can make text longer, up to six times.
-enum WireSize {
+package enum WireSize {
     static let small = 128
 
     static func of(_ entry: Entry) -> Int { entry.estimatedBytes }
@@ -18,11 +18,23 @@ enum WireSize {
         of(hit.entry) + hit.snippet.utf8.count + hit.highlights.count * 32
     }
 
-    static func of(_ frame: ServerFrame) -> Int {
+    /// The estimate for an event.
+    package static func of(_ frame: ServerFrame) -> Int {
         switch frame {
         case .entry(let entry): of(entry)
         case .user(let user): 320 + user.displayName.utf8.count
         case .mine(_, let own): of(own)
+        default: small
+        }
+    }
+
+    /// The estimate for what a node answers.
+    package static func of(_ answer: SessionAnswer) -> Int {
+        switch answer {
+        case .changes(let changes): changes.changed.reduce(small) { $0 + of($1) }
+        case .page(let page): page.entries.reduce(small) { $0 + of($1) }
+        case .results(let results): results.hits.reduce(small) { $0 + of($1) }
+        case .presence(let views): small + views.count * 48
         default: small
         }
     }

@@ -46,6 +46,9 @@ struct Cluster: AsyncParsableCommand {
     @Option(help: "Data shards of a new cluster; otherwise the default of magpie serve.")
     var shards: Int?
 
+    @Option(help: "A file with the tokens of relays, for all nodes.")
+    var relayTokenFile: String?
+
     func validate() throws {
         guard (1...16).contains(nodes) else { throw ValidationError("--nodes: 1 to 16") }
         guard (1...nodes).contains(zones ?? 1) else {
@@ -63,7 +66,8 @@ struct Cluster: AsyncParsableCommand {
     func run() async throws {
         let layout = ClusterLayout(
             directory: data, nodes: nodes, zones: zones, port: port, usesTLS: tls,
-            isRateLimited: rateLimits == .on, memory: memory, shards: shards)
+            isRateLimited: rateLimits == .on, memory: memory, shards: shards,
+            relayTokenFile: relayTokenFile.map { URL(fileURLWithPath: $0).path })
         let processes = ClusterProcesses(layout)
         try processes.requireNobodyElse()
         do {

@@ -11,6 +11,7 @@ struct ClusterLayout: Sendable {
     let isRateLimited: Bool
     let memory: Int
     let shards: Int?
+    let relayTokenFile: String?
 
     /// A node's configuration file, as `magpie serve --config` reads it.
     private struct File: Encodable {
@@ -20,6 +21,7 @@ struct ClusterLayout: Sendable {
         var rateLimits: Bool
         var memory: Int
         var shards: Int?
+        var relayTokenFile: String?
         var cluster: ClusterSettings
     }
 
@@ -74,7 +76,7 @@ struct ClusterLayout: Sendable {
             let file = File(
                 data: directory(number), listen: "127.0.0.1:\(port + number - 1)",
                 publicUrl: url(number), rateLimits: isRateLimited, memory: memory,
-                shards: shards,
+                shards: shards, relayTokenFile: relayTokenFile,
                 cluster: ClusterSettings(
                     name: "local", number: UInt16(number), nodes: members,
                     tls: usesTLS ? .tls(tls) : nil))

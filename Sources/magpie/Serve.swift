@@ -5,7 +5,9 @@ import Logging
 import MagpieServer
 
 /// `magpie serve`: runs one node, alone or in a cluster.
-struct Serve: AsyncParsableCommand {
+struct Serve: AsyncParsableCommand, SettingScope {
+    static let settings = Setting.all
+    static let hasOtherSources = true
     static let configuration = CommandConfiguration(
         abstract: "Run a server: one node, alone or of a cluster.",
         discussion: """
@@ -34,13 +36,7 @@ struct Serve: AsyncParsableCommand {
     func run() async throws {
         let settings = try reportingMistakes { try options.source.read() }
         let configuration = try reportingMistakes { try settings.configuration() }
-        let output = LogOutput.standardError
-        output.level = configuration.logLevel
-        output.use(configuration.logFormat)
-        LoggingSystem.bootstrap { _ in output.handler() }
-        let logger = Logger(label: "magpie")
-        logger.notice("magpie \(Release.version) starts", metadata: settings.given)
-        for warning in settings.warnings { logger.warning("\(warning)") }
+        let logger = startLog(settings)
         let source = options.source
         let server = MagpieServer(
             configuration, logger: logger,
@@ -60,6 +56,18 @@ struct Serve: AsyncParsableCommand {
         }
         logger.notice("magpie has stopped")
     }
+}
+
+/// Sets the log up as the settings say, and writes its first lines.
+func startLog(_ settings: ServerSettings) -> Logger {
+    let output = LogOutput.standardError
+    output.level = settings.resolved.logLevel
+    output.use(settings.resolved.logFormat)
+    LoggingSystem.bootstrap { _ in output.handler() }
+    let logger = Logger(label: "magpie")
+    logger.notice("magpie \(Release.version) starts", metadata: settings.given)
+    for warning in settings.warnings { logger.warning("\(warning)") }
+    return logger
 }
 
 /// Each mistake in the settings becomes a line on standard error. The exit code is 2 when options

@@ -68,6 +68,10 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
     case encryption
     /// An identity, a key epoch record, a wrapped key or an encrypted message.
     case encryptedLayout
+    /// What a relay says to its node.
+    case upwardFrame
+    /// What a node says to a relay.
+    case downwardFrame
 
     /// What became of an input.
     package enum Outcome: Sendable {
@@ -110,6 +114,8 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .operatorCall: FuzzTransfer.run(input)
         case .encryption: FuzzEncryption.run(input)
         case .encryptedLayout: FuzzEncryptedLayouts.run(input)
+        case .upwardFrame: FuzzRelay.upward(input)
+        case .downwardFrame: FuzzRelay.downward(input)
         }
     }
 
@@ -145,6 +151,8 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .operatorCall: FuzzTransfer.seeds
         case .encryption: FuzzEncryption.seeds
         case .encryptedLayout: FuzzEncryptedLayouts.seeds
+        case .upwardFrame: FuzzRelay.upwardSeeds
+        case .downwardFrame: FuzzRelay.downwardSeeds
         }
     }
 

@@ -11,7 +11,7 @@ struct AdminRequestTests {
 
     private static let needingToken: [AdminRequest] = [
         .nodes, .shards, .media, .verifyMedia, .transfer(shard: 3, node: 2), .removeNode(4),
-        .plan(without: nil), .plan(without: 2),
+        .relays, .plan(without: nil), .plan(without: 2),
         .labelNode(2, SiteChange(region: "", zone: "a&b", isStandby: false)),
         .placement(PlacementChange()),
         .retention(.set(RetentionPolicy(), delayMs: 600_000)),

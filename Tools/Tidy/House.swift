@@ -35,6 +35,7 @@ enum House {
         "FanOut": room(2, ["ChatModel"]),
         "LSMTree": room(2, ["Platform", "RecordLog", "SortedTable"]),
         "Presence": room(2, ["ChatModel"]),
+        "RelayCache": room(2, ["Platform", "ChatModel"]),
         "Replication": room(2, ["Platform", "RaftCore", "RecordLog"]),
         "SearchIndex": room(2, ["Platform"]),
         "WebSocketCodec": room(2, [], ["NIOCore"]),
@@ -62,8 +63,13 @@ enum House {
                 "Platform", "RaftCore", "ChatModel", "LSMTree", "Replication", "SearchIndex",
                 "ChatEngine", "ShardStore",
             ]),
+        "RelayLink": room(4, ["ChatModel", "FanOut", "WireProtocol", "Session"]),
         "Gateway": room(
-            4, ["Platform", "ChatModel", "FanOut", "WebSocketCodec", "WireProtocol", "Session"],
+            5,
+            [
+                "RelayLink", "Platform", "ChatModel", "FanOut", "WebSocketCodec", "WireProtocol",
+                "Session",
+            ],
             [
                 "FoundationEssentials", "HTTPTypes", "Hummingbird", "HummingbirdCore", "Logging",
                 "NIOCore", "NIOHTTP1",
@@ -84,19 +90,29 @@ enum House {
             ["NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL"]),
         "MagpieEncryption": room(
             6, ["Platform", "ChatModel", "EncryptionCore", "WireProtocol", "MagpieClient"]),
-        "MagpieServer": room(
+        "Relay": room(
             6,
+            [
+                "Platform", "ChatModel", "WebSocketCodec", "WireProtocol", "RelayCache",
+                "RelayLink", "Gateway",
+            ],
+            [
+                "AsyncHTTPClient", "FoundationEssentials", "HTTPTypes", "HummingbirdCore",
+                "Logging", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL",
+            ]),
+        "MagpieServer": room(
+            7,
             [
                 "Platform", "ChatModel", "RecordLog", "Secrets", "LSMTree", "Session", "ShardStore",
                 "Outbound", "ACME", "ChatSearch", "ChatMedia", "Gateway", "PeerLink", "ChatNode",
-                "WebPush", "Backup",
+                "WebPush", "Backup", "Relay", "RelayCache", "RelayLink",
             ],
             [
                 "AsyncHTTPClient", "CZlib", "Foundation", "Logging", "NIOCore",
                 "NIOHTTP1", "NIOPosix", "ServiceLifecycle", "UnixSignals", "Yams",
             ]),
         "MagpieBench": room(
-            7,
+            8,
             [
                 "Platform", "RaftCore", "ChatModel", "SortedTable", "LSMTree", "SearchIndex",
                 "WebSocketCodec", "WireProtocol", "ChatEngine", "ShardStore", "MagpieClient",
@@ -107,26 +123,26 @@ enum House {
                 "NIOCore", "NIOPosix",
             ]),
         "MagpieDump": room(
-            7,
+            8,
             [
                 "Platform", "RaftCore", "ChatModel", "RecordLog", "SortedTable", "LSMTree",
                 "BlobStore", "Replication", "SearchIndex", "ChatEngine", "ShardStore",
             ], ["ArgumentParser", "Glibc"]),
         "MagpieLoad": room(
-            7, ["Platform", "ChatModel", "WireProtocol", "MagpieClient", "MagpieEncryption"],
+            8, ["Platform", "ChatModel", "WireProtocol", "MagpieClient", "MagpieEncryption"],
             ["ArgumentParser", "Foundation", "Histogram", "NIOCore", "NIOPosix"]),
-        "MagpieSim": room(7, ["Platform"], ["ArgumentParser", "Foundation", "Simulation"]),
+        "MagpieSim": room(8, ["Platform"], ["ArgumentParser", "Foundation", "Simulation"]),
         "MagpieTorture": room(
-            7,
+            8,
             [
                 "Platform", "RaftCore", "ChatModel", "RecordLog", "LSMTree", "Replication",
                 "ShardStore",
             ], ["ArgumentParser", "Foundation", "Glibc"]),
         "magpie": room(
-            7,
+            8,
             [
                 "Platform", "ChatModel", "ChatImport", "Secrets", "Backup", "ChatNode",
-                "ChatMedia", "Gateway", "WireProtocol", "MagpieServer",
+                "ChatMedia", "Gateway", "WireProtocol", "MagpieServer", "Relay",
             ],
             [
                 "ArgumentParser", "AsyncHTTPClient", "Foundation", "Logging", "NIOCore", "NIOHTTP1",

@@ -339,7 +339,7 @@ package protocol MediaLinks: Sendable {
 }
 
 /// What shows a blob.
-package enum MediaPlace: Equatable, Sendable {
+package enum MediaPlace: Hashable, Sendable {
     /// A message.
     case message(ConversationID, EntrySequence)
     /// Somebody's profile, as their picture.

@@ -13,6 +13,7 @@ extension AdminRequest {
         case .server: Self.call("GET", "server")
         case .nodes: Self.call("GET", "nodes")
         case .shards: Self.call("GET", "shards")
+        case .relays: Self.call("GET", "relays")
         case .load: Self.call("GET", "load")
         case .hot: Self.call("GET", "hot")
         case .media: Self.call("GET", "media")

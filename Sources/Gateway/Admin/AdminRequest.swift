@@ -12,6 +12,8 @@ package enum AdminRequest: Equatable, Sendable {
     case nodes
     /// All shards as this node has them.
     case shards
+    /// The relays that are linked to this node.
+    case relays
     /// How busy the nodes and the shards are.
     case load
     /// The same, with the busiest conversations and with advice.
@@ -68,7 +70,7 @@ package enum AdminRequest: Equatable, Sendable {
         case .people(.report), .people(.eraseReported), .people(.invitation), .load:
             .account
         case .nodes, .shards, .media, .verifyMedia, .transfer, .addNode, .replaceNode, .removeNode,
-            .labelNode, .placement, .plan, .newKey, .searchFiles, .purge,
+            .labelNode, .placement, .plan, .relays, .newKey, .searchFiles, .purge,
             .people(.handOver),
             .people(.retention(.some)),
             .retention(.set):
@@ -85,7 +87,7 @@ package enum AdminRequest: Equatable, Sendable {
     var auditText: String? {
         let words: String? =
             switch self {
-            case .server, .nodes, .shards, .load, .hot, .media, .plan: nil
+            case .server, .nodes, .shards, .load, .hot, .media, .plan, .relays: nil
             case .inventory: nil
             case .verifyMedia: "verify files"
             case .transfer(let shard, let node): "give shard \(shard) to node \(node)"

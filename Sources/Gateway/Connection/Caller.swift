@@ -15,6 +15,8 @@ struct Caller: Equatable, Sendable {
     /// True for a program on this machine that speaks to the node itself. A proxy that sends no
     /// headers looks the same, so what is answered for this alone must harm nobody.
     let isLocal: Bool
+    /// Where the client has reached a relay, if it comes through one.
+    private(set) var relayURL: String?
 
     /// The headers that proxies say it with. `Forwarded` is not among them: proxies that do not
     /// know it pass on what a client wrote there.
@@ -58,6 +60,24 @@ struct Caller: Equatable, Sendable {
         let stripped = Self.outermost(field("x-forwarded-prefix")) ?? ""
         let path = String(stripped.reversed().drop { $0 == "/" }.reversed())
         prefix = path.hasPrefix("/") ? path : ""
+    }
+
+    /// The client of a relay that has shown its token.
+    init(relayURL: String, client: IPAddress?) {
+        self.relayURL = relayURL
+        address = client?.description ?? ""
+        network = client?.network ?? ""
+        isSecure = relayURL.hasPrefix("https:")
+        (host, prefix, isLocal) = (nil, "", false)
+    }
+
+    /// The URL by which the client came, without a slash at the end.
+    func baseURL(publicURL: String?, _ configuration: GatewayConfiguration) -> String {
+        if let url = relayURL ?? publicURL {
+            return url.hasSuffix("/") ? String(url.dropLast()) : url
+        }
+        let authority = host ?? "\(configuration.host):\(configuration.port)"
+        return (isSecure ? "https://" : "http://") + authority + prefix
     }
 
     /// Each proxy adds at the end whom it heard, so the last one that is no trusted proxy is the

@@ -10,7 +10,8 @@ import WebSocketCodec
 /// ```text
 ///                ┌─ the node is not open, or there is no room ─▶ answered here, connection closed
 /// request's head ┼─ /v1/ws, good ─▶ 101, HTTP handlers out, SocketHandler in
-///                ├─ /v1/ws, bad ──▶ an error, connection closed
+///                ├─ /relay, good ─▶ the same with a LinkHandler
+///                ├─ either, bad ──▶ an error, connection closed
 ///                └─ anything else ▶ to the HTTP handlers, which the first such request brings
 /// ```
 ///
@@ -36,7 +37,7 @@ final class EntranceHandler: ChannelDuplexHandler, RemovableChannelHandler {
         /// An upgrade that waits for earlier answers, and whether its end is here.
         case held(HTTPRequestHead, isWhole: Bool)
         /// An upgrade whose end is not here yet.
-        case accepting(SocketHandler, head: HTTPHeaders)
+        case accepting(any ChannelHandler, head: HTTPHeaders)
         /// The newest request is the last: nothing behind it is read.
         case last
         /// This handler answered by itself; the connection ends.
@@ -150,7 +151,9 @@ final class EntranceHandler: ChannelDuplexHandler, RemovableChannelHandler {
         request = head
         if isFull { return refuse(context, Reception.full) }
         guard let house = reception.house else { return answerUnopened(context, head) }
-        guard head.uri.hasPrefix(UpgradeRules.path) else { return pass(context, head) }
+        guard head.uri.hasPrefix(UpgradeRules.path) || head.uri == RelayFields.path else {
+            return pass(context, head)
+        }
         let caller = Caller(
             peer: context.channel.peer, isSecure: isSecure,
             host: head.headers.first(name: "host"), trusted: reception.policy.trustedProxies,
@@ -165,20 +168,17 @@ final class EntranceHandler: ChannelDuplexHandler, RemovableChannelHandler {
         switch decision {
         case .plain: break
         case .accept(let encoding, let acceptKey, let subprotocol):
-            var fields = HTTPHeaders([
-                ("Upgrade", "websocket"), ("Connection", "Upgrade"),
-                ("Sec-WebSocket-Accept", acceptKey),
-            ])
-            if let subprotocol { fields.add(name: "Sec-WebSocket-Protocol", value: subprotocol) }
             let request = UpgradeRequest(encoding: encoding, address: caller.address)
-            do throws(ServiceError) {
-                let loop = try house.loops.loop(of: context.eventLoop)
-                let socket = try loop.makeSocket(request, context.channel)
-                state = .accepting(socket, head: fields)
-                // Its end comes with it, or never.
-                closeLater(context, after: reception.configuration.headerTimeout)
-            } catch {
-                refuse(context, error)
+            accept(context, key: acceptKey, subprotocol) { () throws(ServiceError) in
+                try house.loops.loop(of: context.eventLoop).makeSocket(request, context.channel)
+            }
+        case .link(let acceptKey):
+            accept(context, key: acceptKey, RelayFields.subprotocol) { () throws(ServiceError) in
+                guard let desk = house.relayDesk else {
+                    throw ServiceError(
+                        .conflict, "this is a relay: give --upstream the URL of a node")
+                }
+                return try desk.accept(head, from: caller.address, on: context.channel, reception)
             }
         case .refuse(let error):
             refuse(context, error)
@@ -188,6 +188,23 @@ final class EntranceHandler: ChannelDuplexHandler, RemovableChannelHandler {
                 context,
                 ServiceError(
                     .permissionDenied, "pages of another origin may not open a WebSocket here"))
+        }
+    }
+
+    private func accept(
+        _ context: ChannelHandlerContext, key: String, _ subprotocol: String?,
+        makeHandler: () throws(ServiceError) -> any ChannelHandler
+    ) {
+        var fields = HTTPHeaders([
+            ("Upgrade", "websocket"), ("Connection", "Upgrade"), ("Sec-WebSocket-Accept", key),
+        ])
+        if let subprotocol { fields.add(name: "Sec-WebSocket-Protocol", value: subprotocol) }
+        do {
+            state = .accepting(try makeHandler(), head: fields)
+            // Its end comes with it, or never.
+            closeLater(context, after: reception.configuration.headerTimeout)
+        } catch {
+            refuse(context, error)
         }
     }
 
@@ -291,7 +308,7 @@ final class EntranceHandler: ChannelDuplexHandler, RemovableChannelHandler {
     /// Answers 101 and turns the pipeline around. Bytes that arrived behind the request come out
     /// of the decoder when it is removed, and reach the socket through this handler.
     private func upgrade(
-        _ context: ChannelHandlerContext, _ socket: SocketHandler, _ fields: HTTPHeaders
+        _ context: ChannelHandlerContext, _ socket: any ChannelHandler, _ fields: HTTPHeaders
     ) {
         state = .socket
         if !hasDecided { becomeSocket() }

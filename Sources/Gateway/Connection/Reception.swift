@@ -10,24 +10,30 @@ import Synchronization
 final class Reception: Sendable {
     /// The front end once it has a node behind it. It is a class since each request holds it.
     final class House: Sendable {
-        let responder: any HTTPResponder<GatewayContext>
-        let node: NodePorts
+        /// What lies behind the sockets.
+        enum Back {
+            case node(NodePorts, routes: any HTTPResponder<GatewayContext>, RelayDesk)
+            case relay(any Forwarder)
+        }
+
+        let back: Back
         let loops: SocketLoops
-        let host: any GatewayHost
+        let host: any EdgeHost
         let publicURL: String?
         let nodeURLs: @Sendable () -> [String]
 
         init(
-            responder: any HTTPResponder<GatewayContext>, node: NodePorts, loops: SocketLoops,
-            host: any GatewayHost, nodeURLs: @escaping @Sendable () -> [String]
+            _ back: Back, loops: SocketLoops, host: any EdgeHost, publicURL: String?,
+            nodeURLs: @escaping @Sendable () -> [String] = { [] }
         ) {
-            self.responder = responder
-            self.node = node
+            self.back = back
             self.loops = loops
             self.host = host
-            publicURL = node.sockets.facts.publicURL
+            self.publicURL = publicURL
             self.nodeURLs = nodeURLs
         }
+
+        var relayDesk: RelayDesk? { if case .node(_, _, let desk) = back { desk } else { nil } }
     }
 
     private struct State {
@@ -85,7 +91,7 @@ final class Reception: Sendable {
         ServiceError(.unavailable, "this node is starting: \(opening())", retryAfterMs: 1_000)
     }
 
-    /// What a certificate authority wants to hear, see ``GatewayHost/answer(toChallenge:)``.
+    /// What a certificate authority wants to hear, see ``EdgeHost/answer(toChallenge:)``.
     func answer(toChallenge token: String) -> String? { house?.host.answer(toChallenge: token) }
 
     // MARK: The operator's word
@@ -131,8 +137,11 @@ final class Reception: Sendable {
     /// refusal and nothing else. Throws when it is not worth one, since its network has too many.
     func admit(_ channel: any Channel) throws(ServiceError) -> Bool {
         let peer = channel.peer
-        // All clients of a proxy come from one place.
-        let isProxy = peer.map { peer in policy.trustedProxies.contains { $0.contains(peer) } }
+        // All clients of a proxy or a relay come from one place.
+        let isProxy = peer.map { peer in
+            policy.trustedProxies.contains { $0.contains(peer) }
+                || house?.relayDesk?.hasLink(from: peer) == true
+        }
         let network = isProxy == false ? peer?.network ?? "" : ""
         guard crowd.enter(network) else { throw Self.full }
         let hasRoom = state.withLock {

@@ -9,6 +9,8 @@ enum UpgradeDecision: Equatable {
     case plain
     /// Answer 101 with these fields; then frames in this encoding.
     case accept(WireEncoding, acceptKey: String, subprotocol: String?)
+    /// Answer 101 if the relay has a token; then the frames of its link.
+    case link(acceptKey: String)
     /// Answer this error.
     case refuse(ServiceError)
     /// Answer that pages of this origin may not do it.
@@ -31,7 +33,8 @@ struct UpgradeRules: Sendable {
 
     /// `host` is what the client asked for, see ``Caller/host``.
     func decide(_ head: HTTPRequestHead, host: String?) -> UpgradeDecision {
-        guard Self.pathPart(head.uri) == Self.path else { return .plain }
+        let path = Self.pathPart(head.uri)
+        guard path == Self.path || path == RelayFields.path else { return .plain }
         guard head.method == .GET || head.method == .HEAD else {
             return .refuse(ServiceError(.methodNotAllowed, "a WebSocket opens with GET"))
         }
@@ -41,7 +44,7 @@ struct UpgradeRules: Sendable {
             // With one the HTTP parser sees no upgrade, and would take frames for requests.
             !head.headers["connection"].contains(where: { $0.contains("\t") })
         else {
-            return .refuse(ServiceError(.invalidArgument, "\(Self.path) wants a WebSocket upgrade"))
+            return .refuse(ServiceError(.invalidArgument, "\(path) wants a WebSocket upgrade"))
         }
         guard head.headers["sec-websocket-version"] == [WebSocketHandshake.version] else {
             return .refuse(ServiceError(.invalidArgument, "Sec-WebSocket-Version must be 13"))
@@ -50,6 +53,12 @@ struct UpgradeRules: Sendable {
         guard keys.count == 1, let key = keys.first, WebSocketHandshake.isValidKey(key) else {
             return .refuse(
                 ServiceError(.invalidArgument, "Sec-WebSocket-Key must be 16 bytes of base64"))
+        }
+        if path == RelayFields.path {
+            return head.headers["sec-websocket-protocol"] == [RelayFields.subprotocol]
+                ? .link(acceptKey: WebSocketHandshake.accept(forKey: key))
+                : .refuse(
+                    ServiceError(.invalidArgument, "run the same release on relay and server"))
         }
         let origins = head.headers["origin"]
         guard isAllowed(origins: origins, host: host) else {

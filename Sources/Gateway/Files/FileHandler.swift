@@ -134,9 +134,9 @@ final class FileHandler: ChannelDuplexHandler, RemovableChannelHandler {
 
     /// Begins to answer a request; false if it is the router's.
     private func begin(_ head: HTTPRequestHead, on loop: any EventLoop) -> Bool {
-        guard let house = reception.house,
+        guard let house = reception.house, case .node(let node, _, _) = house.back,
             let request = FileRequest(
-                head, uploadBytesMax: house.node.sockets.facts.limits.mediaBytes)
+                head, uploadBytesMax: node.sockets.facts.limits.mediaBytes)
         else { return false }
         state = .working
         let answer = answering(head, in: house, on: loop)
@@ -150,11 +150,11 @@ final class FileHandler: ChannelDuplexHandler, RemovableChannelHandler {
         switch request {
         case .download(let request, let access):
             request.open(
-                access, at: house.node.downloads, nowMs: house.host.wallMilliseconds(),
+                access, at: node.downloads, nowMs: house.host.wallMilliseconds(),
                 answer: answer)
         case .upload(let request, let token, let encoding):
-            let links = house.node.sockets.links
-            upload = IncomingUpload(request, token: token, to: house.node, on: loop) { result in
+            let links = node.sockets.links
+            upload = IncomingUpload(request, token: token, to: node, on: loop) { result in
                 // The node answers on the apply lane, which has no time for encoding.
                 loop.execute { answer(result.map { FileAnswer(uploaded: $0, encoding, links) }) }
             } madeRoom: { [weak self] in

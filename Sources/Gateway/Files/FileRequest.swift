@@ -18,7 +18,8 @@ enum FileRequest {
         let isUpload = head.method == .POST && head.uri == Routes.uploadPath
         // ``HTTPExchanges`` leaves `Connection` only in a connection's last request.
         guard isUpload || head.method == .GET && head.uri.hasPrefix(Self.downloadPrefix),
-            !fields.contains(name: "connection"), !fields.contains(name: "transfer-encoding")
+            !fields.contains(name: "connection"), !fields.contains(name: "transfer-encoding"),
+            !fields.contains(name: RelayFields.token)
         else { return nil }
         if isUpload {
             guard let request = try? UploadRequest(fields, bytesMax: uploadBytesMax()),

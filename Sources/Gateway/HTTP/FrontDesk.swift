@@ -39,16 +39,41 @@ struct FrontDesk: HTTPResponder {
             return Problem.response(ServiceError(.notFound, "there is nothing at this path"))
         }
         var context = context
-        context.caller = Caller(
-            peer: context.peer, isSecure: reception.configuration.certificate != nil,
-            host: request.head.authority, trusted: reception.policy.trustedProxies,
-            field: { name in
-                HTTPField.Name(name).map { request.headers[values: $0] } ?? []
-            })
+        guard let caller = caller(of: request, peer: context.peer) else {
+            return Problem.response(RelayDesk.unknownToken)
+        }
+        context.caller = caller
         if let refusal = reception.crowd.refusal(ofRequestFrom: context.caller.network) {
             return await paused(Problem.response(refusal), context, house)
         }
-        return await paused(try await answer(request, context, house), context, house)
+        switch house.back {
+        case .node(_, let routes, _):
+            return await paused(try await answer(request, context, routes), context, house)
+        case .relay(let forwarder):
+            let client = RelayClient(
+                address: caller.network.isEmpty ? nil : caller.address, network: caller.network,
+                baseURL: caller.baseURL(publicURL: house.publicURL, reception.configuration),
+                isLocal: caller.isLocal)
+            return try await ProblemMiddleware().handle(request, context: context) { request, _ in
+                try await forwarder.respond(to: request, from: client)
+            }
+        }
+    }
+
+    /// Nil for a request that claims to come through a relay and has no valid token.
+    private func caller(of request: Request, peer: IPAddress?) -> Caller? {
+        let field = { (name: String) in
+            HTTPField.Name(name).map { request.headers[values: $0] } ?? []
+        }
+        let policy = reception.policy
+        guard let token = field(RelayFields.token).first else {
+            return Caller(
+                peer: peer, isSecure: reception.configuration.certificate != nil,
+                host: request.head.authority, trusted: policy.trustedProxies, field: field)
+        }
+        guard policy.admitsRelay(token), let url = field(RelayFields.url).first else { return nil }
+        return Caller(
+            relayURL: url, client: field(RelayFields.client).first.flatMap { IPAddress($0) })
     }
 
     /// A refusal for asking too much takes its time.
@@ -62,15 +87,15 @@ struct FrontDesk: HTTPResponder {
     }
 
     private func answer(
-        _ request: Request, _ context: GatewayContext, _ house: Reception.House
+        _ request: Request, _ context: GatewayContext, _ routes: any HTTPResponder<GatewayContext>
     ) async throws -> Response {
         guard request.method == .head else {
-            return try await house.responder.respond(to: request, context: context)
+            return try await routes.respond(to: request, context: context)
         }
         // A HEAD is answered like the GET of the same path, without the body.
         var head = request.head
         head.method = .get
-        return try await house.responder.respond(
+        return try await routes.respond(
             to: Request(head: head, body: request.body), context: context
         ).createHeadResponse()
     }

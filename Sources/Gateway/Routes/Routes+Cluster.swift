@@ -10,6 +10,7 @@ extension Routes {
             admin(.get, "/admin/server") { _, _ in .server },
             admin(.get, "/admin/nodes") { _, _ in .nodes },
             admin(.get, "/admin/shards") { _, _ in .shards },
+            admin(.get, "/admin/relays") { _, _ in .relays },
             admin(.get, "/admin/load") { _, _ in .load },
             admin(.get, "/admin/hot") { _, _ in .hot },
             admin(.get, "/admin/media") { _, _ in .media },

@@ -38,7 +38,7 @@ struct Routes: Sendable {
             }
         }
         for path in ["/", "/**"] as [RouterPath] {
-            router.on(path, method: .get) { request, _ in try staticFile(request) }
+            router.on(path, method: .get) { try staticFile($0, $1) }
             methods.append((path, [.get]))
         }
         for (path, known) in methods {
@@ -84,13 +84,18 @@ struct Routes: Sendable {
         }
     }
 
-    private func staticFile(_ request: Request) throws(ServiceError) -> Response {
+    private func staticFile(_ request: Request, _ context: GatewayContext) throws(ServiceError)
+        -> Response
+    {
         let name = request.uri.path == "/" ? "/index.html" : request.uri.path
         let nodeURLs = reception.house?.nodeURLs() ?? []
-        let file = configuration.clusterFiles?(nodeURLs)[name] ?? configuration.staticFiles[name]
+        let clusterFiles = context.caller.relayURL == nil ? configuration.clusterFiles : nil
+        let file = clusterFiles?(nodeURLs)[name] ?? configuration.staticFiles[name]
         guard let file else { throw ServiceError(.notFound, "there is nothing at this path") }
         return file.response(
-            to: request, isSecure: configuration.certificate != nil, origins: reception.origins)
+            to: request,
+            isSecure: context.caller.relayURL?.hasPrefix("https:")
+                ?? (configuration.certificate != nil), origins: reception.origins)
     }
 
     // MARK: Reading requests
@@ -243,25 +248,23 @@ struct Routes: Sendable {
 
     /// The URL by which the client reached this node, without a slash at the end.
     func baseURL(_ context: GatewayContext) -> String {
-        if let url = node.sockets.facts.publicURL {
-            return url.hasSuffix("/") ? String(url.dropLast()) : url
-        }
-        let caller = context.caller
-        let authority = caller.host ?? "\(configuration.host):\(configuration.port)"
-        return (caller.isSecure ? "https://" : "http://") + authority + caller.prefix
+        context.caller.baseURL(publicURL: node.sockets.facts.publicURL, configuration)
     }
 
-    /// Where this client opens its WebSocket: at the user's home.
+    /// Where this client opens its WebSocket: at the user's home, or at the relay that it uses.
     func websocketURL(_ context: GatewayContext, of user: UserID, isSigningIn: Bool) -> String {
         let home = host.home(of: user, isSigningIn: isSigningIn).map(\.url) ?? ""
-        let base = home.isEmpty ? baseURL(context) : home
+        let base = home.isEmpty || context.caller.relayURL != nil ? baseURL(context) : home
         return (base.hasPrefix("https") ? "wss" + base.dropFirst(5) : "ws" + base.dropFirst(4))
             + UpgradeRules.path
     }
 
-    /// The nodes a client may use.
+    /// The nodes a client may use. None of them leads past a relay.
     func nodes(_ context: GatewayContext) -> [NodeView] {
-        host.nodes().map { node in
+        if let url = context.caller.relayURL {
+            return [NodeView(id: "relay", url: url, load: 0, isSelf: true)]
+        }
+        return host.nodes().map { node in
             var node = node
             if node.url.isEmpty { node.url = baseURL(context) }
             return node

@@ -39,7 +39,7 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
 
     let eventLoop: any EventLoop
     let node: any SocketPort
-    let host: any GatewayHost
+    let host: any EdgeHost
     let configuration: GatewayConfiguration
     let audit: Audit
     private let inbox = Mutex(Inbox())
@@ -75,7 +75,7 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
     private var lastShared: [(event: SharedEvent, frame: ByteBuffer)?] = [nil, nil]
 
     init(
-        eventLoop: any EventLoop, node: any SocketPort, host: any GatewayHost,
+        eventLoop: any EventLoop, node: any SocketPort, host: any EdgeHost,
         configuration: GatewayConfiguration, audit: Audit
     ) {
         self.eventLoop = eventLoop
@@ -224,7 +224,12 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
         }
         // Events before answers: an answer may assume that what was published before it is out.
         for delivery in deliveries {
-            for slot in delivery.slots { sockets[slot]?.deliver(delivery.event) }
+            if case .closed(.drain) = delivery.event.body {
+                // Each gets a wait of its own, since a relay loses all its sockets at once.
+                for slot in delivery.slots { sockets[slot]?.shutDown(.drain) }
+            } else {
+                for slot in delivery.slots { sockets[slot]?.deliver(delivery.event) }
+            }
         }
         lastShared = [nil, nil]
         if hasLost {
@@ -360,7 +365,7 @@ struct SocketLoops: Sendable {
     let all: [SocketLoop]
 
     init(
-        _ group: any EventLoopGroup, node: any SocketPort, host: any GatewayHost,
+        _ group: any EventLoopGroup, node: any SocketPort, host: any EdgeHost,
         configuration: GatewayConfiguration, audit: Audit
     ) {
         all = group.makeIterator().map { eventLoop in

@@ -43,14 +43,14 @@ final class TLSCertificates: Sendable {
     func reload() { files?.reload() }
 
     /// Gets certificates for the configured names and renews them, until the task is cancelled.
-    func keep(with secrets: ClusterSecrets, on group: any EventLoopGroup) async {
+    func keep(accountSeed: [UInt8], on group: any EventLoopGroup) async {
         guard files == nil else { return }
         let keeper = CertificateKeeper(
             CertificateKeeper.Configuration(
                 domains: configuration.domains, directory: configuration.acmeDirectory,
                 email: configuration.acmeEmail, authorityFile: configuration.acmeAuthority,
                 folder: Self.folder(in: configuration.data),
-                accountSeed: secrets.secret(for: "certificates")),
+                accountSeed: accountSeed),
             group: group, logger: logger
         ) { [shown, logger] chain, key in
             do {
@@ -63,7 +63,7 @@ final class TLSCertificates: Sendable {
         await keeper.run()
     }
 
-    /// See ``GatewayHost/answer(toChallenge:)``.
+    /// See ``EdgeHost/answer(toChallenge:)``.
     func answer(toChallenge token: String) -> String? {
         keeper.withLock { $0 }?.answer(toChallenge: token)
     }

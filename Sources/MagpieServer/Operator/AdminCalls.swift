@@ -28,6 +28,7 @@ struct AdminCalls: Sendable {
         case .server: return .json(ServerSummary(await status.overview()))
         case .nodes: return .json(NodeList(status.reports.nodes()))
         case .shards: return .json(ShardList(status.reports.shards()))
+        case .relays: return .json(status.gateway.relays)
         case .load: return .json(LoadStatus(status.reports.load(), nodes: status.reports.nodes()))
         case .hot: return .json(HotSpots(status.reports.load(), nodes: status.reports.nodes()))
         case .media: return .json(MediaList(status.reports.nodes()))

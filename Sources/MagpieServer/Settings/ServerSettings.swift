@@ -63,7 +63,7 @@ package struct ServerSettings: Sendable {
     }
 
     /// The winning value of every setting. The data directory may still be missing.
-    var resolved: ServerConfiguration {
+    package var resolved: ServerConfiguration {
         var configuration = ServerConfiguration()
         for setting in Setting.all {
             if let value = winningValue(of: setting) { setting.write(value, &configuration) }

@@ -8,6 +8,12 @@ extension Setting {
         clients, provider, push, certificates, resources, files, backups, logs, [cluster],
     ].flatMap(\.self)
 
+    /// Those that a relay has too.
+    package static let ofRelays: [Setting] = {
+        let keys = ["listen", "publicUrl", "origins", "trustedProxies", "rateLimits", "rateFactor"]
+        return clients.filter { keys.contains($0.key) } + certificates + logs
+    }()
+
     private static let clients = [
         Setting(
             "data", flag: "data", .path, \.data, sample: "/var/lib/magpie",
@@ -26,6 +32,10 @@ extension Setting {
             "trustedProxies", flag: "trusted-proxy", .list(.range), \.trustedProxies,
             default: ["127.0.0.0/8", "::1"], isReloadable: true,
             "Addresses of proxies whose word counts for where a client comes from."),
+        Setting(
+            "relayTokenFile", flag: "relay-token-file", .path, \.relayTokenFile,
+            sample: "/etc/magpie/relay-tokens", isReloadable: true,
+            "A file with the tokens of relays, one on each line; without it no relay is let in."),
         Setting(
             "registration", flag: "registration",
             .choice(Registration.Mode.allCases.map(\.rawValue)), \.registration,

@@ -30,6 +30,7 @@ struct NodeFigures {
     var hasBackupFailed: Bool
     var load = LoadReport()
     var presenceRecords = 0
+    var relays: [RelayList.Relay] = []
 
     /// `/metrics`, in the Prometheus text format.
     var metrics: String {
@@ -69,6 +70,9 @@ struct NodeFigures {
         lines.text += ShardStatus.metrics(shards)
         lines.add("nodes", "Nodes in the cluster.", nodes.count)
         lines.add("presence_records", "Users whose presence this node holds.", presenceRecords)
+        lines.add("relays", "Relays that are linked to this node.", relays.count)
+        lines.add(
+            "relayed_sockets", "Sessions at those relays.", relays.reduce(0) { $0 + $1.sockets })
         let ownLoad = nodes.first(where: \.isSelf)?.load ?? 0
         lines.text += LoadStatus.metrics(load, load: ownLoad, store: store)
         addRefusals(to: &lines)

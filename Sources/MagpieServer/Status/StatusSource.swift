@@ -36,7 +36,8 @@ struct StatusSource: Sendable {
             push: pushes.report, nodes: reports.nodes(), shards: reports.shards(),
             pages: reports.pageCounts, refusals: reports.refusals, gateway: gateway.figures,
             hasBackupFailed: nightly?.status.map { $0.failure != nil || $0.isLacking } ?? false,
-            load: reports.load(), presenceRecords: meters.presenceRecords.load(ordering: .relaxed))
+            load: reports.load(), presenceRecords: meters.presenceRecords.load(ordering: .relaxed),
+            relays: gateway.relays.relays)
     }
 
     func overview() async -> ServerOverview {

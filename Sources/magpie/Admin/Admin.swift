@@ -26,7 +26,7 @@ struct Admin: AsyncParsableCommand {
             Server.self, User.self, Conversation.self,
             Invite.self, Report.self, Settings.self, Status.self, Hot.self,
             Nodes.self, Shards.self, Transfer.self, AddNode.self, RemoveNode.self, ReplaceNode.self,
-            LabelNode.self, Placement.self, Plan.self,
+            LabelNode.self, Placement.self, Plan.self, Relays.self,
             NewKey.self, Media.self, Retention.self, Erasure.self,
         ])
 

@@ -2,14 +2,24 @@ import ArgumentParser
 import Foundation
 import MagpieServer
 
-/// The options of `magpie serve`: `--config`, and one for each setting that has a flag. Their
-/// values are checked later, together with those of the other sources.
+/// The settings that a command takes.
+protocol SettingScope: Sendable {
+    static var settings: [Setting] { get }
+    /// Whether `--config` and environment variables count too.
+    static var hasOtherSources: Bool { get }
+}
+
+/// The options of `magpie serve`.
+typealias ServerOptions = SettingOptions<Serve>
+
+/// `--config`, and an option for each setting that has a flag. Their values are checked later,
+/// together with those of the other sources.
 ///
 /// ArgumentParser finds options in a type's mirror and hands their values to its decoder. This type
 /// implements both from ``Setting/all``, so it needs no property for each setting.
-struct ServerOptions: ParsableArguments, CustomReflectable {
+struct SettingOptions<Scope: SettingScope>: ParsableArguments, CustomReflectable {
     private struct Key: CodingKey {
-        static let file = Key(stringValue: "config")
+        static var file: Key { Key(stringValue: "config") }
 
         let stringValue: String
         var intValue: Int? { nil }
@@ -26,8 +36,10 @@ struct ServerOptions: ParsableArguments, CustomReflectable {
 
     init(from decoder: any Decoder) throws {
         let options = try decoder.container(keyedBy: Key.self)
-        file = try options.decode(Option<String?>.self, forKey: .file).wrappedValue
-        for setting in Setting.all where setting.flag != nil {
+        if Scope.hasOtherSources {
+            file = try options.decode(Option<String?>.self, forKey: .file).wrappedValue
+        }
+        for setting in Scope.settings where setting.flag != nil {
             let key = Key(stringValue: setting.key)
             if setting.isList {
                 flags[setting.key] = try options.decode(Option<[String]>.self, forKey: key)
@@ -42,8 +54,8 @@ struct ServerOptions: ParsableArguments, CustomReflectable {
     var customMirror: Mirror {
         let file = Option<String?>(
             help: "Read settings from a file, YAML or JSON; magpie config has more about it.")
-        var options: [Mirror.Child] = [(Key.file.stringValue, file)]
-        for setting in Setting.all {
+        var options: [Mirror.Child] = Scope.hasOtherSources ? [(Key.file.stringValue, file)] : []
+        for setting in Scope.settings {
             if let flag = setting.flag { options.append((setting.key, Self.option(flag, setting))) }
         }
         return Mirror(self, children: options)
@@ -52,7 +64,9 @@ struct ServerOptions: ParsableArguments, CustomReflectable {
     /// Where the settings of this process are given.
     var source: ServerSettings.Source {
         ServerSettings.Source(
-            flags: flags, environment: ProcessInfo.processInfo.environment, file: file)
+            flags: flags,
+            environment: Scope.hasOtherSources ? ProcessInfo.processInfo.environment : [:],
+            file: file)
     }
 
     private static func option(_ flag: String, _ setting: Setting) -> Any {

@@ -1,0 +1,19 @@
+package import HummingbirdCore
+
+/// What answers a relay's HTTP requests in the place of a node's routes.
+package protocol Forwarder: Sendable {
+    /// A thrown ``ServiceError`` becomes its problem document.
+    func respond(to request: Request, from client: RelayClient) async throws -> Response
+}
+
+/// Who asks a relay.
+package struct RelayClient: Sendable {
+    /// Nil when only a proxy's address is known.
+    package let address: String?
+    /// The addresses that limits count together with it; empty when it is not known.
+    package let network: String
+    /// The URL by which the client has reached the relay, without a slash at the end.
+    package let baseURL: String
+    /// True for a program on the relay's own machine.
+    package let isLocal: Bool
+}
