@@ -34,7 +34,7 @@ struct MagpieSim: ParsableCommand {
     @Option(help: "Seeds that run at the same time; 0: as many as there are cores.")
     var jobs = 0
 
-    @Option(help: "Nodes of each cluster; without it the seed decides.")
+    @Option(help: "Nodes of each cluster, from six on in zones; without it the seed decides.")
     var nodes: Int?
 
     @Option(help: "Plant a bug that the checkers must find; see --list-plants.")
@@ -55,7 +55,7 @@ struct MagpieSim: ParsableCommand {
     func validate() throws {
         if seeds == 0 { throw ValidationError("--seeds must be at least 1") }
         if jobs < 0 { throw ValidationError("--jobs must not be negative") }
-        if let nodes, !(1...7).contains(nodes) { throw ValidationError("--nodes is 1 to 7") }
+        if let nodes, !(1...9).contains(nodes) { throw ValidationError("--nodes is 1 to 9") }
         if let plant, Plant(rawValue: plant) == nil {
             throw ValidationError("no bug is called \(plant); --list-plants names them")
         }

@@ -7,6 +7,13 @@ package enum FaultKind: Int, Sendable, CaseIterable {
     case bitFlip, wipe
     case clientReset
     case mapChange
+    case zoneLoss, voterChange
+    case relayTrouble
+
+    /// Those that come with zones or relays are not left to chance.
+    static let drawable = allCases.filter {
+        ![.zoneLoss, .voterChange, .relayTrouble].contains($0)
+    }
 
     /// Needs others to talk to.
     var needsPeers: Bool {
@@ -21,7 +28,7 @@ package enum FaultKind: Int, Sendable, CaseIterable {
     /// How often it comes when it comes at all, against the others.
     var weight: UInt64 {
         switch self {
-        case .kill, .powerCut, .isolate, .mask, .pause: 4
+        case .kill, .powerCut, .isolate, .mask, .pause, .zoneLoss, .relayTrouble: 4
         case .powerCutAll, .wipe, .bitFlip: 1
         default: 2
         }

@@ -60,6 +60,9 @@ final class Nemesis: @unchecked Sendable {
             case .bitFlip, .wipe: destroy(kind)
             case .clientReset: breakSocket()
             case .mapChange: changeMap()
+            case .zoneLoss: loseZone()
+            case .voterChange: world.zones?.changeVoters() ?? false
+            case .relayTrouble: world.pick(world.relays)?.strike(forMs: lastingMs) ?? false
             }
         if did { world.faultCount += 1 }
     }
@@ -84,6 +87,24 @@ final class Nemesis: @unchecked Sendable {
             member.node?.membership.replaceNode(node) { result in
                 if case .success = result { world.marks.reach(.mapChanged) }
             }
+        }
+        return true
+    }
+
+    /// A zone goes silent, or loses its power.
+    private func loseZone() -> Bool {
+        guard let lost = world.zones?.pickZone() else { return false }
+        world.marks.reach(.zoneLost)
+        let inside = lost.map(\.number)
+        world.trace.note("the zone of the nodes \(inside) is lost")
+        if world.isDrawn(2) {
+            let outside = world.network.numbers.filter { !inside.contains($0) }
+            cut(inside.flatMap { one in outside.flatMap { [(one, $0), ($0, one)] } })
+            return true
+        }
+        for member in lost where member.isRunning {
+            member.cutPower(seed: world.generator.next())
+            world.restartLater(member)
         }
         return true
     }

@@ -33,6 +33,13 @@ package enum Plant: String, Sendable, Codable, CaseIterable {
     case skipStocktaking = "skip-stocktaking"
     case dropCondemned = "drop-condemned"
     case earlyUploadAnswer = "early-upload-answer"
+    case learnerCounts = "learner-counts"
+    case votersInOneZone = "voters-in-one-zone"
+    case promoteWithoutFiles = "promote-without-files"
+    case ownerStartsEmpty = "owner-starts-empty"
+    case positionOvertakes = "position-overtakes"
+    case relayKeepsRevoked = "relay-keeps-revoked"
+    case cacheSkipsCheck = "cache-skips-check"
 
     /// What is wrong with it.
     package var summary: String {
@@ -63,6 +70,13 @@ package enum Plant: String, Sendable, Codable, CaseIterable {
         case .skipStocktaking: "a node keeps the files that were deleted while it was away"
         case .dropCondemned: "bytes go when their file is condemned, before a backup has them"
         case .earlyUploadAnswer: "an upload is acknowledged when a copy has only begun"
+        case .learnerCounts: "a learner's copy counts towards an upload's majority"
+        case .votersInOneZone: "the planner fills one zone with voters before the next"
+        case .promoteWithoutFiles: "a learner gets a vote before it has the files"
+        case .ownerStartsEmpty: "a restarted owner of presence forgets who is connected"
+        case .positionOvertakes: "a feed position passes the events that wait for a relay"
+        case .relayKeepsRevoked: "a node leaves it to a relay to end a signed-out socket"
+        case .cacheSkipsCheck: "a relay serves a cached file without asking its node"
         }
     }
 
@@ -113,6 +127,13 @@ package enum Plant: String, Sendable, Codable, CaseIterable {
             case .skipStocktaking: .skipStocktaking
             case .dropCondemned: .dropCondemned
             case .earlyUploadAnswer: .earlyUploadAnswer
+            case .learnerCounts: .learnerCounts
+            case .votersInOneZone: .votersInOneZone
+            case .promoteWithoutFiles: .promoteWithoutFiles
+            case .ownerStartsEmpty: .ownerStartsEmpty
+            case .positionOvertakes: .positionOvertakes
+            case .relayKeepsRevoked: .relayKeepsRevoked
+            case .cacheSkipsCheck: .cacheSkipsCheck
             }
         }
     #endif

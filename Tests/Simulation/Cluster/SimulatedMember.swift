@@ -46,6 +46,8 @@ package final class SimulatedMember: @unchecked Sendable {
     private var hasKnownNewest = false
     /// The older program can't read its data any more.
     private var needsNewest = false
+    /// The rate at which its next process fetches missing files; nil: the usual one.
+    var fileBytesPerSecond: UInt64?
     /// It stays down until the end of the run.
     var isGone = false
     /// Until then the disk may fail or be full: a start may fail too.

@@ -25,6 +25,7 @@ extension SimulatedWorld {
         configuration.tick = .milliseconds(options.tickMs)
         configuration.volumes = BlobStoreOptions(volumeBytes: 16 << 10, sharedBytesMax: 4 << 10)
         configuration.media.pieceBytes = 2 << 10
+        if let rate = member.fileBytesPerSecond { configuration.media.bytesPerSecond = rate }
         configuration.media.holdMs = 4_000
         configuration.media.graceMs = 6_000
         configuration.media.unsentMs = 20_000
@@ -36,7 +37,9 @@ extension SimulatedWorld {
             configuration.cluster = ClusterConfiguration(
                 name: "simulated", node: member.number,
                 nodes: network.numbers.map {
-                    ClusterMap.Node(number: $0, peerAddress: "node\($0):1", url: "")
+                    ClusterMap.Node(
+                        number: $0, peerAddress: "node\($0):1", url: "",
+                        site: zones?.site(of: $0) ?? Site())
                 })
         }
         return configuration

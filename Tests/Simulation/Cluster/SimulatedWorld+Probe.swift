@@ -77,6 +77,7 @@ extension SimulatedWorld {
                 member.number, shard: shard, term: replica.term,
                 isLeader: replica.role == .leader)
             if replica.role == .leader {
+                zones?.check(replica.configuration, of: shard)
                 replicas.decided(
                     member.number, shard: shard, term: replica.term, index: replica.commitIndex,
                     of: replica.log.term(at: replica.commitIndex))
@@ -121,18 +122,22 @@ extension SimulatedWorld {
 
     // MARK: Wholeness
 
-    /// True when a node's replicas are voters of all shards, and that is decided: while a joint
-    /// configuration holds, the replica that is being replaced counts too.
+    /// True when a node's replicas are members of all shards, with any vote that the node had, and
+    /// that is decided: while a joint configuration holds, the replica that is being replaced counts.
     private func votesEverywhere(_ store: ShardStore) -> Bool {
         shards.allSatisfy { shard in
             guard let replica = store.replicator.replica(of: shard) else { return false }
             let configuration = replica.configuration
-            return configuration.voters.contains(replica.id) && !configuration.isJoint
+            let own = configuration.members.filter {
+                ReplicaName.node(of: $0) == store.cluster.node
+            }
+            return own == [replica.id] && (zones != nil || configuration.isVoter(replica.id))
+                && !configuration.isJoint
                 && replica.configuration(at: replica.commitIndex) == configuration
         }
     }
 
-    /// True when every member serves and is a voter of every shard, with nobody else beside: then
+    /// True when every member serves and has its place in every shard, with nobody else beside: then
     /// one of them may lose its disk.
     var isWhole: Bool {
         let voices = members.compactMap { member -> [Configuration]? in
@@ -147,7 +152,11 @@ extension SimulatedWorld {
             guard let first = configurations.first, configurations.count == members.count else {
                 return false
             }
-            let isSettled = first.voters.count == members.count && first.learners.isEmpty
+            let voters = first.voters.map(ReplicaName.node(of:))
+            let isSettled =
+                first.members.count == members.count
+                && (members.count == 1
+                    || members.allSatisfy { $0.node?.store.cluster.voters == voters })
             return isSettled && configurations.allSatisfy { $0 == first } && !first.isJoint
         }
     }

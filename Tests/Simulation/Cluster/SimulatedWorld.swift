@@ -25,6 +25,8 @@ final class SimulatedWorld: @unchecked Sendable {
     private(set) lazy var diary = Diary(world: self)
     private(set) lazy var huddle = Huddle(world: self)
     private(set) lazy var backups = Backups(world: self)
+    private(set) lazy var zones = options.zoneDelayMs.map { Zones(world: self, delayMs: $0) }
+    private(set) lazy var relays = (0..<options.relays).map { _ in SimulatedRelay(world: self) }
     /// The lane of clients, of the operator, and of fate.
     let lane: any Lane
     private(set) var members: [SimulatedMember] = []
@@ -61,7 +63,7 @@ final class SimulatedWorld: @unchecked Sendable {
         ownership = OwnershipChecker(verdict: verdict, marks: marks)
         members = (1...options.nodes).map { SimulatedMember(number: NodeNumber($0), world: self) }
         network.watch(ForwardingWatch(world: self))
-        marks.reach(options.nodes == 1 ? .oneNode : .threeNodes)
+        marks.reach(options.nodes == 1 ? .oneNode : options.nodes == 9 ? .nineNodes : .threeNodes)
     }
 
     // MARK: Chance and time
@@ -152,12 +154,18 @@ final class SimulatedWorld: @unchecked Sendable {
 
     // MARK: Durability
 
+    /// Whether copies on these nodes outlive what the cluster is meant to survive.
+    func isDurable(on nodes: [NodeNumber]) -> Bool {
+        guard let zones else { return nodes.count >= majority }
+        return Set(nodes.map { zones.site(of: $0).zone }).count > 1
+    }
+
     /// A message was acknowledged at its first try: it stands on a majority of platters, those
     /// that were lost since it was decided included.
     func checkPlatters(_ request: SendRequest, _ sent: Sent) {
         guard case .message = request.body, !sent.isDuplicate else { return }
         let copies = members.filter { $0.platters.held(request.number) }.map(\.number)
-        if copies.count >= majority { return }
+        if isDurable(on: copies) { return }
         verdict.fail(
             .durability,
             "request \(request.number) is acknowledged as seq \(sent.seq) of "

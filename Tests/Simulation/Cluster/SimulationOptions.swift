@@ -8,6 +8,10 @@ package struct SimulationOptions: Sendable, CustomStringConvertible {
     package let seed: UInt64
     /// Nodes.
     package var nodes = 3
+    /// Milliseconds one way between the nearest of three zones; nil: the nodes have no labels.
+    package var zoneDelayMs: UInt64?
+    /// Relays that clients use beside the nodes.
+    package var relays = 0
     /// Shards besides the meta shard.
     package var dataShards: UInt32 = 2
     /// Milliseconds of a tick of the consensus lane.
@@ -84,12 +88,23 @@ package struct SimulationOptions: Sendable, CustomStringConvertible {
         network.timeoutNanoseconds = 1_000_000_000 + draw(10_000_000_000)
 
         let share = 1 + draw(4)
-        faults = FaultKind.allCases.filter { kind in
+        faults = FaultKind.drawable.filter { kind in
             (nodes > 1 || !kind.needsPeers) && draw(4) < share
         }
         if faults.isEmpty { faults = [.kill] }
         searchTailEvents = [8, 32, 128, 2_048][Int(draw(4))]
         isMixed = nodes > 1 && isDrawn(3)
+        if nodes > 5 || count == nil && nodes > 1 && seed % 16 == 5 {
+            nodes = count ?? 4 + Int(seed / 16 % 6)
+            zoneDelayMs = [1, 10, 40][Int(draw(3))]
+            tickMs = [50, 100, 200, 300][Int(draw(4))]
+            faults += [.zoneLoss, .voterChange]
+            isMixed = false
+        }
+        if seed % 5 == 2 {
+            relays = 2
+            faults.append(.relayTrouble)
+        }
     }
 
     /// All of them, a few to a line.
@@ -106,6 +121,7 @@ package struct SimulationOptions: Sendable, CustomStringConvertible {
             segments \(segmentBytes >> 10) KiB, memory \(memoryBudget >> 10) KiB, \
             search tail \(searchTailEvents), \
             \(isMixed ? "older programs too" : "one program")
+              \(zoneDelayMs.map { "zones \($0) ms apart" } ?? "no zones"), \(relays) relays
               people \(users), more devices \(extraDevices), groups \(groups), \
             think \(thinkMs) ms, safety phase \(seconds) s
               network: \(network)

@@ -1,6 +1,7 @@
 import ChatModel
 import ChatNode
 import Session
+import Synchronization
 
 /// What a seed came to.
 package struct SimulationOutcome: Sendable {
@@ -70,12 +71,14 @@ package final class SimulationRun {
         world.trace.note(.phase, 1)
         for member in world.members { member.boot() }
         world.startProbing()
+        for relay in world.relays { relay.start() }
         let builder = TownBuilder(world: world)
         builder.start()
         guard pass(ms: 120_000, until: { builder.isDone }) else {
             return fail("the cluster does not begin to serve")
         }
         town = builder.town
+        setPlacement()
         clients = town.devices.indices.map { index in
             SimulatedClient(index: index, world: world, town: town)
         }
@@ -110,7 +113,14 @@ package final class SimulationRun {
         world.isStormy = false
         world.isMixed = false
         var core = world.members
-        if world.options.nodes > 1, world.isDrawn(2) {
+        if let lost = world.zones?.pickZone() {
+            // A zone is all that may be lost, and a lost disk elsewhere would be more.
+            for member in lost where !core.contains(where: \.isUnsound) {
+                core.removeAll { $0 === member }
+                member.kill()
+                member.isGone = true
+            }
+        } else if world.options.nodes > 1, world.isDrawn(2) {
             while core.count > world.majority {
                 let whole = core.filter { !$0.isUnsound }
                 let spare = core.filter(\.isUnsound)
@@ -194,6 +204,9 @@ package final class SimulationRun {
         checkFiles(beside: shown)
         if world.verdict.violation == nil { world.history.finish() }
         if world.verdict.violation == nil { deposeLeader() }
+        if world.verdict.violation == nil { checkRelay() }
+        if world.verdict.violation == nil { restartOwnerOfPresence() }
+        if world.verdict.violation == nil { promoteEmptyNode() }
     }
 
     private func finishEpisodes() {
@@ -237,6 +250,37 @@ package final class SimulationRun {
         return true
     }
 
+    /// Repeats a call until it succeeds; nil when the run has failed.
+    @discardableResult
+    func insist<Value: Sendable>(
+        _ what: String, on member: SimulatedMember,
+        _ body: @escaping @Sendable (ChatNode, @escaping Answer<Value>) -> Void
+    ) -> Value? {
+        for _ in 0..<20 where world.verdict.violation == nil {
+            let outcome = Mutex<SimulatedWorld.Outcome<Value>?>(nil)
+            world.call(member, timeoutMs: 30_000) { _, answer in
+                if let node = member.node { body(node, answer) }
+            } done: { result in
+                outcome.withLock { $0 = result }
+            }
+            pass(ms: 31_000) { outcome.withLock { $0 != nil } }
+            if let value = outcome.withLock({ $0?.value }) { return value }
+            pass(ms: 2_000) { false }
+        }
+        _ = fail("this never succeeds on node \(member.number): \(what)")
+        return nil
+    }
+
+    /// Registers somebody whom the checkers of the town do not know.
+    func newcomer(_ name: String, on member: SimulatedMember) -> Town.Device? {
+        insist("register", on: member) { [world] node, answer in
+            let form = Registration(
+                username: "\(name)\(world.nextRequestNumber())", password: "a long password",
+                displayName: nil, deviceName: "phone")
+            node.ports.registrations.register(form, answer: answer)
+        }.map(Town.Device.init)
+    }
+
     /// Puts down how all nodes are, before a run fails for want of progress.
     func explain() {
         for member in world.members {
@@ -266,6 +310,7 @@ package final class SimulationRun {
         outcome.steps = world.scheduler.stepCount
         outcome.marks = world.marks.all
         for member in world.members { member.kill() }
+        for relay in world.relays { relay.unlink() }
         world.scheduler.abandon()
         episodes.script.abandon()
         world.album.abandon()

@@ -53,7 +53,7 @@ final class FileChecker: @unchecked Sendable {
         contents[blob] = content
         blobs.append(blob)
         let copies = world.members.filter { $0.platters.held(content.number) }.map(\.number)
-        guard !content.bytes.isEmpty, copies.count < world.majority else { return }
+        guard !content.bytes.isEmpty, !world.isDurable(on: copies) else { return }
         world.verdict.fail(
             .durability, "file \(blob) is acknowledged, but on the platters of \(copies) only")
     }
@@ -64,6 +64,16 @@ final class FileChecker: @unchecked Sendable {
     /// True when every node has every file, so that one may lose its disk.
     var isSpread: Bool {
         world.members.allSatisfy { $0.node?.media.report.isFilled == true }
+    }
+
+    /// A file in use that `witness` has and `member` lacks.
+    func lacking(on member: SimulatedMember, butOn witness: SimulatedMember) -> BlobID? {
+        guard let node = witness.node else { return nil }
+        return blobs.first { blob in
+            let name = BlobName.file(blob).hash
+            return node.blobs.contains(name) && member.node?.blobs.contains(name) != true
+                && (try? rows(of: node).fate(blob))?.isKept == true
+        }
     }
 
     // MARK: Reads
@@ -110,7 +120,7 @@ final class FileChecker: @unchecked Sendable {
             || error == MediaKeeper.damaged && !world.options.faults.contains(.readFails)
     }
 
-    private static func access(_ url: String, _ blob: BlobID, _ place: MediaPlace) -> BlobAccess {
+    static func access(_ url: String, _ blob: BlobID, _ place: MediaPlace) -> BlobAccess {
         let values = url.split(separator: "&").suffix(2).map { String($0.dropFirst(2)) }
         let link = MediaLink(blob: blob, place: place, expiresAtMs: UInt64(values[0]) ?? 0)
         return .signed(link, signature: values[1])

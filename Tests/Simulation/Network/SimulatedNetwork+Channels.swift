@@ -153,7 +153,7 @@ extension SimulatedNetwork {
         let now = scheduler.clock.monotonicNanoseconds()
         let timing: (number: UInt64, arrival: UInt64)? = state.withLock { state in
             guard var channel = state.links[link].channel else { return nil }
-            let slowness = state.links[link].slowness
+            let slowness = state.links[link].slowness + state.links[link].distance
             let delay = state.profile.delay.draw(&state.generator) + slowness
             let earliest = max(state.links[link].cloggedUntil, channel.lastArrival)
             channel.lastArrival = max(now &+ delay, earliest)

@@ -26,6 +26,8 @@ package final class SimulatedNetwork: Sendable {
         var cloggedUntil: UInt64 = 0
         /// Added to every delay while the link is slow.
         var slowness: UInt64 = 0
+        /// Added to every delay for good.
+        var distance: UInt64 = 0
         var channel: Channel?
         var isConnecting = false
         var channelCount: UInt64 = 0
@@ -133,6 +135,13 @@ package final class SimulatedNetwork: Sendable {
 
     /// Who sees the frames.
     var watch: (any FrameWatch)? { state.withLock { $0.watch } }
+
+    /// Every frame of one direction of a pair takes so much longer, also once all is healed.
+    func setDistance(from sender: NodeNumber, to receiver: NodeNumber, nanoseconds: UInt64) {
+        state.withLock {
+            $0.links[index(place(of: sender), place(of: receiver))].distance = nanoseconds
+        }
+    }
 
     // MARK: Faults
 

@@ -13,10 +13,10 @@ final class PlainSocket: @unchecked Sendable {
 
     /// Nil if the member has no process.
     init?(
-        to member: SimulatedMember, token: String,
+        to member: SimulatedMember, through relay: SimulatedRelay? = nil, token: String,
         received: @escaping @Sendable (ServerFrame) -> Void
     ) {
-        guard let host = member.host else { return nil }
+        guard let host = relay?.host ?? member.host else { return nil }
         world = member.world
         self.member = member
         self.host = host

@@ -84,6 +84,13 @@ package enum ReachMark: String, Sendable, CaseIterable {
     case olderStopped = "an older program met newer data"
     case oneNode = "a cluster of one ran"
     case threeNodes = "a cluster of three ran"
+    case nineNodes = "a cluster of nine ran"
+    case zoneLost = "a zone was lost"
+    case votersChanged = "a node got or lost its vote"
+    case relayed = "a message crossed a relay's link"
+    case relayCrashed = "a relay crashed"
+    case relayStalled = "a relay's link stalled"
+    case cacheHit = "a relay served a file from its cache"
     case coreOnly = "a majority alone finished everything"
 }
 

@@ -16,7 +16,8 @@ extension SimulatedClient {
         connection = Connection(number: number, member: member, lastHeardMs: world.nowMs)
         world.trace.note(.clientOpen, UInt64(index), UInt64(member.number))
         world.later(ms: 1) { [self] in
-            guard let host = member.host else { return lost(number) }
+            let relay = world.relays.first { $0.upstream === member && !world.isDrawn(4) }
+            guard let host = relay?.host ?? member.host else { return lost(number) }
             host.lane.submit { [self] in
                 let way = ClientWay(world: world) { [self] frame, id in
                     received(frame, id, on: number)
@@ -37,6 +38,7 @@ extension SimulatedClient {
             return host.lane.submit { host.lost(slot: slot, isClean: false) }
         }
         connection?.slot = slot
+        connection?.host = host
         session.opens()
         world.checkLists(of: user, since: position)
         let resume = epoch.map { Resume(epoch: $0, position: position, have: session.have) }
@@ -46,7 +48,7 @@ extension SimulatedClient {
     /// The client closes its socket, with or without saying so.
     func drop(isClean: Bool) {
         guard let connection else { return }
-        if let slot = connection.slot, let host = connection.member.host {
+        if let slot = connection.slot, let host = connection.host {
             world.later(ms: 1) { host.lane.submit { host.lost(slot: slot, isClean: isClean) } }
         }
         lost(connection.number)
@@ -68,7 +70,7 @@ extension SimulatedClient {
 
     /// A frame to the server, behind those sent before it.
     func transmit(_ frame: ClientFrame) {
-        guard let connection, let slot = connection.slot, let host = connection.member.host else {
+        guard let connection, let slot = connection.slot, let host = connection.host else {
             return
         }
         let arrival = world.arrival(after: connection.lastArrivalUp)

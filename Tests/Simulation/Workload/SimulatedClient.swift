@@ -27,6 +27,8 @@ final class SimulatedClient: @unchecked Sendable {
     struct Connection {
         let number: UInt64
         let member: SimulatedMember
+        /// The member's own sockets, or those of a relay that is linked to it.
+        var host: SocketHost?
         var slot: UInt64?
         var isReady = false
         /// The whole list of changes has come.
