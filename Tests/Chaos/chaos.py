@@ -3,6 +3,7 @@
 
     Tools/chaos                                 five minutes of everything
     Tools/chaos --seconds 60 --faults kill,cut --seed 7
+    Tools/chaos --zones 3 --delay 40            each zone goes silent in turn
 
 Exit code 0 when every promise held, 1 when one did not (the seed is printed and the directory kept), 2 on wrong usage.
 """
@@ -24,6 +25,8 @@ from cluster import NODES, Cluster, can_mount
 from faults import KINDS, Faults
 from history import History, describe
 from network import Namespaces, Proxies
+from zone_network import ZoneNetwork
+from zone_trial import ZoneTrial
 
 ROOT = Path(__file__).resolve().parents[2]
 VENV = ROOT / ".venv-chaos"
@@ -62,7 +65,23 @@ def usage():
     parser.add_argument("--keep", action="store_true", help="keep the directory of a run that held")
     parser.add_argument("--upgrade-from", type=Path, metavar="DIR", help="begin with the older magpie in DIR, and upgrade all nodes under load")
     parser.add_argument("--bin", type=Path, default=ROOT / ".build/release", help="where the programs are")
+    zones = parser.add_argument_group("zones, in place of the faults (needs root)")
+    zones.add_argument("--zones", type=int, choices=[len(NODES)], help="give each node a zone, and silence each zone in turn")
+    zones.add_argument("--delay", type=int, metavar="MS", help="between zones, one way (default 40)")
+    zones.add_argument("--steady", type=float, metavar="SECONDS", help="silence no zone, and fail on any election or move")
+    zones.add_argument("--refill", type=int, metavar="MB", help="at the end, upload so much, wipe a node and time its refill")
     options = parser.parse_args()
+    for name in ("delay", "steady", "refill"):
+        if (value := getattr(options, name)) is not None and (value <= 0 or not options.zones):
+            parser.error(f"--{name} needs --zones 3 and a positive number")
+    if options.zones:
+        options.delay = options.delay or 40
+        if options.delay > 200:
+            parser.error("--delay: at most 200, since a round trip between voters may take 400 ms")
+        if options.faults or options.proxies or options.upgrade_from:
+            parser.error("--zones cannot be combined with --faults, --proxies or --upgrade-from")
+        if lack := Namespaces.missing():
+            parser.error(f"--zones needs network namespaces: {lack}")
     options.faults = options.faults.split(",") if options.faults else list(KINDS)
     for kind in options.faults:
         if kind not in KINDS:
@@ -80,12 +99,15 @@ class Run:
         self.options, self.directory = options, directory
         self.random = random.Random(options.seed)
         lack = "--proxies" if options.proxies else Namespaces.missing()
-        network = Proxies(NODES) if lack else Namespaces(NODES)
+        if options.zones:
+            network = ZoneNetwork(NODES, options.delay)
+        else:
+            network = Proxies(NODES) if lack else Namespaces(NODES)
         say(f"seed {options.seed}, {network.kind}{f' ({lack})' if lack else ''}, {directory}")
         # The programs as they are now: a build meanwhile changes nothing.
-        for name in ("magpie", "magpie-dump"):
+        for name in ["magpie", "magpie-dump"] + (["magpie-load"] if options.zones else []):
             shutil.copy2(options.bin / name, directory / name)
-        small = None if "full" not in options.faults or can_mount() else self.random.choice(NODES)
+        small = None if options.zones or "full" not in options.faults or can_mount() else self.random.choice(NODES)
         first = "magpie"
         if options.upgrade_from:
             first = "magpie-before"
@@ -94,6 +116,7 @@ class Run:
         self.history = History()
         self.load = Load({n.number: n.url for n in self.cluster.nodes}, self.history, options.seed, options.rate)
         self.faults = Faults(self, self.random)
+        self.zones = ZoneTrial(self) if options.zones else None
         self.done = []  # (kind, seconds, gap of all, gap of one)
         self.began = time.monotonic()
 
@@ -178,6 +201,8 @@ class Run:
                 if heads.setdefault(conversation, len(entries)) != len(entries):
                     self.history.broken(f"{conversation} has {heads[conversation]} entries and, on {node}, {len(entries)}")
         self.history.check_order()
+        if self.zones:
+            await self.zones.check()
         end = time.monotonic() + 20
         while late := [item for item in self.load.listeners if any(item.have[c] != heads[c] for c in item.have)]:
             if time.monotonic() > end:
@@ -195,6 +220,8 @@ class Run:
             done = subprocess.run([self.directory / "magpie-dump", "db", "check", node.data], capture_output=True, text=True)
             if done.returncode != 0:
                 self.history.broken(f"the files of {node} are damaged: {(done.stdout + done.stderr)[-600:]}")
+        if self.zones and self.zones.overruns:
+            self.history.broken("nothing was lost or repeated, but " + "; ".join(self.zones.overruns))
 
     async def go(self):
         """True when every promise held."""
@@ -203,6 +230,8 @@ class Run:
             await self.cluster.open(is_old=bool(self.options.upgrade_from))
             tasks.append(asyncio.create_task(self.supervise()))
             await self.whole("the start")
+            if self.zones:
+                await self.zones.prepare()
             await self.load.prepare()
             self.load.start()
             self.say(f"{len(self.load.conversations)} conversations, {len(self.load.writers)} writers")
@@ -211,7 +240,7 @@ class Run:
                 await asyncio.sleep(2)
                 if self.options.upgrade_from:
                     await self.upgrade()
-                await self.strike()
+                await (self.zones or self).strike()
                 await self.check()
             tasks.append(asyncio.create_task(story()))
             tasks.append(asyncio.create_task(self.watch()))

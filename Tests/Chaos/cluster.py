@@ -12,8 +12,10 @@ import urllib.request
 from pathlib import Path
 
 from network import call
+from zone_network import ZoneNetwork
 
 NODES = (1, 2, 3)
+SHARDS = 4  # of data
 FAKETIME = [Path(p) for p in ("/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1", "/usr/lib/aarch64-linux-gnu/faketime/libfaketimeMT.so.1")]
 DISK_MEGABYTES = 1024  # of the node whose disk can be filled; a sparse file
 
@@ -24,10 +26,10 @@ def faketime():
 
 def http(method, url, body=None, token=None, timeout=5.0):
     """Status and body of an HTTP call; OSError when there was no answer."""
-    headers = {"Content-Type": "application/json"}
+    headers = {"Content-Type": "application/octet-stream" if isinstance(body, bytes) else "application/json"}
     if token:
         headers["Authorization"] = "Bearer " + token
-    data = json.dumps(body).encode() if body is not None else None
+    data = body if body is None or isinstance(body, bytes) else json.dumps(body).encode()
     request = urllib.request.Request(url, data, headers, method=method)
     try:
         with urllib.request.urlopen(request, timeout=timeout) as answer:
@@ -70,6 +72,8 @@ class Node:
     def configure(self, is_old=False):
         """Writes its settings; releases up to 9e9c359 know no `tls`."""
         members = [{"number": n, "peer": self.network.peer(n), "url": self.network.url(n)} for n in NODES]
+        if isinstance(self.network, ZoneNetwork):
+            members = [member | {"zone": f"zone-{member['number']}"} for member in members]
         cluster = {"name": "chaos", "number": self.number, "nodes": members}
         if not is_old:
             cluster["tls"] = False
@@ -77,7 +81,7 @@ class Node:
             cluster["peerListen"] = listen
         self.config.write_text(json.dumps({
             "data": str(self.data), "listen": self.network.listen(self.number), "publicUrl": self.url,
-            "rateLimits": False, "memory": 64, "shards": 4, "cluster": cluster}, indent=1))
+            "rateLimits": False, "memory": 64, "shards": SHARDS, "cluster": cluster}, indent=1))
 
     def start(self, clock=None):
         """Starts it, with a clock that is `clock` seconds off."""

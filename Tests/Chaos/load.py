@@ -359,10 +359,10 @@ class Load:
             if seqs[-1] < floor:
                 self.history.broken(f"node {node} read {conversation} up to {seqs[-1]}; {floor} was there before")
 
-    async def whole(self, node, conversation):
+    async def whole(self, node, conversation, token=None):
         """All entries of a conversation, as a node gives them."""
         entries, after = [], 0
-        token = (self.stranger if conversation in self.ballast else self.users[1]).token
+        token = token or (self.stranger if conversation in self.ballast else self.users[1]).token
         while True:
             path = f"/v1/conversations/{conversation}/entries?after={after}&limit=200"
             page = await self.insist("GET", path, token=token, node=node)
