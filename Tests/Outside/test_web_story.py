@@ -52,6 +52,11 @@ def nodes_of(cluster: Cluster) -> Any:
 
 def test_a_club_on_phones(closed: Service, tabs: Tabs) -> None:
     """Invitation, sign-up, guest, forgotten password, a block, and people who leave."""
+    a_club_meets(closed, tabs)
+
+
+def a_club_meets(closed: Service, tabs: Tabs) -> Page:
+    """The whole story; returns the operator's page."""
     tabs.expected += ["status of 40", "status of 503", "WebSocket connection"]
     # A page whose node is killed tries it again before it moves.
     tabs.expected.append("ERR_CONNECTION_REFUSED")
@@ -82,6 +87,7 @@ def test_a_club_on_phones(closed: Service, tabs: Tabs) -> None:
     a_password_is_forgotten(olga, ben)
     somebody_blocks(ben, eve)
     people_leave(olga, ben, eve, gus)
+    return olga
 
 
 def sign_up(tabs: Tabs, link: str, name: str, shown: str) -> Page:
