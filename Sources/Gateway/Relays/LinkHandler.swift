@@ -19,6 +19,7 @@ package final class LinkHandler: ChannelInboundHandler, RemovableChannelHandler 
     private static let tick = TimeAmount.milliseconds(500)
     private static let silentTicksMax = 6
     private static let stalledTicksMax = 60
+    private static let flushBytes = 64 << 10
 
     private let end: any LinkEnd
     private let check: () throws -> Void
@@ -112,11 +113,17 @@ package final class LinkHandler: ChannelInboundHandler, RemovableChannelHandler 
 
     private func send(_ context: ChannelHandlerContext) {
         defer { context.flush() }
+        var unflushedBytes = 0
         while !isOver, context.channel.isWritable, let frame = end.nextFrame() {
             let mask = nextMask()
             let message = frame.withUnsafeBytes { WebSocketFrame.encode(.binary, $0, mask: mask) }
             context.write(wrapOutboundOut(message), promise: nil)
-
+            // TLS keeps writes until a flush, so only then does the channel say that it is full.
+            unflushedBytes += message.readableBytes
+            if unflushedBytes >= Self.flushBytes {
+                context.flush()
+                unflushedBytes = 0
+            }
         }
     }
 
