@@ -28,8 +28,9 @@ package enum LinkLimits {
     static let socketsMax = 200_000
     /// Waiting bytes above which a node drops events, and a relay what needs no answer.
     static let hintBytesMax = 16 << 20
-    /// Waiting bytes above which a node refuses long answers.
+    /// Waiting bytes above which a node refuses long answers, to all and to one user.
     static let answerBytesMax = 32 << 20
+    static let userAnswerBytesMax = 4 << 20
     /// Waiting bytes above which a node gives the link up.
     static let queueBytesMax = 96 << 20
     /// What a question counts beside its bytes.

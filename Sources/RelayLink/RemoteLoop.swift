@@ -63,7 +63,9 @@ package final class RemoteLoop: DeliveryLoop, LinkEnd {
             else {
                 throw LinkError("the relay asks for more than it takes")
             }
-            if case .attach = frame.body { try state.sockets.attach(frame.socket) }
+            if case .attach = frame.body {
+                try state.sockets.attach(frame.socket, at: frame.number)
+            }
             return state.sockets.identity(of: frame.socket, wallMs: wallMs())
         }
         switch frame.body {

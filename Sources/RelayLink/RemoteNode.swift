@@ -36,7 +36,6 @@ package final class RemoteNode: SocketPort, LinkEnd {
     package static let loopsMax = 64
 
     private let urls = SignedURLs()
-
     private let state = Mutex(State())
 
     package init() {}

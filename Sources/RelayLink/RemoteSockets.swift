@@ -10,10 +10,13 @@ import Session
 struct RemoteSockets {
     private struct Socket {
         let identity: Identity
-        var isAttached = false
+        /// The number of the frame that attached it.
+        var attachedAt: UInt64?
         /// A sign-out between proof and attachment makes no event for this socket. The first list of
         /// changes finds it, so a socket that gets none by this time is ended.
         var probationEndMs: Milliseconds?
+
+        var isAttached: Bool { attachedAt != nil }
 
         func isEntitled(wallMs: Milliseconds) -> Bool {
             isAttached && wallMs < identity.expiresAtMs
@@ -41,9 +44,9 @@ struct RemoteSockets {
     }
 
     /// A second attachment could reach the hub behind the socket's end, and undo it.
-    mutating func attach(_ number: UInt64) throws {
+    mutating func attach(_ number: UInt64, at frame: UInt64) throws {
         if sockets[number]?.isAttached == true { throw LinkError("a socket is attached twice") }
-        sockets[number]?.isAttached = true
+        sockets[number]?.attachedAt = frame
     }
 
     mutating func detach(_ number: UInt64, isClean: Bool) {
@@ -100,18 +103,21 @@ struct RemoteSockets {
             sockets[number] = Socket(
                 identity: identity, probationEndMs: wallMs + LinkLimits.probationMs)
         case .identity: answer = .failure(.linkIsFull)
-        case .changes: sockets[number]?.probationEndMs = nil
+        case .changes:
+            // An earlier socket with the same number may have asked.
+            let isOwn = sockets[number]?.attachedAt.map { $0 < question } == true
+            if isOwn { sockets[number]?.probationEndMs = nil }
         case .failure(.socketEnded): end(number, .drain)
         case .failure(let error) where error.code == .unauthenticated:
             end([number], .deviceRevoked) { _ in true }
         default: break
         }
-        queue.append(answer, to: question, of: number)
+        queue.append(answer, to: question, of: number, user: sockets[number]?.identity.user)
     }
 
     /// The next frame, for the sockets that are still entitled to it.
     mutating func nextFrame(wallMs: Milliseconds) -> DownwardFrame? {
-        while let (frame, asker) = queue.popFirst() {
+        while let (frame, asker, _) = queue.popFirst() {
             switch frame {
             case .welcome, .missed, .event(.closed, _), .answer(_, .identity), .answer(_, .result),
                 .answer(_, .failure):

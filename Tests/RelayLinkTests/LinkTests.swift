@@ -77,6 +77,36 @@ import Testing
         #expect(bench.attached.isEmpty != isResumed)
     }
 
+    @Test("The changes of an earlier socket with the same number end no probation")
+    func reusedNumber() throws {
+        let bench = try LinkBench(sockets: 1)
+        let (identity, endpoint) = (LinkBench.identity(1), SessionEndpoint(loop: bench, slot: 1))
+        bench.ask(.changes(since: .start, after: nil, identity), from: 1)
+        bench.relay.tell(.detach(isClean: true), from: endpoint)
+        try bench.ask(.authenticate(.token("t")), from: 1, answering: .identity(identity))
+        let late = try #require(bench.asked.first)
+        late.answer(.changes(FeedChanges(changed: [], position: .start, isComplete: true)))
+        bench.wallMs = LinkLimits.probationMs
+        bench.loop.expire()
+        #expect(bench.loop.figures.sockets == 0)
+    }
+
+    @Test("One user's answers cannot fill a stalled link")
+    func greedyReader() throws {
+        let bench = try LinkBench(sockets: 2)
+        let views = (1...2_000).map {
+            PresenceView(user: UserID(high: 1, low: $0), state: .online, lastSeenMs: nil)
+        }
+        for _ in 0..<400 { bench.ask(.feedPosition, from: 1) }
+        bench.ask(.feedPosition, from: 2)
+        try bench.carryUp()
+        for asked in bench.asked { asked.answer(.presence(views)) }
+        #expect(bench.loop.figures.waitingBytes < LinkLimits.hintBytesMax / 2)
+        try bench.carry()
+        let last: [LinkBench.Heard] = [.answer(.failure(.linkIsFull)), .answer(.presence(views))]
+        #expect(Array(bench.heard.suffix(2)) == last)
+    }
+
     @Test("A stalled link drops events, and says so before the next position")
     func stalledRelay() throws {
         let bench = try LinkBench(sockets: 1)
