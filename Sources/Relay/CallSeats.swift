@@ -13,10 +13,11 @@ final class CallSeats: Sendable {
 
     private let taken = Mutex((all: 0, networks: [String: Int]()))
 
-    /// An empty `network` stands for the unknown clients of a proxy.
-    func take(for network: String) throws -> Seat {
+    /// An empty `network` stands for the unknown clients of a proxy. A streamed body lasts as long as
+    /// its client likes, so such requests leave half of the seats to others.
+    func take(for network: String, isStreamed: Bool) throws -> Seat {
         try taken.withLock { taken in
-            guard taken.all < RelayProxy.callsMax else {
+            guard taken.all < RelayProxy.callsMax / (isStreamed ? 2 : 1) else {
                 throw ServiceError(
                     .unavailable, "this relay is full; try again", retryAfterMs: 2_000)
             }

@@ -42,9 +42,22 @@ package struct RelayProxy: Forwarder {
         }
         // A node that is not ready ends its links.
         if request.head.path == "/readyz" { return Self.text("ready\n", for: request) }
-        let seat = try seats.take(for: client.network)
-        var response = try await forward(
-            request, UpstreamCall(request.head, from: client, to: node, token: uplink.token))
+        var call = try UpstreamCall(request.head, from: client, to: node, token: uplink.token)
+        let length = request.headers[.contentLength]
+        let hasBody = !call.isRead && (length != nil || request.headers.contains(.transferEncoding))
+        let isStreamed = hasBody && length.flatMap({ Int($0) }) ?? .max > Self.shortBodyBytes
+        // A client that never sends its short body holds no seat.
+        if hasBody, !isStreamed {
+            guard let body = try? await request.body.collect(upTo: Self.shortBodyBytes) else {
+                throw ServiceError(.invalidArgument, "the body breaks off")
+            }
+            call.request.body = .bytes(body)
+        }
+        let seat = try seats.take(for: client.network, isStreamed: isStreamed)
+        var response =
+            isStreamed
+            ? try await StreamedCall(call: call).respond(sending: request.body)
+            : try await forward(request, call)
         let body = response.body
         response.body = ResponseBody(contentLength: body.contentLength) { writer in
             defer { withExtendedLifetime(seat) {} }
@@ -54,23 +67,12 @@ package struct RelayProxy: Forwarder {
     }
 
     private func forward(_ request: Request, _ call: UpstreamCall) async throws -> Response {
-        var call = call
         let path = request.uri.path
         if let cache, request.method == .get, path.hasPrefix(Self.downloadPrefix),
             let blob = BlobID(path.dropFirst(Self.downloadPrefix.count)),
             let response = try await CachedDownload(call).respond(with: blob, from: cache)
         {
             return response
-        }
-        let length = request.headers[.contentLength]
-        if !call.isRead, length != nil || request.headers.contains(.transferEncoding) {
-            guard length.flatMap({ Int($0) }) ?? .max <= Self.shortBodyBytes else {
-                return try await StreamedCall(call: call).respond(sending: request.body)
-            }
-            guard let body = try? await request.body.collect(upTo: Self.shortBodyBytes) else {
-                throw ServiceError(.invalidArgument, "the body breaks off")
-            }
-            call.request.body = .bytes(body)
         }
         let answer = try await call.send()
         return UpstreamCall.response(answer, body: ResponseBody(asyncSequence: answer.body))

@@ -120,7 +120,6 @@ package final class Uplink: Sendable {
         _ end: EventLoopPromise<String>, _ linked: @escaping @Sendable () -> Void
     ) throws {
         let pipeline = channel.pipeline.syncOperations
-
         let request = HTTPRequestHead(
             version: .http1_1, method: .GET, uri: upstream.prefix + RelayFields.path,
             headers: ["Host": upstream.authority, RelayFields.token: token, RelayFields.url: url])

@@ -320,6 +320,20 @@ def test_uploads_are_refused_before_their_end(node: Upstream, start_relay: Start
             assert ada.upload(b"A bird")["size"] == "6"
 
 
+def test_bodies_that_never_come_hold_no_other_request_up(
+    node: Upstream, start_relay: StartRelay
+) -> None:
+    """One network may have 512 requests under way to the node."""
+    ada = Member(start_relay(node.url).site)
+    fields = {"Content-Length": "6", "X-Forwarded-For": "203.0.113.7"}
+    with ExitStack() as stack:
+        for _ in range(600):
+            stack.enter_context(send_part(ada, "POST", "/v1/media", fields, b""))
+        whole = stack.enter_context(send_part(ada, "POST", "/v1/media", fields, b"A bird"))
+        whole.settimeout(30)
+        assert whole.recv(12).startswith(b"HTTP/1.1 20")
+
+
 @pytest.mark.parametrize("size", [0, MB + 100])
 def test_downloads_equal_those_of_the_node(node: Upstream, relay: Relay, size: int) -> None:
     """Status, fields and bytes agree, also for a range across two pieces of the cache."""
