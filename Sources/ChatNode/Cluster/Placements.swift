@@ -105,10 +105,10 @@ package final class Placements: Sendable {
         let move = balancer.withLock {
             $0.step(map, loads: loads, rates: rates, nowMs: shards.monotonicMs)
         }
-        guard shards.leads(ShardMap.meta) else { return }
-        // After a restore the files count until most voters are back: they may still need correcting.
+        // Any node stores its file's labels, since the leader's file may have none. After a restore
+        // that waits until most voters are back: the files may still need correcting.
         if map.layout == nil { return changeLayout({ _ in }) { _ in } }
-        guard let move else { return }
+        guard shards.leads(ShardMap.meta), let move else { return }
         notice("shard \(move.shard) goes to node \(move.node), which is less busy")
         changeLayout({ _ in }) { layout in
             if !layout.leaders[move.shard].isPinned { layout.leaders[move.shard].node = move.node }

@@ -132,6 +132,8 @@ extension ConsensusLoop {
     /// not, any voter of the leader region will do.
     private func moveToPreferred(_ shard: GroupID, _ replica: Replica) -> Bool {
         let (map, layout) = (cluster.map, cluster.layout)
+        // Other nodes may have other labels in their files, and would hand the shard back.
+        guard map.isPlain || map.layout != nil else { return false }
         guard let preferred = layout.leaders.dropFirst(Int(shard)).first?.node,
             preferred != cluster.node, tickCount >= membership.moved[shard, default: 0]
         else { return false }

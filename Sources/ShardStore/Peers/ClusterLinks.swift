@@ -109,8 +109,12 @@ package final class ClusterLinks: Sendable {
     package var layout: ShardLayout { state.withLock { $0.layout } }
 
     /// The nodes of which a majority counts: all of a plain map, and otherwise those that should vote.
+    /// Beside older releases all nodes vote, whatever labels this node's file has.
     package var voters: [NodeNumber] {
-        state.withLock { $0.map.isPlain ? $0.map.nodes.map(\.number) : $0.layout.voters }
+        state.withLock { state in
+            let doAllVote = state.map.isPlain || state.map.layout == nil && state.level < .careful
+            return doAllVote ? state.map.nodes.map(\.number) : state.layout.voters
+        }
     }
 
     /// Notes which nodes have all the files that can be had.

@@ -17,6 +17,24 @@ struct FormationTests {
         cluster.superblock(number)?.formation != nil
     }
 
+    @Test(
+        "Labels in the file of any one node become the map of all",
+        arguments: [1, 2, 3] as [NodeNumber])
+    func labels(labelled: NodeNumber) throws {
+        let cluster = SimulatedCluster(seed: 1)
+        cluster.configure = { configuration in
+            guard configuration.cluster?.node == labelled else { return }
+            for place in 0..<3 { configuration.cluster?.nodes[place].site.zone = "z\(place)" }
+        }
+        for number in cluster.numbers { cluster.start(number) }
+        try #require(cluster.runUntilReady())
+        cluster.pass(seconds: 30)
+        for number in cluster.numbers {
+            let node = try #require(cluster.node(number))
+            #expect(node.reports.clusterMap.site(of: 3).zone == "z2", "node \(number)")
+        }
+    }
+
     @Test("A node that is alone founds its cluster at once")
     func alone() throws {
         let files = SimulatedFileSystem(seed: 1)
