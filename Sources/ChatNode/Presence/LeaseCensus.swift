@@ -8,7 +8,7 @@ struct LeaseCensus {
     /// A node that runs has connected after so many seconds.
     private static let absentTicksMax = 3
     /// One node that never answers must not take everybody's presence away.
-    private static let ticksMax = 8
+    static let ticksMax = 8
 
     private let cluster: ClusterLinks
     private var unheard: [NodeNumber]

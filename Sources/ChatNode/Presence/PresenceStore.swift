@@ -41,7 +41,7 @@ final class PresenceStore: PresenceOwner, @unchecked Sendable {
     private var census: LeaseCensus
     private var subscribers = PresenceSubscribers()
     private var waitingForCensus: [() -> Void] = []
-    /// Nodes that have missed a note although they were connected.
+    /// Nodes that have missed a note or asked for all leases. One pass at the next tick serves all.
     private var behind: Set<NodeNumber> = []
     private var unrenewed: ArraySlice<UserID> = []
     private var ticksToRenewal = 0
@@ -168,9 +168,7 @@ final class PresenceStore: PresenceOwner, @unchecked Sendable {
     func take(_ frame: NodeFrame, from node: NodeNumber) {
         switch frame {
         case .presence(let notes): record(notes, from: node)
-        case .leasesAsk:
-            followMap()
-            sendLeases(to: [node])
+        case .leasesAsk: behind.insert(node)
         case .leases(let tag, let notes):
             followMap()
             guard tag == ring.tag else { return }

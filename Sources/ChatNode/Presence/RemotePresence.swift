@@ -15,7 +15,8 @@ final class RemotePresence {
         let done: (Views) -> Void
     }
 
-    private static let triesMax = 6
+    /// An owner may hold its answer back for as long as its census lasts.
+    private static let triesMax = LeaseCensus.ticksMax + 3
 
     private let cluster: ClusterLinks
     private var requests: [UInt64: Request] = [:]
@@ -82,10 +83,14 @@ final class RemotePresence {
         guard var request = requests.removeValue(forKey: number) else { return }
         let connected = cluster.connected
         let ready = connected.filter(cluster.isReady)
+        let map = cluster.map
+        let near = ready.filter { map.site(of: $0).region == map.site(of: cluster.node).region }
+        let far = ready.filter { !near.contains($0) }
+        let starting = connected.filter { !ready.contains($0) }
         var asked: [NodeNumber: [UserID]] = [:]
         for user in request.missing.sorted() where request.tries < Self.triesMax {
-            let owners = ring.owners(of: user).filter(connected.contains)
-            let turns = owners.filter(ready.contains) + owners.filter { !ready.contains($0) }
+            let owners = ring.owners(of: user)
+            let turns = [near, far, starting].flatMap { nodes in owners.filter(nodes.contains) }
             if !turns.isEmpty {
                 asked[turns[request.tries % turns.count], default: []].append(user)
             }
