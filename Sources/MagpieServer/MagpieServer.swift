@@ -144,7 +144,6 @@ package struct MagpieServer: Sendable {
         gateway.push = { push.port }
         return gateway
     }
-
 }
 
 extension ClusterMap {

@@ -108,5 +108,4 @@ package final class Membership: Sendable {
             map.nodes.removeAll { $0.number == number && $0.isLeaving }
         }
     }
-
 }

@@ -16,7 +16,6 @@ import Synchronization
 /// presence and fan-out belong to it too, so that what a session hears has one order.
 // Confined to the store's apply lane; others come in through ``ShardStore/run(_:)``.
 final class ChatMachine: StateMachine, PresenceAudience, @unchecked Sendable {
-
     /// The workers that act on what is applied. Each has its own lane or lock.
     struct Workers {
         let feeds: FeedWorker
@@ -36,10 +35,8 @@ final class ChatMachine: StateMachine, PresenceAudience, @unchecked Sendable {
     let meters: NodeMeters
     let shares: WorkShares
     private let shards: ShardMap
-
     private let tails: TailCache
     let touches: SearchTouches
-
     let smallGroupMembers: Int
     private var engines: [ChatEngine]
     private var level = ShardLevel.first
@@ -68,16 +65,13 @@ final class ChatMachine: StateMachine, PresenceAudience, @unchecked Sendable {
         self.signingKey = signingKey
         self.workers = workers
         tree = store.tree
-
         self.clock = clock
         self.meters = meters
         self.shares = shares
         self.shards = shards
         self.tails = tails
         self.touches = touches
-
         smallGroupMembers = limits.smallGroupMembers
-
         engines = shards.all.map {
             ChatEngine(
                 shard: UInt16($0), limits: limits, newest: configuration.newestLevel,

@@ -120,5 +120,4 @@ final class LiveLookUps: Sendable {
             if case .success(let known?) = audience { _ = store.run { next(known) } }
         }
     }
-
 }
