@@ -34,7 +34,7 @@ from pathlib import Path
 from json_socket import JSON_FRAMES
 from relays import Relay, Upstream, megabytes, metric
 from rooms import Member
-from servers import BINARIES, ROOT, Program, wait_until
+from servers import BINARIES, ROOT, Program, processor_seconds, wait_until
 from websockets.asyncio.client import ClientConnection, connect
 
 TEXT_BYTES = 100
@@ -53,11 +53,6 @@ def running(folder: Path) -> Iterator[Upstream]:
         Program.stop(node)
 
 
-def processor_seconds(program: Program) -> float:
-    """User and system time of all its threads, by the clock that clock_getcpuclockid(3) names."""
-    return time.clock_gettime(~program.process.pid << 3 | 2)
-
-
 def sent_bytes(node: Upstream) -> int:
     """The TCP payload that it has sent on the connections that are open now."""
     command = ["ss", "-Htni", "state", "established", f"sport = :{node.port}"]
@@ -71,9 +66,9 @@ def sent_bytes(node: Upstream) -> int:
 def settle(node: Upstream) -> float:
     """Waits up to ten seconds for earlier work to end. Returns the share of a core at rest."""
     for _ in range(5):
-        before = processor_seconds(node)
+        before = processor_seconds(node.process)
         time.sleep(2)
-        share = (processor_seconds(node) - before) / 2
+        share = (processor_seconds(node.process) - before) / 2
         if share < 0.03:
             break
     return share
@@ -111,7 +106,7 @@ async def fan_out(
     readers = sockets[: len(sockets) * plan.readers // 100]
     rest = await asyncio.to_thread(settle, node)
     bytes_before, start = sent_bytes(node), time.monotonic()
-    before = {program: processor_seconds(program) for program in (node, *relays)}
+    before = {program: processor_seconds(program.process) for program in (node, *relays)}
     for number in range(plan.messages):
         text = f"Message {number} ".ljust(TEXT_BYTES, "x")
         seq = members[0].say(room, text)
@@ -122,7 +117,7 @@ async def fan_out(
         for live in readers:
             await live.send(json.dumps({"mark": {"marks": [{"conversation": room, "read": seq}]}}))
     node_ms, *relay_ms = (
-        float((processor_seconds(program) - earlier) * 1000 / plan.messages)
+        float((processor_seconds(program.process) - earlier) * 1000 / plan.messages)
         for program, earlier in before.items()
     )
     seconds = time.monotonic() - start
@@ -177,9 +172,9 @@ def busy_hour(folder: Path, count: int, seconds: int) -> None:
 
         wait_until(has_begun, "all sockets", 600)
         time.sleep(1)  # The last sockets are still signing in.
-        logged, before = metric(node.site, LOG_BYTES), processor_seconds(node)
+        logged, before = metric(node.site, LOG_BYTES), processor_seconds(node.process)
         time.sleep(seconds)
-        share = (processor_seconds(node) - before) / seconds
+        share = (processor_seconds(node.process) - before) / seconds
         logged = (metric(node.site, LOG_BYTES) - logged) / (rate * seconds)
         memory = f"{megabytes(node, 'VmRSS'):6}{megabytes(node, 'VmHWM'):6}"
         result = json.loads(load.first_line())

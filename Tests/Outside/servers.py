@@ -58,6 +58,11 @@ def listens(port: int) -> bool:
         return probe.connect_ex(("127.0.0.1", port)) == 0
 
 
+def processor_seconds(process: subprocess.Popen[bytes]) -> float:
+    """User and system time of all its threads, by the clock that clock_getcpuclockid(3) names."""
+    return time.clock_gettime(~process.pid << 3 | 2)
+
+
 class Program:
     """A process whose output goes to a file."""
 
