@@ -69,6 +69,7 @@ import Testing
         let body = String(repeating: "    x += 1\n", count: 70)
         #expect(findings("func f() {\n" + body + "}\n").count == 1)
         #expect(findings("func f() {\n" + body.dropLast(22) + "}\n").isEmpty)
+        #expect(findings("protocol P {\n    func f()\n}\nclass A {\n" + body + "}\n").isEmpty)
     }
 
     @Test("A format needs its page and its golden file")

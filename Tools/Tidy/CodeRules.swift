@@ -94,6 +94,8 @@ enum CodeRules {
                     }
                     depth += 1
                 } else if character == "}" {
+                    // A protocol's last requirement has no body.
+                    pending = nil
                     depth -= 1
                     if let last = open.last, last.depth == depth {
                         open.removeLast()
@@ -140,7 +142,7 @@ enum CodeRules {
                 findings.append(
                     Finding(
                         path: file.path, line: index + 1,
-                        message: "print is for executables: return or throw, or log at rank 6"))
+                        message: "print is for executables: return or throw, or log at rank 7"))
             }
             if debts.contains(where: { file.lines[index].contains("// " + $0) }) {
                 findings.append(

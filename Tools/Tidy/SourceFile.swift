@@ -26,7 +26,7 @@ struct SourceFile {
     }
 
     /// True for a program, which may print.
-    var isProgram: Bool { target.flatMap { House.rooms[$0]?.rank } == 7 }
+    var isProgram: Bool { target.flatMap { House.rooms[$0]?.rank } == 8 }
 
     /// True for code that a program wrote.
     var isGenerated: Bool { path.hasSuffix(".pb.swift") }
