@@ -228,8 +228,8 @@ package final class MediaKeeper: Sendable {
         }
     }
 
-    /// While a node is away, no file is known to be lost. So a node also counts as filled if it lacks
-    /// no more than the best of the others.
+    /// While a node is away, no file is known to be lost. So a node also counts as filled if it
+    /// lacks no more than the best of the others.
     private func noteFilledNodes() {
         var reports = peerReports.withLock { $0 }
         reports[site.cluster.node] = report

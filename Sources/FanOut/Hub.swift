@@ -164,7 +164,7 @@ package struct Hub {
         collect(event)
     }
 
-    /// Hands every loop what was collected for it, one batch each, and forgets those without sockets.
+    /// Hands every loop what was collected for it in one batch, and forgets idle loops.
     package mutating func flush() {
         collected = 0
         for index in outboxes.indices where !outboxes[index].batch.isEmpty {

@@ -86,10 +86,8 @@ package struct MagpieServer: Sendable {
                 logger: logger)
             gateway.open(node.ports, host) { [reports = node.reports] in reports.clusterMap.urls }
             announcement.isOpen()
-            let keeping = Task {
-                await certificate?.keep(
-                    accountSeed: node.secrets.secret(for: "certificates"), on: group)
-            }
+            let seed = node.secrets.secret(for: "certificates")
+            let keeping = Task { await certificate?.keep(accountSeed: seed, on: group) }
             let end = await iterator.next()
             keeping.cancel()
             checking.cancel()

@@ -13,8 +13,8 @@ final class CallSeats: Sendable {
 
     private let taken = Mutex((all: 0, networks: [String: Int]()))
 
-    /// An empty `network` stands for the unknown clients of a proxy. A streamed body lasts as long as
-    /// its client likes, so such requests leave half of the seats to others.
+    /// An empty `network` stands for the unknown clients of a proxy. A streamed body lasts as long
+    /// as its client likes, so such requests leave half of the seats to others.
     func take(for network: String, isStreamed: Bool) throws -> Seat {
         try taken.withLock { taken in
             guard taken.all < RelayProxy.callsMax / (isStreamed ? 2 : 1) else {

@@ -8,8 +8,8 @@ import WireProtocol
 /// Turns a relay's new connection into a link, or finds out why the node refuses. NIO's upgrade
 /// handler asks it for the fields, and passes any other answer on to it.
 // Confined to its channel's event loop.
-final class LinkUpgrade: NIOHTTPClientProtocolUpgrader, ChannelInboundHandler,
-    RemovableChannelHandler, @unchecked Sendable
+final class LinkUpgrade: @unchecked Sendable, NIOHTTPClientProtocolUpgrader, ChannelInboundHandler,
+    RemovableChannelHandler
 {
     typealias InboundIn = HTTPClientResponsePart
     typealias OutboundOut = HTTPClientRequestPart

@@ -6,9 +6,9 @@ import NIOHTTP1
 
 /// A request with a long body, which goes to the node as it arrives, on a connection of its own.
 ///
-/// The node may refuse before the body has ended. AsyncHTTPClient 1.37 then leaves a task behind that
-/// still reads the body, and a second reader, Hummingbird's, ends the process. So here the task that
-/// reads is always awaited before Hummingbird goes on.
+/// The node may refuse before the body has ended. AsyncHTTPClient 1.37 then leaves a task behind
+/// that still reads the body, and a second reader, Hummingbird's, ends the process. So here the
+/// task that reads is always awaited before Hummingbird goes on.
 struct StreamedCall {
     private final class Receiver: ChannelInboundHandler {
         typealias InboundIn = NIOHTTPClientResponseFull

@@ -38,7 +38,7 @@ struct DownwardQueue {
         if !exchange(&isLossTold, with: true) { append(.missed) }
     }
 
-    /// One user's answers fill only a part of the queue, so that the others' events are not dropped.
+    /// One user's answers fill only a part of the queue, so that nobody's events are dropped.
     mutating func append(
         _ answer: SessionAnswer, to question: UInt64, of socket: UInt64, user: UserID?
     ) {

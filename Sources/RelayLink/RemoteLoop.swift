@@ -117,8 +117,8 @@ package final class RemoteLoop: DeliveryLoop, LinkEnd {
         }
     }
 
-    /// All users of a relay share its link. So a page is cut to what a session would send of it, and
-    /// long answers count as their asker's work.
+    /// All users of a relay share its link. So a page is cut to what a session would send of it,
+    /// and long answers count as their asker's work.
     private func prepare(
         _ answer: SessionAnswer, to question: SessionQuestion, of identity: Identity?
     ) -> SessionAnswer {

@@ -12,8 +12,8 @@ struct RemoteSockets {
         let identity: Identity
         /// The number of the frame that attached it.
         var attachedAt: UInt64?
-        /// A sign-out between proof and attachment makes no event for this socket. The first list of
-        /// changes finds it, so a socket that gets none by this time is ended.
+        /// A sign-out between proof and attachment makes no event for this socket. The first list
+        /// of changes finds it, so a socket that gets none by this time is ended.
         var probationEndMs: Milliseconds?
 
         var isAttached: Bool { attachedAt != nil }

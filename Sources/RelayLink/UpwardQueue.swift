@@ -20,8 +20,8 @@ struct UpwardQueue {
     private(set) var askedBytes = 0
     private(set) var unsentBytes = 0
 
-    /// False if too much is unanswered. One user gets a small share of the link, and all who have not
-    /// signed in yet a quarter.
+    /// False if too much is unanswered. One user gets a small share of the link, and all who have
+    /// not signed in yet a quarter.
     mutating func ask(
         _ body: UpwardFrame.Body, for socket: UInt64, of user: UserID?, reply: @escaping Reply
     ) -> Bool {

@@ -44,8 +44,8 @@ final class Acceptance: Sendable {
         meters.hold(objection ?? (left > 0 ? Self.hearing : nil))
     }
 
-    /// Whether these peers could be a majority without this node. A restored node has lost the layout,
-    /// so it cannot tell which of them vote, and two may be enough.
+    /// Whether these peers could be a majority without this node. A restored node has lost the
+    /// layout, so it cannot tell which of them vote, and two may be enough.
     private func couldServe(_ peers: [NodeNumber]) -> Bool {
         let map = cluster.map
         if map.isPlain { return peers.count * 2 > map.nodes.count }

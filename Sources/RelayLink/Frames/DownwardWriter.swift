@@ -5,8 +5,8 @@ import Session
 import Synchronization
 import WireProtocol
 
-/// Writes a ``DownwardFrame``. What clients see travels in the client protocol's own bytes, so a new
-/// field needs no code here.
+/// Writes a ``DownwardFrame``. What clients see travels in the client protocol's own bytes, so a
+/// new field needs no code here.
 package struct DownwardWriter {
     /// Notes the links that a frame needs, since a relay has no key to sign them with.
     private final class Recorder: MediaLinks {

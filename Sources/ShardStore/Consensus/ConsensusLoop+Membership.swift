@@ -100,7 +100,7 @@ extension ConsensusLoop {
     private func keep(_ shard: GroupID, _ replica: Replica) -> Bool {
         let (map, configuration) = (cluster.map, replica.configuration)
         if configuration.isJoint { return true }
-        // Labels that stand only in this node's file take no vote away: older releases may still run.
+        // Labels that only this node's file has take no vote away: older releases may still run.
         let kept = map.layout == nil ? configuration.voters.map(ReplicaName.node(of:)) : []
         let wanted = cluster.layout.voters + kept
         let group = GroupKeeper(
@@ -128,8 +128,8 @@ extension ConsensusLoop {
         return ReplicaName.replica(of: shard, node: node, incarnation: peer.incarnation)
     }
 
-    /// Hands a leadership to the node that should have it, when that node is up to date. While it is
-    /// not, any voter of the leader region will do.
+    /// Hands a leadership to the node that should have it, when that node is up to date. While it
+    /// is not, any voter of the leader region will do.
     private func moveToPreferred(_ shard: GroupID, _ replica: Replica) -> Bool {
         let (map, layout) = (cluster.map, cluster.layout)
         // Other nodes may have other labels in their files, and would hand the shard back.

@@ -108,8 +108,8 @@ package final class ClusterLinks: Sendable {
     /// Who should vote and lead under the present map.
     package var layout: ShardLayout { state.withLock { $0.layout } }
 
-    /// The nodes of which a majority counts: all of a plain map, and otherwise those that should vote.
-    /// Beside older releases all nodes vote, whatever labels this node's file has.
+    /// The nodes of which a majority counts: all of a plain map, and otherwise those that should
+    /// vote. Beside older releases all nodes vote, whatever labels this node's file has.
     package var voters: [NodeNumber] {
         state.withLock { state in
             let doAllVote = state.map.isPlain || state.map.layout == nil && state.level < .careful
@@ -120,7 +120,7 @@ package final class ClusterLinks: Sendable {
     /// Notes which nodes have all the files that can be had.
     package func note(filled: Set<NodeNumber>) { state.withLock { $0.filled = filled } }
 
-    /// Whether a node that has no vote may get one. Its zone must not count before it has the files.
+    /// Whether a node without a vote may get one. Its zone must not count before it has the files.
     func mayBecomeVoter(_ node: NodeNumber) -> Bool {
         #if PlantedBugs
             if PlantedBug.promoteWithoutFiles.isOn { return true }

@@ -2,7 +2,7 @@ import Bytes
 package import ChatModel
 package import Replication
 
-/// Chooses the voters and leaders for a map. It is a pure function, and changes as little as it can.
+/// Chooses the voters and leaders for a map. It is a pure function, and changes little.
 ///
 /// Sixteen nodes have fewer than 7,000 sets of up to five, so it scores them all. It runs only when
 /// an operator changes something; ``Balancer`` follows the load.

@@ -1,7 +1,7 @@
 import ChatModel
 
 extension ClusterMap {
-    /// A node for each word, numbered from 1: `eu/a` has a region and a zone, and `a*` is a standby.
+    /// A node for each word, numbered from 1: `eu/a` has a region and a zone; `a*` is a standby.
     init(sites: String, _ change: (inout PlacementPolicy) -> Void = { _ in }) {
         let nodes = sites.split(separator: " ").enumerated().map { index, word in
             let labels = word.filter { $0 != "*" && $0 != "-" }.split(separator: "/").map(

@@ -123,7 +123,8 @@ extension SimulatedWorld {
     // MARK: Wholeness
 
     /// True when a node's replicas are members of all shards, with any vote that the node had, and
-    /// that is decided: while a joint configuration holds, the replica that is being replaced counts.
+    /// that is decided: while a joint configuration holds, the replica that is being replaced
+    /// counts.
     private func votesEverywhere(_ store: ShardStore) -> Bool {
         shards.allSatisfy { shard in
             guard let replica = store.replicator.replica(of: shard) else { return false }
@@ -137,8 +138,8 @@ extension SimulatedWorld {
         }
     }
 
-    /// True when every member serves and has its place in every shard, with nobody else beside: then
-    /// one of them may lose its disk.
+    /// True when every member serves and has its place in every shard, with nobody else beside:
+    /// then one of them may lose its disk.
     var isWhole: Bool {
         let voices = members.compactMap { member -> [Configuration]? in
             guard member.isServing, !member.isUnsound, let store = member.node?.store else {

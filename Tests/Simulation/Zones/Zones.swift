@@ -36,8 +36,8 @@ final class Zones: @unchecked Sendable {
 
     func pickZone() -> [SimulatedMember] { members(inZoneOf: NodeNumber(1 + world.draw(3))) }
 
-    /// An operator makes some node a standby, or lets it vote again. The cluster must refuse what would
-    /// leave it with two zones.
+    /// An operator makes some node a standby, or lets it vote again. The cluster must refuse what
+    /// would leave it with two zones.
     func changeVoters() -> Bool {
         guard let member = world.pick(world.serving), let node = world.pick(world.network.numbers)
         else { return false }
