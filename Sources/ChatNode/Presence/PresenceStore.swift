@@ -233,13 +233,15 @@ final class PresenceStore: PresenceOwner, @unchecked Sendable {
         sendLeases(to: ring.nodes)
         ticksToRenewal = 0
         // Somebody who left just before the change has no lease that could end here.
-        let gained = watched.filter {
-            next.isOwn($0) && remote.state(of: $0) ?? .offline != .offline
-        }
         afterCensus { [unowned self] in
-            audience?.announce(gained.map { presence.view(of: $0) }.filter { $0.state == .offline })
-            {}
+            let gained = watched.filter { ring.isOwn($0) && remote.state(of: $0) != nil }
+            tellWatchers(gained.map { presence.view(of: $0) }) {}
         }
+    }
+
+    /// Watchers may have heard the same from the user's former owners.
+    private func tellWatchers(_ own: [PresenceView], then next: @escaping @Sendable () -> Void) {
+        audience?.announce(own.filter { remote.release($0.user) != $0.state }, then: next)
     }
 
     // MARK: Time
@@ -303,7 +305,7 @@ final class PresenceStore: PresenceOwner, @unchecked Sendable {
                 _ = cluster.send(NodeFrame.views(request: 0, wanted).encoded(), to: node)
             }
         }
-        audience?.announce(own, then: next)
+        tellWatchers(own, then: next)
     }
 
     func run(afterMs delay: Milliseconds, _ job: @escaping @Sendable () -> Void) {

@@ -43,6 +43,9 @@ final class RemotePresence {
         }
     }
 
+    /// Forgets the copy of a user whom this node owns by now, and returns what watchers were told.
+    func release(_ user: UserID) -> PresenceState? { copies.removeValue(forKey: user)?.state }
+
     func keepCopies(where isKept: (UserID) -> Bool) { copies = copies.filter { isKept($0.key) } }
 
     /// Subscribes to users. `done` gets those whose owners answer within some seconds.
