@@ -63,7 +63,12 @@ struct GroupKeeper {
             next.count(where: isUpToDate) * 2 > next.count
         else { return nil }
         let hasHeir = next.contains { voters.contains($0) && isUpToDate($0) }
-        return !next.contains(leader) && hasHeir ? .handOver : step(to: next)
+        if !next.contains(leader), hasHeir { return .handOver }
+        return voters.contains(where: servesItsLastClients) ? nil : step(to: next)
+    }
+
+    private func servesItsLastClients(_ replica: ReplicaID) -> Bool {
+        !map.staying.contains(node(replica)) && isStillServing(node(replica))
     }
 
     private func step(to next: [ReplicaID]) -> Step {
