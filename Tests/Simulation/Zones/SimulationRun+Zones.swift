@@ -31,15 +31,17 @@ extension SimulationRun {
         func votes() -> Bool {
             witness.node?.reports.shards().contains { $0.voters.contains(empty.number) } == true
         }
-        guard settle(ms: 120_000, until: { !votes() }) else {
+        guard settle(ms: 120_000, until: { !votes() && world.isWhole }) else {
             return world.verdict.fail(.liveness, "a standby keeps its vote")
         }
         empty.kill()
         world.replace(empty)
         empty.fileBytesPerSecond = 2_000
-        world.restartLater(empty)
+        // A leader that has not missed the node yet would give the vote to its former self.
+        pass(ms: 15_000) { false }
         label([empty], isStandby: false)
         label(world.members.dropFirst(3), isStandby: true)
+        world.restartLater(empty)
         guard settle(ms: 600_000, until: votes) else {
             return world.verdict.fail(.liveness, "a new voter never gets its vote")
         }
