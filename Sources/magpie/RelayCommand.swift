@@ -50,7 +50,9 @@ struct RelayCommand: AsyncParsableCommand, SettingScope {
 
     private static func upstream(_ text: String) throws -> Upstream {
         guard let upstream = Upstream(text) else {
-            throw ValidationError("expected a URL, as https://chat1.example.org")
+            throw ValidationError(
+                "expected one http or https URL, as https://chat1.example.org; "
+                    + "repeat the option for more")
         }
         return upstream
     }

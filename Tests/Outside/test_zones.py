@@ -176,6 +176,8 @@ def test_a_standby_is_promoted_and_becomes_a_cluster_again(zones: Zones) -> None
     for node in voters:
         node.kill()
     wait_until(lambda: standby.site.call("GET", "/readyz").status == 503, "it is not ready")
+    assert "no majority of the voters 1,2,3" in standby.admin("status").stdout
+    assert any("No majority is left" in risk for risk in standby.plan()["risks"])
 
     standby.stop()
     assert "may be missing" in magpie("recover", "--data", standby.data, typed="yes\n")

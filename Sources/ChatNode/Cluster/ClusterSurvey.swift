@@ -33,7 +33,12 @@ struct ClusterSurvey {
         let away = nodes.filter { !$0.isConnected && layout.voters.contains($0.number) }.map {
             "Voter \($0.number) cannot be reached, so less is survived now. Start or replace it."
         }
-        return (voters.count < 3 ? [few] : []) + away
+        let spare = (voters.count - 1) / 2 - away.count
+        let margin =
+            spare < 0
+            ? "No majority is left. If the voters are lost for good, see 'magpie recover --help'."
+            : "The loss of one more voter stops the service."
+        return (voters.count < 3 ? [few] : []) + away + (away.isEmpty || spare > 0 ? [] : [margin])
     }
 
     private func risk(in domain: FailureDomain) -> String? {

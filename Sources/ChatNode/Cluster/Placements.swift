@@ -52,7 +52,8 @@ package final class Placements: Sendable {
         }
         changeLayout(handOver) { layout in
             guard shard < layout.leaders.count else {
-                throw ServiceError(.notFound, "shard: no shard \(shard) here")
+                throw ServiceError(
+                    .notFound, "shard: no shard \(shard) here; 'magpie admin shards' lists them")
             }
             guard layout.voters.contains(node) else {
                 throw ServiceError(
@@ -95,8 +96,9 @@ package final class Placements: Sendable {
             site != map.site(of: cluster.node)
         {
             notice(
-                "the cluster's map gives this node another region, zone or standby than its "
-                    + "file, and the map counts: change it with 'magpie admin label-node'")
+                "this node's file says \(Self.words(site)), but the cluster's map says "
+                    + "\(Self.words(map.site(of: cluster.node))). The map counts: change it with "
+                    + "'magpie admin label-node'")
         }
         if map.isPlain { return }
         let loads = Dictionary(
@@ -113,6 +115,11 @@ package final class Placements: Sendable {
         changeLayout({ _ in }) { layout in
             if !layout.leaders[move.shard].isPinned { layout.leaders[move.shard].node = move.node }
         }
+    }
+
+    private static func words(_ site: Site) -> String {
+        let place = site.fullZone.isEmpty ? "no zone" : site.fullZone
+        return "\(site.isStandby ? "standby" : "no standby") in \(place)"
     }
 
     private func changeLayout(

@@ -29,7 +29,9 @@ package struct Planner {
     /// Why the policy cannot be met and what would help, or nil.
     package var objection: String? {
         if let objection = policy.objection { return objection }
-        if let objection = map.nodes.compactMap(\.site.objection).first { return objection }
+        for node in map.nodes {
+            if let objection = node.site.objection { return "\(objection) (node \(node.number))" }
+        }
         if candidates.isEmpty { return "only standbys would be left: one node at least must vote" }
         if !policy.leaderRegion.isEmpty, !candidates.contains(where: isInLeaderRegion) {
             return "no voter would be in the leader region \(policy.leaderRegion): "

@@ -64,9 +64,10 @@ struct Admin: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Hand a shard's leadership to another node.",
             discussion: """
-                No data moves. The shard stays with that node, and returns to it after a failure, \
-                until "magpie admin placement set --unpin". While some node runs 0.3.0 or \
-                older, ask the shard's leader; the shard then soon returns to where it was.
+                No data moves. The shard goes to that node as soon as it is ready, also outside \
+                the leader region. It stays there, and returns after a failure, until \
+                "magpie admin placement set --unpin". While some node runs 0.3.0 or older, ask \
+                the shard's leader; the shard then soon returns to where it was.
                 """)
         @OptionGroup var target: Target
         @Option(help: "The shard.") var shard: UInt32
@@ -98,6 +99,15 @@ extension ServerStatus: ShownAnswer {
     }
 
     private func summary(of shards: [ShardStatus]) -> [String] {
+        let reached = (nodes ?? []).filter(\.connected).map(\.node)
+        if let voters = shards.first?.voters, !voters.isEmpty,
+            voters.count(where: reached.contains) * 2 <= voters.count
+        {
+            return [
+                "no majority of the voters \(list(voters)) can be reached: start them, "
+                    + "or see 'magpie recover --help' if they are lost for good"
+            ]
+        }
         let leaderless = shards.filter { $0.leader == nil }.map(\.shard)
         let leaders =
             leaderless.isEmpty

@@ -54,7 +54,8 @@ extension ClusterPlan: ShownAnswer {
             "placement  survive \(policy.survive), leaders in \(region)\(roundTrip)",
             "balancing  " + (policy.isPaused ? "paused" : balancing),
             "survives   "
-                + (losses.isEmpty ? "no loss" : "the loss of " + losses.joined(separator: " or ")),
+                + (losses.isEmpty ? "no loss" : "the loss of " + losses.joined(separator: " or "))
+                + (steps.isEmpty ? "" : ", after the steps below"),
         ]
         let parts = [
             summary, ["voter  should lead shards"] + voters.map(line), risks,

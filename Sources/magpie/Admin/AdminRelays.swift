@@ -8,7 +8,8 @@ extension Admin {
             abstract: "List the relays that are linked to the asked node.",
             discussion: """
                 Events are dropped when a link cannot keep up; its clients then fetch what they \
-                missed. To shut a relay out, delete its line in relayTokenFile and reload.
+                missed. To shut a relay out, delete its line in relayTokenFile and reload, on \
+                every node: it would otherwise link to its next upstream.
 
                 Example:
                   magpie admin relays --url http://127.0.0.1:8082

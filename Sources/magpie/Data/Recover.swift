@@ -54,6 +54,7 @@ struct Recover: DestroyingCommand {
             perform: {
                 let node = try await Blocking.run { try chosen.found() }
                 print("Done. Start node \(node), then the other nodes with empty data directories.")
+                print("If it was a standby, first delete that and the lost nodes from its file.")
                 print("A cluster takes new files once two of its nodes run.")
                 print(WayBack.handOver())
             })
