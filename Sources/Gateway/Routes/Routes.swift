@@ -92,10 +92,13 @@ struct Routes: Sendable {
         let clusterFiles = context.caller.relayURL == nil ? configuration.clusterFiles : nil
         let file = clusterFiles?(nodeURLs)[name] ?? configuration.staticFiles[name]
         guard let file else { throw ServiceError(.notFound, "there is nothing at this path") }
+        guard let relayURL = context.caller.relayURL else {
+            return file.response(
+                to: request, isSecure: configuration.certificate != nil, origins: reception.origins)
+        }
         return file.response(
-            to: request,
-            isSecure: context.caller.relayURL?.hasPrefix("https:")
-                ?? (configuration.certificate != nil), origins: reception.origins)
+            to: request, isSecure: context.caller.isSecure,
+            origins: Origins(policy: GatewayPolicy(), publicURL: relayURL))
     }
 
     // MARK: Reading requests
