@@ -86,6 +86,8 @@ package struct Entry: Equatable, Sendable {
 package struct RaftOptions: Sendable {
     /// Ticks without a leader before an election; drawn anew each time from this to twice this.
     package var electionTicks = 10
+    /// Ticks that a message takes to another voter and back; 0 where that is next to nothing.
+    package var roundTripTicks = 0
     /// Ticks between heartbeats of a leader.
     package var heartbeatTicks = 1
     /// Bytes of one entry's payload.

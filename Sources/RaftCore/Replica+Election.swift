@@ -93,10 +93,21 @@ extension Replica {
     }
 
     mutating func answerPreVote(_ message: Message, lastIndex: LogIndex, lastTerm: Term) {
-        let isGranted = message.term > term && isUpToDate(lastIndex, lastTerm)
+        let isGranted =
+            message.term > term && isUpToDate(lastIndex, lastTerm)
+            && !winsTie(with: message.from, lastIndex, lastTerm)
         sendWhenDurable(
             .preVoteReply(isGranted: isGranted), to: message.from,
             term: isGranted ? message.term : term)
+    }
+
+    /// Two pre-votes that cross on a long line would both be granted, and the split vote would cost
+    /// a whole timeout. So the lower id refuses. It does so for one round trip only, since it may
+    /// itself be unable to win.
+    private func winsTie(with rival: ReplicaID, _ lastIndex: LogIndex, _ lastTerm: Term) -> Bool {
+        role == .preCandidate && options.roundTripTicks > 0
+            && electionElapsed <= options.roundTripTicks && id < rival
+            && lastIndex == log.lastIndex && lastTerm == log.lastTerm
     }
 
     /// Whoever asks is answered: a candidate may count on a configuration that has not arrived here
@@ -166,8 +177,9 @@ extension Replica {
         roleChanges.append(RoleChange(role: newRole, term: term, leader: newLeader))
     }
 
-    /// Changes the shortest election timeout.
-    package mutating func setElectionTicks(_ ticks: Int) {
+    /// Changes the shortest election timeout, and the round trip that it is made for.
+    package mutating func setElectionTicks(_ ticks: Int, roundTripTicks: Int) {
+        options.roundTripTicks = roundTripTicks
         guard ticks != options.electionTicks else { return }
         options.electionTicks = ticks
         options.check()

@@ -38,9 +38,10 @@ extension Replicator {
     }
 
     /// Makes the shortest election timeout of all groups `ticks`, or the configured one if longer.
-    package func stretchElections(toTicks ticks: Int) {
+    package func stretchElections(toTicks ticks: Int, roundTripTicks: Int) {
         for position in groups.indices {
-            groups[position].replica.setElectionTicks(max(ticks, options.raft.electionTicks))
+            groups[position].replica.setElectionTicks(
+                max(ticks, options.raft.electionTicks), roundTripTicks: roundTripTicks)
         }
     }
 

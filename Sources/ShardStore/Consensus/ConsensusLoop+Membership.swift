@@ -32,9 +32,10 @@ extension ConsensusLoop {
         if cluster.isAlone { return }
         tickHandOver()
         guard tickCount % StoreLimits.membershipTicks == 0, handOver == nil else { return }
-        let timeoutMs = StoreLimits.electionRoundTrips * cluster.layout.policy.roundTripMs
+        let roundTripMs = cluster.layout.policy.roundTripMs
         replicator.stretchElections(
-            toTicks: Int((Duration.milliseconds(timeoutMs) / tickLength).rounded(.up)))
+            toTicks: ticks(forMs: StoreLimits.electionRoundTrips * roundTripMs),
+            roundTripTicks: ticks(forMs: roundTripMs))
         let isClockOff = cluster.isClockOff
         if isClockOff != membership.isClockOff {
             membership.isClockOff = isClockOff
@@ -86,6 +87,10 @@ extension ConsensusLoop {
             leaving[node.number] = end
         }
         membership.leaving = leaving
+    }
+
+    private func ticks(forMs ms: UInt64) -> Int {
+        Int((Duration.milliseconds(ms) / tickLength).rounded(.up))
     }
 
     /// True while a node that leaves has clients: what they ask needs its replicas.
