@@ -86,7 +86,9 @@ class Link:
     async def answer(self, future, end):
         """What is there by `end`."""
         try:
-            return await asyncio.wait_for(future, max(0.001, end - time.monotonic()))
+            # In Python 3.11, wait_for swallows a cancellation that comes together with the answer.
+            async with asyncio.timeout(max(0.001, end - time.monotonic())):
+                return await future
         except TimeoutError as error:
             raise Gone("no answer") from error
 
