@@ -59,6 +59,8 @@ package struct Limits: Equatable, Sendable {
     package var dedupMs: Milliseconds = 30 * 24 * 3_600_000
     /// Seconds between a client's pings.
     package var heartbeatSeconds = 45
+    /// So long a client may be silent. Browsers let a hidden tab ping only once a minute.
+    package var silenceMs: Milliseconds = 90_000
     /// Presence time to live.
     package var presenceMs: Milliseconds = 300_000
     /// OFFLINE after a clean close.

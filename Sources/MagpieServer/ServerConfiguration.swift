@@ -32,6 +32,8 @@ package struct ServerConfiguration: Sendable, Equatable {
     package var deviceDays = 0
     /// Seconds after which a silent user is offline.
     package var presenceSeconds = 0
+    /// Seconds between the pings of an idle client.
+    var heartbeatSeconds = 0
     /// The Jitsi server on which clients open calls.
     package var jitsiURL: String?
     /// People may set up end-to-end encryption and turn it on.
@@ -105,6 +107,7 @@ package struct ServerConfiguration: Sendable, Equatable {
         node.limits.rateFactor = rateFactor
         node.limits.tokenMs = Milliseconds(deviceDays) * 86_400_000
         node.limits.presenceMs = Milliseconds(presenceSeconds) * 1_000
+        node.limits.heartbeatSeconds = heartbeatSeconds
         node.cluster = cluster?.node
         return node
     }

@@ -232,7 +232,7 @@ package struct SessionMachine {
     /// nil after the end.
     package var deadlineMs: Milliseconds? {
         guard stage != .closed else { return nil }
-        var deadline = heardMs &+ silenceMs
+        var deadline = heardMs &+ facts.limits.silenceMs
         func consider(_ candidate: Milliseconds?) {
             if let candidate { deadline = min(deadline, candidate) }
         }
@@ -252,8 +252,6 @@ package struct SessionMachine {
 
     // MARK: Frame of every input
 
-    var silenceMs: Milliseconds { Milliseconds(max(1, facts.limits.heartbeatSeconds)) * 2_000 }
-
     /// Looks at the time and the backlog first; false when the session is over.
     mutating func begin(_ moment: SessionMoment) -> Bool {
         guard stage != .closed else { return false }
@@ -264,7 +262,7 @@ package struct SessionMachine {
             close(.slowConsumer, waitMs: bounds.comeBackMs)
         } else if identity == nil, now >= openedMs &+ bounds.authMs {
             close(.heartbeat)
-        } else if now >= heardMs &+ silenceMs {
+        } else if now >= heardMs &+ facts.limits.silenceMs {
             close(.heartbeat)
         } else if let identity, moment.wallMs >= identity.expiresAtMs {
             close(.tokenExpired)

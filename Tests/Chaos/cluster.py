@@ -72,7 +72,9 @@ class Node:
     def configure(self, is_old=False):
         """Writes its settings; releases up to 9e9c359 know no `tls`."""
         members = [{"number": n, "peer": self.network.peer(n), "url": self.network.url(n)} for n in NODES]
+        settings = {}
         if isinstance(self.network, ZoneNetwork):
+            settings["heartbeat"] = 3
             members = [member | {"zone": f"zone-{member['number']}"} for member in members]
         cluster = {"name": "chaos", "number": self.number, "nodes": members}
         if not is_old:
@@ -81,7 +83,7 @@ class Node:
             cluster["peerListen"] = listen
         self.config.write_text(json.dumps({
             "data": str(self.data), "listen": self.network.listen(self.number), "publicUrl": self.url,
-            "rateLimits": False, "memory": 64, "shards": SHARDS, "cluster": cluster}, indent=1))
+            "rateLimits": False, "memory": 64, "shards": SHARDS, "cluster": cluster, **settings}, indent=1))
 
     def start(self, clock=None):
         """Starts it, with a clock that is `clock` seconds off."""

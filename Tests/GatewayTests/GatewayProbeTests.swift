@@ -17,7 +17,7 @@ struct GatewayProbeTests {
     func serve() async throws {
         let node = FakeNode {
             $0.isRateLimited = false
-            $0.heartbeatSeconds = 3_600
+            $0.silenceMs = 7_200_000
         }
         try await withGateway(
             node: node,

@@ -44,7 +44,7 @@ struct KeptConnectionTests {
 
     @Test("a socket behind other requests outlives the time that idle HTTP connections have")
     func idleTime() async throws {
-        let node = FakeNode { $0.heartbeatSeconds = 2 }
+        let node = FakeNode { $0.silenceMs = 4_000 }
         try await withGateway(node: node, configure: { $0.idleTimeout = .milliseconds(1_500) }) {
             let connection = try await $0.connect()
             #expect(try await connection.request("GET", "/healthz").status == 200)

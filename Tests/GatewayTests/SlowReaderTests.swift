@@ -9,7 +9,7 @@ struct SlowReaderTests {
     @Test("who stops reading gets a gap up to the head, and nobody else waits")
     func gap() async throws {
         // However long a busy machine takes, nobody is closed for silence.
-        let node = FakeNode { ($0.stalledMs, $0.heartbeatSeconds) = (3_600_000, 3_600) }
+        let node = FakeNode { ($0.stalledMs, $0.silenceMs) = (3_600_000, 7_200_000) }
         try await withGateway(node: node) { gateway in
             let slow = try await gateway.session("slow")
             let quick = try await gateway.session("quick")
@@ -63,7 +63,7 @@ struct SlowReaderTests {
 
     @Test("a socket that says nothing is closed with 4002")
     func silence() async throws {
-        try await withGateway(node: FakeNode { $0.heartbeatSeconds = 1 }) { gateway in
+        try await withGateway(node: FakeNode { $0.silenceMs = 2_000 }) { gateway in
             let silent = try await gateway.session("silent")
             let (closing, code) = try await silent.closing()
             #expect(code == 4002)

@@ -58,6 +58,9 @@ extension Setting {
             "presenceTtl", flag: "presence-ttl", .number(1...86_400, of: "seconds"),
             \.presenceSeconds, default: 300, "Seconds after which a silent user is offline."),
         Setting(
+            "heartbeat", flag: "heartbeat", .number(3...60, of: "seconds"), \.heartbeatSeconds,
+            default: 45, "Seconds between the pings by which idle clients notice a silent node."),
+        Setting(
             "jitsiUrl", flag: "jitsi-url", .url, \.jitsiURL, sample: "https://meet.example.org",
             "The Jitsi server on which people call each other; without it there are no calls."),
         Setting(

@@ -1,7 +1,9 @@
 // In a cluster, keeps the socket on the node that the server names. That changes when nodes fail
-// and return, so the server is asked again with each heartbeat.
+// and return, so the server is asked again with each heartbeat, or with some if they are short.
 import { ignoreExpected } from "./failure.js";
 import { NODES, nodes } from "./nodes.js";
+
+const REST_MS = 45_000;
 
 // Behind a balancer, the page's own address is none of the nodes.
 const isBehindBalancer = () => !nodes.current && !NODES.includes("");
@@ -11,6 +13,7 @@ export class Homing {
   api;
   living; // These nodes were ready at the latest answer during this connection, if there was one.
   isAsking = false;
+  restedMs = 0;
 
   constructor(link) {
     this.link = link;
@@ -19,7 +22,12 @@ export class Homing {
       this.living = undefined;
       this.ask();
     });
-    link.addEventListener("pong", () => this.ask(({ websocketUrl }) => nodes.goHome(websocketUrl)));
+    link.addEventListener("pong", () => {
+      this.restedMs += link.socket?.heartbeat ?? REST_MS;
+      if (this.restedMs < REST_MS) return;
+      this.restedMs = 0;
+      this.ask(({ websocketUrl }) => nodes.goHome(websocketUrl));
+    });
     // A balancer answers for a frozen node, and leaves that node's connections open. So if a node
     // has failed while a request waits, all connections are made anew.
     nodes.addEventListener("slow", async () => {
