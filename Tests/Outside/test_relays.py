@@ -527,8 +527,13 @@ def test_a_stalled_upstream_takes_little_memory(
         with send_part(ada, "POST", "/v1/media", {"Content-Length": str(256 * MB)}, b"") as upload:
             floods = pool.map(flood, writers)
             upload.settimeout(5)
-            with pytest.raises(OSError):
+            # The upload is held up. Or the relay, having lost its link, refuses and discards it.
+            try:
                 upload.sendall(bytes(256 * MB))
+            except OSError:
+                pass
+            else:
+                assert upload.recv(12).startswith(b"HTTP/1.1 50")
         list(floods)
         assert idle.hears("closing")["resume"]
         assert not relay.is_ready()
