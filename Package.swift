@@ -136,6 +136,7 @@ let package = Package(
         // Rank 1
         library("ChatModel", ["Bytes"]),
         library("Archive", ["Bytes", "Platform", "CZlib"]),
+        library("ChatText", ["Bytes"]),
         library("MediaPrivacy"),
         library("Secrets", ["Bytes", "CCrypto"]),
         library("RecordLog", ["Bytes", "Platform"]),
@@ -151,7 +152,7 @@ let package = Package(
         library("FanOut", ["Bytes", "ChatModel"]),
         library("WireProtocol", ["Bytes", "ChatModel", protobuf], exclude: ["magpie.proto"]),
         library("WebSocketCodec", [nioCore]),
-        library("ChatImport", ["Bytes", "Platform", "Archive"]),
+        library("ChatImport", ["Bytes", "Platform", "Archive", "ChatText"]),
         library("EncryptionCore", ["Bytes", "Platform", "ChatModel", "Secrets"]),
         // Rank 3
         library(
@@ -335,7 +336,7 @@ let package = Package(
             "SearchIndex", ["Bytes", "Platform", "Simulation", "TestSupport", "Fuzz"],
             copies: ["Golden"]),
         tests("Presence", ["Bytes", "ChatModel"]),
-        tests("ChatImport", ["Bytes", "Archive", "Fuzz"]),
+        tests("ChatImport", ["Bytes", "Archive", "ChatText", "Fuzz"]),
         tests("FanOut", ["Bytes", "ChatModel"]),
         tests("WireProtocol", ["Bytes", "ChatModel", "FanOut", "RelayLink", protobuf]),
         tests("WebSocketCodec", ["Bytes", nioCore]),

@@ -1,4 +1,5 @@
 import Bytes
+import ChatText
 
 /// Takes what a reader finds, in the export's order, and hands it on in the order of `Export.read`.
 ///
@@ -255,12 +256,4 @@ final class Collector {
     }
 
     private static func hash(_ key: String) -> UInt64 { Checksum.xxh3(Array(key.utf8)) }
-}
-
-extension Array where Element: Hashable {
-    /// The first of each, in order.
-    var distinct: [Element] {
-        var seen: Set<Element> = []
-        return filter { seen.insert($0).inserted }
-    }
 }

@@ -1,3 +1,5 @@
+import ChatText
+
 /// One thing that an export holds.
 package enum Item: Equatable, Sendable {
     case person(Person)

@@ -1,3 +1,4 @@
+import ChatText
 import Foundation
 
 /// Finds out which program wrote an export, and which of its files hold the messages.

@@ -88,7 +88,7 @@ import Testing
             """#,
             "x/__uploads/F1/a_b.txt": "hello",
         ])
-        #expect(chat.texts == ["@Ada B #día @here e (https://e.org/?a&b) &lt; 👋🏽 `:x:`", "Red"])
+        #expect(chat.texts == ["@Ada B #día @here e (https://e.org/?a&b) &lt; 👋🏽 `:x:`", "*Red*"])
         #expect(chat.authors == ["Guest", "CI"] && chat.people["slack:U1"]?.username == "ada")
         let first = chat.messages[0]
         #expect(
@@ -121,7 +121,7 @@ import Testing
         ])
         #expect(
             chat.texts == [
-                "see\n_Forwarded from Ada_\n> a", "Sums\nc\nd | e", "Plan (https://e.org/p)",
+                "see\n_Forwarded from Ada_\n> a", "*Sums*\nc\nd | e", "Plan (https://e.org/p)",
                 "f.png",
             ])
     }

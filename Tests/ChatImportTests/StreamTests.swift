@@ -1,4 +1,5 @@
 import Bytes
+import ChatText
 import Foundation
 import Testing
 

@@ -1,3 +1,4 @@
+import ChatText
 import Foundation
 
 /// Splits a stream into lines or JSON values, and holds only one of them at a time.

@@ -1,4 +1,5 @@
 import Archive
+import ChatText
 import Foundation
 import Platform
 

@@ -1,3 +1,4 @@
+import ChatText
 import Foundation
 
 /// Reads DiscordChatExporter's JSON: a file for each channel or thread, or for each part of one.
@@ -7,12 +8,12 @@ struct DiscordReader {
     /// The exporter writes the number of a type that it has no name for: these are commands.
     private static let spoken = ["Default", "Reply", "20", "23", "ChatInputCommand"]
     private static let references = Pattern(
-        Markup.verbatim + #"|<@!?(\d{1,20})>|<a?(:\w{1,64}:)\d{1,20}>"#)
+        Pattern.verbatim + #"|<@!?(\d{1,20})>|<a?(:\w{1,64}:)\d{1,20}>"#)
     /// Discord gives the messages of closed accounts to one user. Until then, it renames them.
     private static let closedID = "456226577798135808"
     private static let closedName = Pattern(
         #"^(?:Deleted User(?: ?[0-9a-f]{8})?|deleted_user_?[0-9a-f]{12})$"#)
-    private static let atSigns = Pattern(Markup.verbatim + #"|(?<![A-Za-z0-9/])@([^@\n`]{1,64})"#)
+    private static let atSigns = Pattern(Pattern.verbatim + #"|(?<![A-Za-z0-9/])@([^@\n`]{1,64})"#)
 
     func read(_ paths: [String]) throws {
         var channels: [String: (info: JSON, paths: [String])] = [:]
@@ -136,7 +137,7 @@ struct DiscordReader {
         if !names.isEmpty {
             text = Self.atSigns.replace(in: text) { $0[1].flatMap { mention(at: $0, of: names) } }
         }
-        return Markup.fromMarkdown(text)
+        return Converter(for: .person) { _, _ in nil }.convert(text, from: .discord)
     }
 
     /// Puts a mention in place of the longest name with which `words` begin. If two people have

@@ -1,3 +1,5 @@
+import ChatText
+
 /// Reads Mattermost's bulk export: a JSON object a line, first teams, channels and users, then the
 /// posts of all channels in no order. A post holds its replies, and nothing has an identifier.
 final class MattermostReader {
@@ -11,9 +13,6 @@ final class MattermostReader {
             self.draft = draft
         }
     }
-
-    private static let mentions = Pattern(
-        Markup.verbatim + #"|(?<![\p{L}\p{N}])@([A-Za-z0-9._-]{1,64})"#)
 
     private let path: String
     private let out: Collector
@@ -127,11 +126,8 @@ final class MattermostReader {
             try out.omit(reason)
             return nil
         }
-        let text = [
-            post["message"].text ?? "", Markup.text(ofCards: post["props"]["attachments"].array),
-        ]
         let hook = post["props"]["override_username"].text
-        if post["props"]["from_bot"].text == "true", hook == nil {
+        if post["props"]["from_bot"].isTrue, hook == nil {
             out.person(user, username: user, isActive: false)
         }
         let author =
@@ -139,7 +135,7 @@ final class MattermostReader {
         var message = Message(
             key: draft.unusedKey("\(atMs)-\(user)"), author: author, atMs: atMs,
             editedAtMs: Moment.milliseconds(post["edit_at"].integer),
-            text: markup(text.joined(separator: "\n")), replyTo: root,
+            text: markup(post), replyTo: root,
             isPinned: post["is_pinned"].isTrue)
         for file in post["attachments"].array.compactMap({ $0["path"].text }) {
             message.files += try out.attachment(
@@ -160,18 +156,17 @@ final class MattermostReader {
         return type == "custom_matterpoll" ? .poll : nil
     }
 
-    private func markup(_ text: String) -> String {
-        let text = Markup.fromMarkdown(Emoji.replacingCodes(in: text))
-        guard text.utf8.contains(UInt8(ascii: "@")) else { return text }
-        return Self.mentions.replace(in: text) { groups in
-            guard let word = groups[1] else { return nil }
-            // A user name may end in a full stop, and so may a sentence.
-            var name = word.lowercased()
-            while !usernames.contains(name), let last = name.last, "._-".contains(last) {
-                name.removeLast()
-            }
-            guard usernames.contains(name) else { return nil }
-            return out.mention(person(name)) + word.dropFirst(name.count)
+    /// Bots and webhooks attach cards in Slack's form.
+    private func markup(_ post: JSON) -> String {
+        let converter = Converter(for: .person) { [self] reference, _ in
+            guard case .name(let tag) = reference,
+                let name = UserTag.readings(of: tag.lowercased()).first(where: usernames.contains)
+            else { return nil }
+            return out.mention(person(name)) + tag.dropFirst(name.count)
         }
+        let layout = SlackLayout(converter, dialect: .markdown)
+        return layout.lines(
+            [converter.convert(post["message"].text ?? "", from: .mattermost)]
+                + post["props"]["attachments"].array.map(layout.attachment))
     }
 }

@@ -1,3 +1,5 @@
+import ChatText
+
 /// Reads Slack's export: lists of channels and users, and a folder for each channel with a file for
 /// each day. An Enterprise Grid has such a tree for each workspace.
 final class SlackReader {
@@ -12,7 +14,6 @@ final class SlackReader {
         "huddle_thread": .call, "sh_room_created": .call,
     ]
     private static let dayPattern = Pattern(#"^\d{4}-\d\d-\d\d\.json$"#)
-    private static let escapes = Pattern(#"<([^<>|\s]+)(?:\|([^<>]*))?>|&(amp|lt|gt);"#)
 
     private let out: Collector
     private let folders: [String: [String]]
@@ -90,7 +91,8 @@ final class SlackReader {
         if !["dms.json", "mpims.json"].contains(list) {
             conversation.title = info["name"].text ?? ""
             let about = info["purpose"]["value"].text ?? info["topic"]["value"].text
-            conversation.description = markup(about ?? "", hasMentions: false)
+            conversation.description = converter(hasMentions: false).convert(
+                about ?? "", from: .slack)
         }
         try out.finish(draft, as: conversation)
     }
@@ -104,12 +106,12 @@ final class SlackReader {
         guard let key = entry["ts"].text, let atMs = Moment.seconds(key),
             let author = author(of: entry)
         else { return try out.omit(unreadable: entry) }
-        let said = SlackText(entry)
+        let said = SlackText(entry, SlackLayout(converter(hasMentions: true)))
         if let summary = said.unusedSummary { try out.omit(.summary, summary) }
         var message = Message(
             key: key, author: author, atMs: atMs,
             editedAtMs: Moment.seconds(entry["edited"]["ts"].text),
-            text: markup(said.text, hasMentions: true),
+            text: said.text,
             replyTo: entry["thread_ts"].text, isPinned: !entry["pinned_to"].array.isEmpty)
         let files = entry["files"].exists ? entry["files"].array : [entry["file"]]
         for file in files where file.exists && subtype != "file_comment" {
@@ -160,25 +162,15 @@ final class SlackReader {
             width: file["original_w"].integer, height: file["original_h"].integer)
     }
 
-    /// Slack's signs for styles are Magpie's. What is left are `<…>`, entities and emoji.
-    private func markup(_ text: String, hasMentions: Bool) -> String {
-        let plain = Self.escapes.replace(in: text) { groups in
-            if let entity = groups[3] { return ["amp": "&", "lt": "<", "gt": ">"][entity] }
-            let (target, label) = (groups[1] ?? "", groups[2]?.nonEmpty.map(Self.unescape))
-            let id = String(target.dropFirst())
-            switch target.first {
-            case "@":
-                return hasMentions
-                    ? out.mention(out.person(id, fallback: label)) : "@" + (label ?? id)
-            case "#": return "#" + (label ?? channelNames[id] ?? id)
-            case "!": return id.contains("^") ? label ?? "@" + id : "@" + id
-            default: return Markup.link(label, to: Self.unescape(target))
+    private func converter(hasMentions: Bool) -> Converter {
+        Converter(for: .person) { [self] reference, _ in
+            switch reference {
+            case .person(let id, let label):
+                hasMentions ? out.mention(out.person(id, fallback: label)) : "@" + (label ?? id)
+            case .channel(let id, let label): "#" + (label ?? channelNames[id] ?? id)
+            case .special(let word, let label): (word.contains("^") ? label : nil) ?? "@" + word
+            case .name: nil
             }
         }
-        return Emoji.replacingCodes(in: plain)
-    }
-
-    private static func unescape(_ text: String) -> String {
-        text.replacing("&lt;", with: "<").replacing("&gt;", with: ">").replacing("&amp;", with: "&")
     }
 }

@@ -1,40 +1,47 @@
-/// What a Slack message says lies in its text, its blocks and its cards.
+import ChatText
+
+/// Chooses what an exported message says. An export also has parts that Slack has added, or that
+/// repeat each other: the text beside rich text, and previews of links.
 struct SlackText {
-    /// In Slack's own markup.
+    /// In Magpie's markup.
     let text: String
     /// The entry's own text, if that is a summary with other words than its rich text.
     private(set) var unusedSummary: String?
 
-    init(_ entry: JSON) {
-        let (written, cards) = (entry["text"].text, entry["attachments"].array)
+    init(_ entry: JSON, _ layout: SlackLayout) {
+        let (written, blocks) = (entry["text"].text, entry["blocks"].array)
+        let converted = layout.text(entry["text"])
         // A person's rich text repeats the text. An app's text is a summary for notifications.
-        let own = entry["blocks"].array
-        let richWords = Self.words(own.filter(Self.isRich).flatMap(Self.texts))
+        let richWords = Self.words(Self.texts(in: blocks.filter(Self.isRich)))
         let isRepeated = written.map { richWords.isSubset(of: Self.words([$0])) } ?? false
-        let blocks =
-            own.filter { !isRepeated || !Self.isRich($0) }
-            + cards.filter { !Self.isPreview($0) }.flatMap { $0["blocks"].array }
-        var lines = blocks.filter { $0["type"].text != "actions" }.flatMap {
-            Self.isRich($0) ? [SlackRichText.markup($0)] : Self.texts(in: $0)
+        var lines = blocks.filter { !isRepeated || !Self.isRich($0) }.map(layout.block)
+        let isInBlocks = !lines.isEmpty && Self.words([converted]).isSubset(of: Self.words(lines))
+        if !isRepeated {
+            unusedSummary = isInBlocks ? nil : written
+        } else if !richWords.isEmpty || !isInBlocks || Self.words([converted]).isEmpty {
+            lines.insert(converted, at: 0)
         }
-        if let written, isRepeated {
-            let said = Set([written] + written.parts(separatedBy: "\n"))
-            lines = [written] + lines.filter { !said.contains($0) }
-        } else if let written, !Self.words([written]).isSubset(of: Self.words(lines)) {
-            unusedSummary = written
-        }
-        for card in cards {
+        // Below a person's text, cards are previews of its links.
+        let hasOwnCards = written == nil && richWords.isEmpty || entry["bot_id"].exists
+        for card in entry["attachments"].array {
             if card["is_share"].isTrue {
-                let shared = card["message_blocks"].array.flatMap { $0["message"]["blocks"].array }
-                let rich = shared.map(SlackRichText.markup).joined(separator: "\n").nonEmpty
-                lines.append("_Forwarded from \(card["author_name"].text ?? "somebody")_")
-                lines.append(Markup.quote(card["text"].text ?? rich ?? card["fallback"].text ?? ""))
-            } else if written == nil && richWords.isEmpty || entry["bot_id"].exists {
-                // Below a person's text, cards are previews of its links.
-                lines.append(Markup.text(ofCards: [card]))
+                lines += Self.forwarded(card, layout)
+            } else if hasOwnCards {
+                lines.append(layout.attachment(card))
+            } else if !card["from_url"].exists, !card["app_unfurl_url"].exists {
+                lines.append(layout.blocks(card["blocks"]))
             }
         }
-        text = lines.filter { !$0.isEmpty }.joined(separator: "\n")
+        text = layout.lines(lines)
+    }
+
+    private static func forwarded(_ card: JSON, _ layout: SlackLayout) -> [String] {
+        let blocks = card["message_blocks"].array.map { $0["message"]["blocks"] }
+        let text =
+            layout.text(card["text"]).nonEmpty ?? layout.lines(blocks.map(layout.blocks)).nonEmpty
+            ?? layout.text(card["fallback"])
+        let author = layout.text(card["author_name"]).nonEmpty ?? "somebody"
+        return ["_Forwarded from \(author)_", Markup.quote(text)]
     }
 
     private static func isRich(_ block: JSON) -> Bool { block["type"].text == "rich_text" }
@@ -43,21 +50,13 @@ struct SlackText {
         Set(texts.flatMap { $0.split { !$0.isLetter && !$0.isNumber } })
     }
 
-    private static func isPreview(_ card: JSON) -> Bool {
-        card["from_url"].exists || card["app_unfurl_url"].exists
-    }
-
-    /// A row of a table is one line.
-    private static func texts(in block: JSON) -> [String] {
-        let text = block["text"].text
-        if block["type"].text == "emoji" { return block["name"].text.map { [":\($0):"] } ?? [] }
-        if let address = block["url"].text { return ["<\(address)|\(text ?? "")>"] }
-        if let user = block["user_id"].text { return ["<@\(user)>"] }
-        if let text { return [text] }
-        let rows = block["rows"].array.map { row in
-            row.array.map { texts(in: $0).joined() }.joined(separator: " | ")
+    /// What the pieces of rich text say, as the text beside them would spell it; in any order.
+    private static func texts(in blocks: [JSON]) -> [String] {
+        var (texts, rest) = ([String](), blocks)
+        while let element = rest.popLast() {
+            texts += ["text", "url", "user_id", "name"].compactMap { element[$0].text }
+            rest += element["elements"].array
         }
-        let parts = [block["text"]] + block["fields"].array + block["elements"].array
-        return rows + parts.filter(\.exists).flatMap(texts)
+        return texts
     }
 }

@@ -1,3 +1,4 @@
+import ChatText
 import Foundation
 
 /// Reads `result.json` of Telegram Desktop: one chat, or an account with `chats.list`.

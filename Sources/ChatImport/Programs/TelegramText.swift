@@ -1,3 +1,5 @@
+import ChatText
+
 /// Telegram's text is a string, or a list of strings and styled parts.
 enum TelegramText {
     private static let signs = ["bold": "*", "italic": "_", "strikethrough": "~"]

@@ -1,3 +1,4 @@
+import ChatText
 import Foundation
 
 /// Times as exports write them, in milliseconds since 1970. Implausible ones are nil.

@@ -7,6 +7,9 @@ struct Pattern: Sendable {
     /// The whole match, then each group; nil for a group that took no part.
     typealias Groups = [String?]
 
+    /// An alternative for patterns, so that they match code and addresses first and leave them be.
+    static let verbatim = #"```[\s\S]*?```|`[^`\n]+`|https?://[^\s<>*]+"#
+
     private let expression: NSRegularExpression
 
     init(_ source: String) {

@@ -1,3 +1,4 @@
+import ChatText
 import Foundation
 
 /// How to read a date such as 03/04/05.

@@ -1,3 +1,5 @@
+import ChatText
+
 /// Finds out what the labels before the colons of a chat are. Most are people. But iOS writes
 /// notices under the name of the group or of a person, and Android has notices with a colon.
 ///

@@ -1,3 +1,5 @@
+import ChatText
+
 /// What an entry says, without what WhatsApp added to it.
 ///
 /// Only the whole phrases of `WhatsAppPhrases` count as additions. iOS also puts a direction mark

@@ -1,3 +1,5 @@
+import ChatText
+
 /// A header with the lines up to the next one: a message, or a notice of WhatsApp.
 struct WhatsAppEntry {
     let header: WhatsAppHeader

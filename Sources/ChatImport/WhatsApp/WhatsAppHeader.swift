@@ -1,3 +1,5 @@
+import ChatText
+
 /// The date and time with which a message begins, in the spelling of the phone's language:
 ///
 ///     13.06.18, 21:25 - Anna: …             Android

@@ -1,4 +1,5 @@
 import Bytes
+import ChatText
 
 /// Gives keys to the entries of a chat, which has no identifiers at all.
 ///

@@ -3,7 +3,7 @@ import Foundation
 /// Reads the text file of WhatsApp's "Export chat", after its `WhatsAppSurvey`.
 final class WhatsAppReader {
     private static let mentions = Pattern(
-        Markup.verbatim
+        Pattern.verbatim
             + #"|@\u2068([^\u2068\u2069\n]{1,120})\u2069|(?<![A-Za-z0-9])@(\d{7,15})\b"#)
     /// iOS numbers the files of an export.
     private static let number = Pattern(#"^\d{8}-"#)

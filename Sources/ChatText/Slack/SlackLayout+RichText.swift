@@ -1,0 +1,67 @@
+/// A block of the type `rich_text` holds sections, lists, quotes and code, which hold pieces of
+/// text, links, mentions and emoji. Its texts are free of markup.
+extension SlackLayout {
+    private static let styles = [("bold", "*"), ("italic", "_"), ("strike", "~"), ("code", "`")]
+
+    func richText(_ block: JSON) -> String {
+        map(block["elements"], part).reduce(into: "") { text, part in
+            text += (text.isEmpty || text.utf8.last == 0x0A ? "" : "\n") + part
+        }
+    }
+
+    private func part(_ part: JSON) -> String {
+        let elements = part["elements"]
+        switch part["type"].text {
+        case "rich_text_list":
+            let indent = String(
+                repeating: "  ", count: min(max(part["indent"].integer ?? 0, 0), 8))
+            let first = min(max(part["offset"].integer ?? 0, 0), 1_000_000) + 1
+            let isOrdered = part["style"].text == "ordered"
+            return zip(first..., map(elements) { line($0["elements"]) }).map { number, item in
+                indent + (isOrdered ? "\(number). " : "• ") + item
+            }.joined(separator: "\n")
+        case "rich_text_quote": return Markup.quote(line(elements))
+        case "rich_text_preformatted":
+            let code = map(elements) { piece($0, isInCode: true) }.joined()
+            return code.isEmpty ? "" : "```\n\(code)\n```"
+        default: return elements.exists ? line(elements) : piece(part, isInCode: false)
+        }
+    }
+
+    private func line(_ elements: JSON) -> String {
+        map(elements) { element in
+            let style = element["style"]
+            let signs = Self.styles.filter { style[$0.0].isTrue }.map(\.1).joined()
+            let text = piece(element, isInCode: style["code"].isTrue)
+            return signs.isEmpty ? text : Markup.style(text, with: signs)
+        }.joined()
+    }
+
+    private func piece(_ element: JSON, isInCode: Bool) -> String {
+        func field(_ name: String) -> String? { take(element[name].text) }
+        func literal(_ name: String) -> String? {
+            field(name).map { isInCode ? $0 : converter.literal($0) }
+        }
+        func resolve(_ name: String, _ reference: (String) -> Converter.Reference) -> String {
+            field(name).flatMap { converter.resolve(reference($0.oneLine), isInCode) } ?? ""
+        }
+        switch element["type"].text {
+        case "user": return resolve("user_id") { .person($0, label: nil) }
+        case "channel": return resolve("channel_id") { .channel($0, label: nil) }
+        case "usergroup": return resolve("usergroup_id") { .special("subteam^" + $0, label: nil) }
+        case "broadcast": return resolve("range") { .special($0, label: nil) }
+        case "team": return literal("team_id") ?? ""
+        case "color": return literal("value") ?? ""
+        case "date": return literal("fallback") ?? literal("timestamp") ?? ""
+        case "emoji":
+            guard let name = literal("name") else { return "" }
+            let toned = element["skin_tone"].integer.flatMap {
+                Emoji.named("\(name)::skin-tone-\($0)")
+            }
+            return toned ?? Emoji.named(name) ?? ":\(name):"
+        default:
+            guard let address = field("url") else { return literal("text") ?? "" }
+            return converter.slackLink(field("text"), to: address, isInCode: isInCode)
+        }
+    }
+}
