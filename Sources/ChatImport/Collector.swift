@@ -7,6 +7,16 @@ import ChatText
 /// Reading the export twice would give the first but not the second, since a ZIP entry cannot be
 /// read from the middle. So messages wait in a `Spool`, and only their times and places are sorted.
 final class Collector {
+    /// Where a message comes in its conversation.
+    fileprivate struct Rank: Comparable {
+        let atMs: UInt64
+        let start: UInt64
+
+        static func < (left: Rank, right: Rank) -> Bool {
+            (left.atMs, left.start) < (right.atMs, right.start)
+        }
+    }
+
     /// A conversation whose messages are being collected.
     final class Draft {
         /// Keys of messages that the export pins outside the message itself.
@@ -14,14 +24,22 @@ final class Collector {
         fileprivate var isInOrder = false
         fileprivate var places: [(atMs: UInt64, bytes: Range<UInt64>)] = []
         fileprivate var keys: Set<UInt64> = []
-        /// The time and the place of each author's last message.
-        fileprivate var authors: [String: (atMs: UInt64, start: UInt64)] = [:]
+        /// Of each author's last message.
+        fileprivate var authors: [String: Rank] = [:]
         fileprivate var reactors: Set<String> = []
         fileprivate var mentioned: Set<String> = []
+        /// The keys that messages answer.
+        fileprivate var answered: Set<UInt64> = []
+        /// Messages that have only the names of their missing files, in the export's order.
+        fileprivate var shells: [Range<UInt64>] = []
         private var repeats: [String: Int] = [:]
 
         /// Whether a message with this key was added.
         func has(_ key: String) -> Bool { keys.contains(Collector.hash(key)) }
+
+        fileprivate func rank(_ atMs: UInt64, _ bytes: Range<UInt64>) -> Rank {
+            Rank(atMs: isInOrder ? 0 : atMs, start: bytes.lowerBound)
+        }
 
         /// `key`, with a number if it is taken.
         func unusedKey(_ key: String) -> String {
@@ -147,20 +165,39 @@ final class Collector {
         return draft
     }
 
-    /// Of messages with the same key, the first counts.
-    func add(_ message: Message, to draft: Draft) throws {
+    /// Of messages with the same key, the first counts. One that consists only of missing files is
+    /// kept as their `fileNames` if replies, reactions or a pin need it.
+    func add(_ message: Message, to draft: Draft, fileNames: [String] = []) throws {
         var message = message
         message.text = message.text.trimmed
         if message.text.isEmpty, message.files.isEmpty {
+            message.text = fileNames.map(\.fileName).joined(separator: "\n").trimmed
+            if !message.text.isEmpty { draft.shells.append(try spool.append(message)) }
             return isExplained ? () : try omit(.empty)
         }
-        guard draft.keys.insert(Self.hash(message.key)).inserted else { return }
+        if !draft.has(message.key) { admit(message, at: try spool.append(message), to: draft) }
+    }
+
+    private func admit(_ message: Message, at bytes: Range<UInt64>, to draft: Draft) {
+        draft.keys.insert(Self.hash(message.key))
+        if let target = message.replyTo { draft.answered.insert(Self.hash(target)) }
         for reaction in message.reactions { draft.reactors.formUnion(reaction.by) }
         draft.mentioned.formUnion(resolve(message.text).mentions.map(\.person))
-        let bytes = try spool.append(message)
         draft.places.append((message.atMs, bytes))
-        if draft.isInOrder || message.atMs >= draft.authors[message.author]?.atMs ?? 0 {
-            draft.authors[message.author] = (message.atMs, bytes.lowerBound)
+        let rank = draft.rank(message.atMs, bytes)
+        draft.authors[message.author] = max(rank, draft.authors[message.author] ?? rank)
+    }
+
+    /// The newest come first, since one of them may answer another. In Slack, the first message of
+    /// a thread answers itself.
+    private func admitNeededShells(to draft: Draft) throws {
+        for bytes in draft.shells.reversed() {
+            let message = try spool.message(at: bytes)
+            let isNeeded =
+                draft.answered.contains(Self.hash(message.key)) || message.replyTo == message.key
+                || !message.reactions.isEmpty || message.isPinned
+                || draft.pinned.contains(message.key)
+            if isNeeded, !draft.has(message.key) { admit(message, at: bytes, to: draft) }
         }
     }
 
@@ -172,6 +209,7 @@ final class Collector {
             if openDrafts == 0 { spool.removeAll() }
         }
         enter(conversation.title.nonEmpty ?? conversation.key)
+        try admitNeededShells(to: draft)
         if draft.places.isEmpty { return try omit(.emptyConversation) }
         let conversation = complete(conversation, with: draft, exporter)
         let named = draft.mentioned.union(draft.reactors).union(draft.authors.keys)
@@ -181,11 +219,10 @@ final class Collector {
             try each(.person(people[number]))
         }
         try each(.conversation(conversation))
-        if !draft.isInOrder {
-            draft.places.sort { ($0.atMs, $0.bytes.lowerBound) < ($1.atMs, $1.bytes.lowerBound) }
+        let places = draft.places.sorted {
+            draft.rank($0.atMs, $0.bytes) < draft.rank($1.atMs, $1.bytes)
         }
-        draft.keys.removeAll(keepingCapacity: true)
-        for place in draft.places {
+        for place in places {
             var message = try spool.message(at: place.bytes)
             (message.text, message.mentionPlaces) = resolve(message.text)
             message.reactions = Self.merge(message.reactions)
@@ -193,9 +230,8 @@ final class Collector {
                 conversation.former.contains(message.author)
                 && draft.authors[message.author]?.start == place.bytes.lowerBound
             if draft.pinned.contains(message.key) { message.isPinned = true }
-            if let target = message.replyTo, !draft.has(target) { message.replyTo = nil }
+            if message.replyTo == message.key { message.replyTo = nil }
             if let edited = message.editedAtMs, edited < message.atMs { message.editedAtMs = nil }
-            draft.keys.insert(Self.hash(message.key))
             try each(.message(message))
         }
     }

@@ -60,7 +60,7 @@ package struct Message: Equatable, Sendable {
     package var editedAtMs: UInt64?
     /// In Magpie's markup, without control characters. It may exceed Magpie's limit.
     package var text = ""
-    /// The key of a message that came earlier in this conversation.
+    /// The key of another message of this conversation. The export may lack it.
     package var replyTo: String?
     /// Keys of the people whom the text names as `@Shown Name`. They need not be members.
     package var mentions: [String] { mentionPlaces.map(\.person).distinct }

@@ -214,7 +214,7 @@ import Testing
         ])
         #expect(chat.conversations.map(\.key) == ["discord:7"])
         #expect(chat.messages.map(\.atMs) == [1_710_500_400_000, 1_710_500_400_500])
-        #expect(chat.texts == ["", "@Ren S, @Renate @ゆき :go:"] && chat.messages[1].replyTo == nil)
+        #expect(chat.texts == ["", "@Ren S, @Renate @ゆき :go:"] && chat.messages[1].replyTo == "9")
         #expect(chat.messages[0].files.map(\.name) == ["b.png"] && chat.messages[0].isPinned)
         #expect(
             chat.reasons == [

@@ -69,7 +69,7 @@ package enum FuzzImports {
                 precondition(
                     zip(renamed, renamed.dropFirst()).allSatisfy { $1 != 1 || $0 == 0x40 },
                     "a mention begins behind its @")
-                precondition(message.replyTo.map(keys.contains) ?? true, "replies look back")
+                precondition(message.replyTo != message.key, "nothing answers itself")
                 precondition(keys.insert(message.key).inserted, "keys are unique")
                 precondition(!isSorted || message.atMs >= atMs, "the oldest comes first")
                 precondition(!message.text.isEmpty || !message.files.isEmpty, "nothing is empty")

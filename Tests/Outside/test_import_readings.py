@@ -8,9 +8,10 @@ from typing import Any
 import exports
 import pytest
 from histories import Room, bring, mattermost, new_rooms, slack, whatsapp
-from keeping import magpie
+from keeping import entries, magpie
 from nodes import Node, Nodes
 from rooms import Member
+from servers import wait_until
 
 L, R = "\u200e", "\u200f"
 
@@ -213,3 +214,26 @@ def test_a_message_above_the_limit_is_named(own_folder: Path) -> None:
     said = magpie("import", path, "--dry-run")
     assert "2 messages" in said
     assert "1 × message above 64 MiB\n      _chat.txt, line 2: Bo: xxx" in said
+
+
+def test_replies_keep_their_thread(node: Node, own_folder: Path) -> None:
+    """Across exports, and when the thread's first message is not imported."""
+    reader = Member(node.site)
+
+    def entry(second: int, text: str, root: int, **more: Any) -> dict[str, Any]:
+        times = {"ts": f"{exports.START + second}.0", "thread_ts": f"{exports.START + root}.0"}
+        return {"user": "U14", "text": text, **times, **more}
+
+    def add(*day: dict[str, Any]) -> str:
+        export = slack(own_folder, [{"id": "U14", "name": "thea"}], *day)
+        return bring(node, export, "--as", f"thea={reader.name}")
+
+    add(entry(0, "question", 0))
+    assert "Nothing is left out" in add(entry(1, "answer", 0))
+    thread = [entry(2, "gone", 2, subtype="tombstone"), entry(3, "first", 2), entry(4, "second", 2)]
+    assert "1 × link from a reply to a message that is not here" in add(*thread)
+    assert "link from a reply" not in add(*thread, entry(5, "third", 2))
+    wait_until(lambda: bool(reader.listed()), "the group is listed")
+    found = {entry["seq"]: entry["message"] for entry in entries(reader, reader.listed()[0])}
+    answered = {one["text"]: found[one["replyTo"]]["text"] for one in found.values() if "replyTo" in one}
+    assert answered == {"answer": "question", "second": "first", "third": "first"}

@@ -79,7 +79,8 @@ struct DiscordReader {
             text: markup(text.joined(separator: "\n"), mentioning: entry["mentions"].array),
             replyTo: forwarded.exists ? nil : entry["reference"]["messageId"].text,
             isPinned: entry["isPinned"].isTrue)
-        for file in [entry, forwarded].flatMap({ $0["attachments"].array + $0["stickers"].array }) {
+        let files = [entry, forwarded].flatMap { $0["attachments"].array + $0["stickers"].array }
+        for file in files {
             // A path from the document's folder if assets were downloaded, or else an address.
             let link = (file["url"].text ?? file["sourceUrl"].text ?? "").replacing("\\", with: "/")
             let paths = link.hasPrefix("/") ? [] : [link, link.removingPercentEncoding ?? link]
@@ -93,7 +94,8 @@ struct DiscordReader {
                 by: reaction["users"].array.compactMap(person), count: reaction["count"].integer,
                 to: &message)
         }
-        try out.add(message, to: draft)
+        let names = files.compactMap { $0["fileName"].text ?? $0["name"].text }
+        try out.add(message, to: draft, fileNames: names)
     }
 
     private func person(_ user: JSON) -> String? {

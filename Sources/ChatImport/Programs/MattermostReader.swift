@@ -107,7 +107,8 @@ final class MattermostReader {
 
     private func read(thread post: JSON, in channel: Channel?) throws {
         guard let draft = channel?.draft else { return try out.omit(.unreadable) }
-        let root = try read(post, replyingTo: nil, into: draft)
+        // The replies to a post that is left out still share a key.
+        let root = try read(post, replyingTo: nil, into: draft) ?? place
         for reply in post["replies"].array { _ = try read(reply, replyingTo: root, into: draft) }
     }
 
@@ -137,7 +138,8 @@ final class MattermostReader {
             editedAtMs: Moment.milliseconds(post["edit_at"].integer),
             text: markup(post), replyTo: root,
             isPinned: post["is_pinned"].isTrue)
-        for file in post["attachments"].array.compactMap({ $0["path"].text }) {
+        let files = post["attachments"].array.compactMap { $0["path"].text }
+        for file in files {
             message.files += try out.attachment(
                 [path.folder + "data/" + file, path.folder + file], name: file)
         }
@@ -146,7 +148,7 @@ final class MattermostReader {
                 reaction["emoji_name"].text.flatMap(Emoji.named), code: reaction["emoji_name"].text,
                 by: reaction["user"].text.map { [person($0)] } ?? [], count: 1, to: &message)
         }
-        try out.add(message, to: draft)
+        try out.add(message, to: draft, fileNames: files)
         return message.key
     }
 

@@ -121,19 +121,13 @@ final class SlackReader {
                 message.files += try attachment(file, of: day)
             }
         }
-        // Replies and reactions need a message, even if its files are missing.
-        if message.text.isEmpty, message.files.isEmpty,
-            entry["reactions"].exists || message.replyTo == key
-        {
-            message.text = files.compactMap { $0["name"].text }.joined(separator: "\n")
-        }
         for reaction in entry["reactions"].array {
             try out.react(
                 reaction["name"].text.flatMap(Emoji.named), code: reaction["name"].text,
                 by: reaction["users"].array.compactMap(\.text).map { out.person($0) },
                 count: reaction["count"].integer, to: &message)
         }
-        try out.add(message, to: draft)
+        try out.add(message, to: draft, fileNames: files.compactMap { $0["name"].text })
     }
 
     private func author(of entry: JSON) -> String? {

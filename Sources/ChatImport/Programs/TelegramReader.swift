@@ -162,7 +162,7 @@ final class TelegramReader {
                 reaction["emoji"].text, code: reaction["document_id"].text, by: people,
                 count: reaction["count"].integer, to: &message)
         }
-        try out.add(message, to: draft)
+        try out.add(message, to: draft, fileNames: entry["file_name"].text.map { [$0] } ?? [])
     }
 
     private func readService(_ entry: JSON, into draft: Collector.Draft) throws {

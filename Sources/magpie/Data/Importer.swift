@@ -25,6 +25,7 @@ final class Importer {
     private var staying: Set<UserID> = []
     /// It is opened with its first batch, whose time its members join at.
     private var opened: Opened?
+    private var threads: ImportThreads
     private var waiting: [ChatImport.Message] = []
     /// The first and the last message that this run has added to it.
     private var added: (first: ClientMessageID, last: ClientMessageID)?
@@ -37,6 +38,7 @@ final class Importer {
     ) {
         (self.export, self.accounts, self.server) = (export, accounts, server)
         (total, omissions) = (survey.messageCount, survey.omissions)
+        threads = ImportThreads(of: export.program)
     }
 
     /// Makes the accounts, and sends the conversations.
@@ -47,7 +49,7 @@ final class Importer {
                 switch item {
                 case .conversation(let next):
                     try close()
-                    source = next
+                    (source, threads) = (next, ImportThreads(of: export.program))
                     staying = Set(
                         next.members.filter { !next.former.contains($0) }
                             .compactMap { accounts[$0]?.id })
@@ -170,6 +172,9 @@ final class Importer {
             waiting = []
             return
         }
+        let targets = Array(Set(waiting.compactMap(\.replyTo)))
+        let absent = targets.isEmpty ? [] : try server.lacking(targets.map(cid), in: id)
+        threads.begin(lacking: targets.filter { absent.contains(cid($0)) })
         var (batch, writer) = ([ImportedMessage](), ByteWriter())
         for message in waiting {
             if lacking.contains(cid(message.key)) {
@@ -177,6 +182,7 @@ final class Importer {
                 converted.write(to: &writer)
                 batch.append(converted)
             }
+            threads.noteArrival(of: message)
             let isFull =
                 writer.count > Self.batchBytesMax || batch.count == ImportChange.messagesMax
             if isFull || message.isFarewell {
@@ -218,15 +224,20 @@ final class Importer {
             },
             media: try message.files.compactMap { try upload($0, by: author, at: place) })
         if content.text.isEmpty, content.media.isEmpty {
-            // Without it, its author would stay in the group.
-            guard message.isFarewell, let file = message.files.first else { return nil }
+            // Its pin and reactions need it, and without a farewell its author would stay.
+            let isNeeded = message.isFarewell || message.isPinned || !message.reactions.isEmpty
+            guard isNeeded, let file = message.files.first else { return nil }
             content.text = String(file.name.suffix(255))
         }
         var result = ImportedMessage(
             author: Author(user: author, cid: cid(message.key)), atMs: message.atMs,
             content: content)
         (result.editedAtMs, result.isPinned) = (message.editedAtMs, message.isPinned)
-        result.replyTo = message.replyTo.map(cid)
+        result.replyTo = threads.target(of: message).map(cid)
+        if message.replyTo != nil, result.replyTo == nil {
+            omissions.add(
+                "link from a reply to a message that is not here", at: place, text: message.text)
+        }
         result.isFarewell = message.isFarewell && !staying.contains(author)
         let reactions = message.reactions.flatMap { reaction in
             reaction.by.compactMap { accounts[$0] }.map {
