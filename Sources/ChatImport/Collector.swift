@@ -34,6 +34,12 @@ final class Collector {
         fileprivate var shells: [Range<UInt64>] = []
         private var repeats: [String: Int] = [:]
 
+        /// The key of the one person who has written or reacted so far, if there is only one.
+        var onlyPerson: String? {
+            let all = reactors.union(authors.keys)
+            return all.count == 1 ? all.first : nil
+        }
+
         /// Whether a message with this key was added.
         func has(_ key: String) -> Bool { keys.contains(Collector.hash(key)) }
 
@@ -91,6 +97,11 @@ final class Collector {
             if name == nil { unnamed.insert(key) }
         }
         return key
+    }
+
+    /// The shown name and the user name of the person with this key.
+    func names(of key: String) -> [String] {
+        numbers[key].map { [people[$0].name, people[$0].username].compactMap(\.self) } ?? []
     }
 
     /// What stands in a text for a mention until the person's name is known for good. The signs
@@ -243,7 +254,8 @@ final class Collector {
         var whole = conversation
         let listed = Set(conversation.members)
         var members = listed.union(draft.authors.keys)
-        if whole.isDirect, listed.count == 2, members.subtracting(listed).isSubset(of: inactive) {
+        if whole.isDirect, listed.count == 2, members.subtracting(listed).isSubset(of: inactive)
+        {
             members = listed
         } else if whole.isDirect || listed.isEmpty {
             members.formUnion(draft.reactors)
@@ -253,12 +265,13 @@ final class Collector {
         if let exporter, !whole.isDirect, members.isSubset(of: inactive) {
             members.insert(exporter)
         }
+        whole.isDirect = whole.isDirect && members.count == 2
+        if whole.isNotes, members.count == 1 { whole.becomeDirect() }
         whole.key = prefix + whole.key
         whole.earlier = whole.earlier.map { earlier in
             Conversation.Earlier(key: prefix + earlier.key, pair: earlier.pair.map { prefix + $0 })
         }
         whole.members = members.sorted()
-        whole.isDirect = whole.isDirect && members.count == 2
         whole.owner = whole.owner.flatMap {
             members.contains($0) && !whole.former.contains($0) && !inactive.contains($0) ? $0 : nil
         }

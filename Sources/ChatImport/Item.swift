@@ -28,7 +28,7 @@ package struct Conversation: Equatable, Sendable {
     package var title: String
     /// Purpose or topic; may be empty.
     package var description = ""
-    /// A private chat of exactly two members.
+    /// A private chat of two members, or the notes of one.
     package var isDirect = false
     /// Keys of people. Everyone who wrote is among them, but for bots in a private chat.
     package var members: [String] = []
@@ -36,10 +36,16 @@ package struct Conversation: Equatable, Sendable {
     package var former: Set<String> = []
     /// The present member who created it, if the export says so.
     package var owner: String?
-    /// How release 0.3.0 knew a chat of WhatsApp, whose key comes from its first authors.
+    /// How release 0.3.0 knew it, if that may have been under another key or as another kind.
     package var earlier: Earlier?
 
-    /// A chat as a release that told people from notices in another way saw it.
+    /// Whether the export says that its one member writes to nobody else.
+    var isNotes = false
+
+    /// Makes it a private chat that release 0.3.0 took for a group of one.
+    mutating func becomeDirect() { (isDirect, earlier) = (true, Earlier(key: key, pair: [])) }
+
+    /// A chat as a release that read exports in another way saw it.
     package struct Earlier: Equatable, Sendable {
         /// Its key then.
         package var key: String

@@ -56,7 +56,7 @@ package enum FuzzImports {
                 (members, isDirect) = (Set(conversation.members), conversation.isDirect)
                 (gone, keys, atMs) = ([], [], 0)
                 precondition(members.isSubset(of: people), "members are announced")
-                precondition(!isDirect || members.count == 2, "direct means two")
+                precondition(!isDirect || members.count <= 2, "direct means one or two")
             case .message(let message):
                 let involved = [message.author] + message.reactions.flatMap(\.by)
                 precondition(people.isSuperset(of: involved), "authors are announced")

@@ -65,7 +65,8 @@ def test_an_author_needs_no_name(node: Node, own_folder: Path) -> None:
         ("Unknown", "blank"),
     ]
     assert "1 × system line" in said
-    assert linked(bring(node, whatsapp(own_folder, "25/03/2024, 11:00 - ~: other"))) == {"~"}
+    other = whatsapp(own_folder, "25/03/2024, 11:00 - ~: other", name="export")
+    assert linked(bring(node, other)) == {"~"}
 
 
 def test_only_whole_phrases_are_whatsapps(node: Node, own_folder: Path) -> None:
@@ -237,3 +238,20 @@ def test_replies_keep_their_thread(node: Node, own_folder: Path) -> None:
     found = {entry["seq"]: entry["message"] for entry in entries(reader, reader.listed()[0])}
     answered = {one["text"]: found[one["replyTo"]]["text"] for one in found.values() if "replyTo" in one}
     assert answered == {"answer": "question", "second": "first", "third": "first"}
+
+
+def test_one_author_makes_no_group(node: Node, own_folder: Path) -> None:
+    """The partner's answer in a later export joins the same conversation."""
+    lines = ["28/03/2024, 10:00 - Uma: anybody there?", "28/03/2024, 10:01 - Udo: yes"]
+    name = "WhatsApp Chat with Udo"
+    room, _ = only_room(node, whatsapp(own_folder, lines[0], name=name))
+    assert (room.kind, sorted(room.roles)) == ("direct", ["Udo", "Uma"])
+    made, said = new_rooms(node, whatsapp(own_folder, *lines, name=name))
+    assert not made and "New here: 1 message, 0 files, 0 accounts" in said
+
+    note = {"id": 1, "type": "", "date": "2024-03-15T12:00:00", "text": "milk", "from_id": 31}
+    saved = {"type": "saved_messages", "id": 31, "messages": [{**note, "from": "Noa"}]}
+    export = exports.write(own_folder / "saved", {"result.json": saved})
+    room, _ = only_room(node, export)
+    assert (room.kind, list(room.roles), room.texts) == ("direct", ["Noa"], ["milk"])
+    assert "New here: 0 messages" in bring(node, export)

@@ -37,12 +37,24 @@ struct DiscordReader {
             }
             let type = info["type"].text ?? ""
             let names = [type.contains("Thread") ? info["category"].text : nil, info["name"].text]
-            try out.finish(
-                draft,
-                as: Conversation(
-                    key: id, title: names.compactMap(\.self).joined(separator: " / "),
-                    description: info["topic"].text ?? "", isDirect: type == "DirectTextChat"))
+            var conversation = Conversation(
+                key: id, title: names.compactMap(\.self).joined(separator: " / "),
+                description: info["topic"].text ?? "", isDirect: type == "DirectTextChat")
+            if conversation.isDirect { addSilentPartner(to: &conversation, of: draft) }
+            try out.finish(draft, as: conversation)
         }
+    }
+
+    /// A private chat has the name of the exporter's partner, but not their identifier. A namesake
+    /// elsewhere in the export may be somebody else, so the partner is known only in this chat.
+    private func addSilentPartner(to conversation: inout Conversation, of draft: Collector.Draft) {
+        guard let author = draft.onlyPerson, let name = conversation.title.trimmed.nonEmpty,
+            !out.names(of: author).contains(where: { name == $0 || name.hasPrefix($0 + "#") })
+        else { return }
+        let partner = out.person(
+            "partner/\(conversation.key)", name: name, isActive: !Self.closedName.matches(name))
+        conversation.members = [author, partner]
+        conversation.becomeDirect()
     }
 
     /// Reads only the head of the file.

@@ -101,7 +101,7 @@ final class MattermostReader {
         if names.isEmpty { return nil }
         return channel("@" + names.joined(separator: ",")) {
             $0.conversation.members = names.map(person)
-            $0.conversation.isDirect = true
+            ($0.conversation.isDirect, $0.conversation.isNotes) = (true, names.count == 1)
         }
     }
 

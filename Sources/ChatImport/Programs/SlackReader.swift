@@ -87,6 +87,7 @@ final class SlackReader {
                 out.person($0)
             },
             owner: info["creator"].text.map { out.person($0) })
+        conversation.isNotes = conversation.isDirect && Set(conversation.members).count == 1
         // Chats of several people have names like `mpdm-ann--bo--cy-1`.
         if !["dms.json", "mpims.json"].contains(list) {
             conversation.title = info["name"].text ?? ""

@@ -124,6 +124,7 @@ final class TelegramReader {
                     person(chat.partner, name: chat.name, isBot: chat.fields["type"] == "bot_chat"))
             }
         }
+        conversation.isNotes = chat.isNotes
         let exporter = hasLeft ? nil : account.map { out.person($0) }
         try out.finish(draft, as: conversation, exporter: exporter)
     }

@@ -22,6 +22,8 @@ struct WhatsAppCast: Sendable {
     private(set) var people: [String: String] = [:]
     private(set) var conversation = Conversation(key: "", title: "")
 
+    /// One of `people`, who has written nothing.
+    private var silentPartner: String?
     private var labels: [String: Label] = [:]
     /// The label of the notice that opens the chat, and whether that notice tells of the label.
     private var opener: (id: String, isSubject: Bool)?
@@ -29,11 +31,13 @@ struct WhatsAppCast: Sendable {
     private var mark: Unicode.Scalar?
     private var hasQuotingNotice = false
     private var hasGroupNotice = false
+    /// Whether a notice stands anywhere but at the start.
+    private var hasLaterNotice = false
 
     /// Takes the next entry. False if it is a notice, as far as that is known yet.
     mutating func add(_ entry: WhatsAppEntry, _ content: WhatsAppContent) -> Bool {
         guard let spelling = entry.label else {
-            note(entry.text)
+            note(entry.text, isFirst: entry.isFirst)
             return false
         }
         let (id, name) = Self.identify(spelling)
@@ -53,7 +57,7 @@ struct WhatsAppCast: Sendable {
         if entry.isFirst {
             (opener, mark) = ((id, Self.tells(content.text, of: name)), content.mark)
         }
-        note(entry.text.replacing(name, with: ""))
+        note(entry.text.replacing(name, with: ""), isFirst: entry.isFirst)
         return false
     }
 
@@ -63,7 +67,7 @@ struct WhatsAppCast: Sendable {
         var authors = labels.filter { $0.value.first != nil }
         for (id, label) in authors where isSentence(label) {
             authors[id] = nil
-            note(label.name)
+            note(label.name, isFirst: false)
         }
         let group = groupLabel(among: authors, named: named)
         if let group { authors[group] = nil }
@@ -76,15 +80,22 @@ struct WhatsAppCast: Sendable {
         conversation.title = title ?? (isGroupOfIOS ? archive : nil) ?? ""
         let first = authors.compactMap { id, label in label.first.map { (id: id, entry: $0) } }
             .sorted { $0.entry.line < $1.entry.line }.prefix(2)
-        conversation.key = WhatsAppKeys.key(
-            from: first.first?.entry.header, authors: first.map(\.id), title: title ?? "")
         people = authors.mapValues(\.name)
+        var ids = first.map(\.id)
+        if let title, isPartner == false, isSilentPartner(title) {
+            ids.append(WhatsAppEntry.id(of: title))
+            (people[WhatsAppEntry.id(of: title)], conversation.isDirect) = (title, true)
+            silentPartner = ids.last
+        }
+        conversation.key = WhatsAppKeys.key(
+            from: first.first?.entry.header, authors: ids, title: title ?? "")
         labels = [:]
     }
 
     /// The identifier of the person who wrote an entry; nil for a notice.
     func author(of entry: WhatsAppEntry, _ content: WhatsAppContent) -> String? {
         guard let (id, name) = entry.label.map(Self.identify), people[id] != nil,
+            id != silentPartner,
             !isNotice(entry, content, under: name)
         else { return nil }
         return id
@@ -111,6 +122,13 @@ struct WhatsAppCast: Sendable {
             || WhatsAppPhrases.personalNotice.matches(WhatsAppPhrases.plain(content.text))
     }
 
+    /// Whether a title names the partner of the only author. A group has notices of its creation or
+    /// of joining it, and a chat with oneself has the author's name with a word behind it.
+    private func isSilentPartner(_ title: String) -> Bool {
+        people.count == 1 && !hasLaterNotice && !hasGroupNotice && !hasQuotingNotice
+            && !people.values.contains { title.hasPrefix($0 + " ") }
+    }
+
     /// Whether a text has the name as words of their own, outside quotes.
     private static func tells(_ text: String, of name: String) -> Bool {
         guard text.utf8.count < 1_000, let text = WhatsAppEntry.name(text) else { return false }
@@ -121,7 +139,8 @@ struct WhatsAppCast: Sendable {
         }
     }
 
-    private mutating func note(_ notice: String) {
+    private mutating func note(_ notice: String, isFirst: Bool) {
+        hasLaterNotice = hasLaterNotice || !isFirst
         hasQuotingNotice = hasQuotingNotice || WhatsAppEntry.quoteCount(in: notice) > 0
         hasGroupNotice = hasGroupNotice || WhatsAppPhrases.group.matches(notice)
     }
