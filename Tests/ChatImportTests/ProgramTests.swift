@@ -43,6 +43,19 @@ import Testing
         #expect(chat.messages.map(\.replyTo) == [nil, "1"])
     }
 
+    @Test("a checklist of Telegram becomes a list, and an emoji of several parts stays whole")
+    func telegramChecklist() throws {
+        let chat = try Imported(
+            #"""
+            {"messages": [{"id": 1, "type": "", "date": "2024-03-15T12:00:00", "from_id": 2,
+             "text": "", "todo_list": {"title": "Trip", "answers": [{"text": "tent", "id": 1},
+              {"text": ["a ", {"type": "bold", "text": "map"}], "id": 2}]},
+             "reactions": [{"emoji": "\u2764\u200d\ud83d\udd25", "recent": [{"from_id": 3}]}]}]}
+            """#)
+        #expect(chat.texts == ["Trip\n• tent\n• a *map*"] && chat.reasons.isEmpty)
+        #expect(chat.messages[0].reactions.map(\.emoji) == ["\u{2764}\u{200D}\u{1F525}"])
+    }
+
     @Test("the order of keys makes no difference")
     func keyOrder() throws {
         let telegram = try Imported(

@@ -150,7 +150,7 @@ final class TelegramReader {
         message.files = try files(of: entry)
         let sticker = message.files.isEmpty ? entry["sticker_emoji"].text : nil
         var lines = [TelegramText.markup(entry, out).nonEmpty, sticker].compactMap(\.self)
-        lines += Self.card(entry)
+        lines += Self.card(entry) + checklist(entry["todo_list"])
         if let source = entry["forwarded_from"].text, !lines.isEmpty || !message.files.isEmpty {
             lines.insert("_Forwarded from \(source.trimmed)_", at: 0)
         }
@@ -189,6 +189,13 @@ final class TelegramReader {
     /// Old exports have only the exporting computer's local time, and 1970 for "never".
     private func time(_ entry: JSON, _ key: String) -> UInt64? {
         Moment.seconds(entry[key + "_unixtime"].text) ?? Moment.iso(entry[key].text, in: timeZone)
+    }
+
+    /// The export has the tasks, but not which of them are done.
+    private func checklist(_ list: JSON) -> [String] {
+        guard list.exists else { return [] }
+        let title = TelegramText.markup(JSON(object: ["text": list["title"]]), out)
+        return [title] + list["answers"].array.map { "• " + TelegramText.markup($0, out) }
     }
 
     /// A shared contact or place, as lines of text.
