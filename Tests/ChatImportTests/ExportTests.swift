@@ -61,6 +61,30 @@ import Testing
             try Imported(zip: ["a.json": other, "b/_chat.txt": chat]).export.program == .telegram)
     }
 
+    @Test(
+        "channels and files are found under names in the code pages of Windows",
+        arguments: [
+            ("общий", [0xAE, 0xA1, 0xE9, 0xA8, 0xA9]), ("雑談", [0x8E, 0x47, 0x92, 0x6B]),
+            // The second byte of 表 is a backslash.
+            ("発表", [0x94, 0xAD, 0x95, 0x5C]), ("café", [0x63, 0x61, 0x66, 0x82]),
+        ] as [(String, [UInt8])])
+    func codePages(name: String, spelling: [UInt8]) throws {
+        // The writer knows only UTF-8, so a name of the same length is replaced in its output.
+        let blank = String(repeating: "#", count: spelling.count)
+        let files = [
+            "\(blank)x/channels.json": #"[{"id": "C1", "name": "\#(name)"}]"#,
+            "\(blank)x/\(blank)/2024-03-15.json":
+                #"[{"user": "U1", "ts": "1.1", "files": [{"id": "F1", "name": "\#(name).txt"}]}]"#,
+            "\(blank)x/\(blank)/attachments/F1-\(blank).txt": "hello",
+            "\(blank)x/\(blank)2/2024-03-15.json": "[]",
+        ]
+        let chat = try Imported(
+            bytes: Imported.zip(files).replacing(Array(blank.utf8), with: spelling))
+        #expect(chat.conversations.map(\.title) == [name])
+        #expect(try chat.messages.flatMap(\.files).map(chat.contents) == ["hello"])
+        #expect(chat.omissions.map { $0.text.contains("code page") } == [true])
+    }
+
     @Test("what cannot be read is named, with the remedy")
     func refusals() {
         let chat = "15/03/2024, 12:00 - A: x"

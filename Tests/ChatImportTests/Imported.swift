@@ -45,11 +45,15 @@ struct Imported {
     }
 
     init(zip files: [String: String], name: String = "export.zip") throws {
+        try self.init(bytes: Self.zip(files), name: name)
+    }
+
+    static func zip(_ files: [String: String]) -> [UInt8] {
         var stream = ZipStream()
         let entries = files.flatMap { name, text in
             stream.begin(name: name, atMs: 0) + stream.add(Array(text.utf8)) + stream.end()
         }
-        try self.init(bytes: entries + stream.finish(), name: name)
+        return entries + stream.finish()
     }
 
     func contents(of file: ChatImport.Attachment) throws -> String {

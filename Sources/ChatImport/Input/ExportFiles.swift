@@ -9,6 +9,7 @@ struct ExportFiles: Sendable {
     let name: String
     /// Sorted. Of a folder, only the upper levels; of a single file, only itself.
     private(set) var paths: [String] = []
+    private(set) var codePages = CodePages(of: [])
     var isSingleFile: Bool { single != nil }
 
     private var archive: ZipArchive?
@@ -37,6 +38,7 @@ struct ExportFiles: Sendable {
         if ZipArchive.isArchive(head: head) {
             archive = try ImportError.reading(name) { try ZipArchive(file) }
             paths = (archive?.entries ?? []).map(\.name).distinct.sorted()
+            codePages = CodePages(of: archive?.entries ?? [])
         } else {
             (single, self.folder, paths) = (file, folder, [name])
         }
@@ -72,7 +74,10 @@ struct ExportFiles: Sendable {
     }
 
     private func entry(_ path: String) -> ZipEntry? {
-        archive?.entry(named: path) ?? Self.inside(path).flatMap { archive?.entry(named: $0) }
+        if let entry = archive?.entry(named: path) { return entry }
+        guard let archive, let plain = Self.inside(path) else { return nil }
+        return archive.entry(named: plain)
+            ?? codePages.spellings(of: path).lazy.compactMap(archive.entry).first
     }
 
     /// Hidden folders are no part of an export: it may lie in a home folder, beside `.ssh`.

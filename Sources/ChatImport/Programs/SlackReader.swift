@@ -15,6 +15,12 @@ final class SlackReader {
     ]
     private static let dayPattern = Pattern(#"^\d{4}-\d\d-\d\d\.json$"#)
 
+    private static let misreadAdvice =
+        "its name is in an unknown code page; import the archive that Slack made"
+
+    /// The file of one day, and the folder of its workspace.
+    private typealias Day = (path: String, root: String)
+
     private let out: Collector
     private let folders: [String: [String]]
     private var channelNames: [String: String] = [:]
@@ -45,14 +51,19 @@ final class SlackReader {
         for id in channels.compactMap({ $0.info["id"].text }).distinct {
             let copies = byID[id, default: []]
             let days = copies.flatMap { list, info in
-                [info["name"].text ?? id, id].flatMap {
+                let name = info["name"].text ?? id
+                let spellings = [name] + out.files.codePages.spellings(of: name)
+                let folder = spellings.first { folders[list.folder + $0 + "/"] != nil } ?? name
+                return [folder, id].flatMap {
                     unread.removeValue(forKey: list.folder + $0 + "/") ?? []
                 }
+                .map { Day(path: $0, root: list.folder) }
             }
             try read(channel: id, copies.map(\.info), list: copies[0].list.fileName, days: days)
         }
         for folder in unread.filter({ !$0.value.isEmpty }).keys.sorted() {
-            out.enter(folder)
+            let isMisread = out.files.codePages.areInUse && !folder.allSatisfy(\.isASCII)
+            out.enter(folder, saying: isMisread ? Self.misreadAdvice : "")
             if !folder.pathParts.contains("__uploads") { try out.omit(.unlistedFolder) }
         }
     }
@@ -75,11 +86,11 @@ final class SlackReader {
         }
     }
 
-    private func read(channel id: String, _ copies: [JSON], list: String, days: [String]) throws {
+    private func read(channel id: String, _ copies: [JSON], list: String, days: [Day]) throws {
         let (info, draft) = (copies[0], out.begin())
         draft.pinned = Set(info["pins"].array.compactMap { $0["id"].text })
         for day in days {
-            try readArray(day) { try read($0, of: day, into: draft) }
+            try readArray(day.path) { try read($0, of: day, into: draft) }
         }
         var conversation = Conversation(
             key: id, title: "", isDirect: list == "dms.json",
@@ -98,8 +109,8 @@ final class SlackReader {
         try out.finish(draft, as: conversation)
     }
 
-    private func read(_ entry: JSON, of day: String, into draft: Collector.Draft) throws {
-        out.enter("\(day), message \(entry["ts"].text ?? "without ts")", entry, field: "text")
+    private func read(_ entry: JSON, of day: Day, into draft: Collector.Draft) throws {
+        out.enter("\(day.path), message \(entry["ts"].text ?? "without ts")", entry, field: "text")
         let subtype = entry["subtype"].text
         guard Self.spoken.contains(subtype) else {
             return try out.omit(Self.unspoken[subtype] ?? .systemLine)
@@ -148,11 +159,12 @@ final class SlackReader {
 
     /// Slack's own export has only links. Tools that fetch the files put each into a folder of its
     /// own below `__uploads`, sometimes under a simpler name, or into the channel's `attachments`.
-    private func attachment(_ file: JSON, of day: String) throws -> [Attachment] {
+    private func attachment(_ file: JSON, of day: Day) throws -> [Attachment] {
         let (id, name) = (file["id"].text ?? "", file["name"].text ?? "")
-        let folder = String(day.folder.dropLast()).folder + "__uploads/\(id)/"
+        let folder = day.root + "__uploads/\(id)/"
         return try out.attachment(
-            [folder + name, day.folder + "attachments/\(id)-\(name)"] + (folders[folder] ?? []),
+            [folder + name, day.path.folder + "attachments/\(id)-\(name)"]
+                + (folders[folder] ?? []),
             name: file["name"].text, type: file["mimetype"].text,
             width: file["original_w"].integer, height: file["original_h"].integer)
     }
