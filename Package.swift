@@ -291,7 +291,7 @@ let package = Package(
                 "Bytes", "Platform", "RaftCore", "ChatModel", "RecordLog", "SortedTable",
                 "LSMTree", "Replication", "SearchIndex", "ShardStore", "MediaPrivacy", "BlobStore",
                 "ChatMedia", "Archive", "ChatImport", "Backup", "ChatEngine", "EncryptionCore",
-                "FanOut", "Session", "RelayLink",
+                "FanOut", "Session", "RelayLink", "ChatText",
             ], path: "Tests/Fuzz"),
         library("TestSupport", ["Bytes", "LSMTree", "Simulation"], path: "Tests/TestSupport"),
         // These tests name MagpieSim and MagpieLoad only so that building the tests makes every
@@ -337,6 +337,7 @@ let package = Package(
             copies: ["Golden"]),
         tests("Presence", ["Bytes", "ChatModel"]),
         tests("ChatImport", ["Bytes", "Archive", "ChatText", "Fuzz"]),
+        tests("ChatText", ["Bytes", "Fuzz"]),
         tests("FanOut", ["Bytes", "ChatModel"]),
         tests("WireProtocol", ["Bytes", "ChatModel", "FanOut", "RelayLink", protobuf]),
         tests("WebSocketCodec", ["Bytes", nioCore]),

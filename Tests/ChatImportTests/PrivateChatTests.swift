@@ -63,7 +63,8 @@ import Testing
                     + #""from": "U\#($0)", "from_id": \#($0)}"#
             }
             return try Imported(
-                #"{"type": "saved_messages", "id": 1, "messages": [\#(messages.joined(separator: ","))]}"#
+                #"{"type": "saved_messages", "id": 1, "#
+                    + #""messages": [\#(messages.joined(separator: ","))]}"#
             )
         }
         let mattermost = try Imported(

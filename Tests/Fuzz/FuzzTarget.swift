@@ -72,6 +72,8 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
     case upwardFrame
     /// What a node says to a relay.
     case downwardFrame
+    /// The body of an incoming webhook.
+    case webhook
 
     /// What became of an input.
     package enum Outcome: Sendable {
@@ -116,6 +118,7 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .encryptedLayout: FuzzEncryptedLayouts.run(input)
         case .upwardFrame: FuzzRelay.upward(input)
         case .downwardFrame: FuzzRelay.downward(input)
+        case .webhook: FuzzWebhooks.body(input)
         }
     }
 
@@ -153,6 +156,7 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .encryptedLayout: FuzzEncryptedLayouts.seeds
         case .upwardFrame: FuzzRelay.upwardSeeds
         case .downwardFrame: FuzzRelay.downwardSeeds
+        case .webhook: FuzzWebhooks.seeds
         }
     }
 

@@ -236,7 +236,9 @@ def test_replies_keep_their_thread(node: Node, own_folder: Path) -> None:
     assert "link from a reply" not in add(*thread, entry(5, "third", 2))
     wait_until(lambda: bool(reader.listed()), "the group is listed")
     found = {entry["seq"]: entry["message"] for entry in entries(reader, reader.listed()[0])}
-    answered = {one["text"]: found[one["replyTo"]]["text"] for one in found.values() if "replyTo" in one}
+    answered = {
+        one["text"]: found[one["replyTo"]]["text"] for one in found.values() if "replyTo" in one
+    }
     assert answered == {"answer": "question", "second": "first", "third": "first"}
 
 
