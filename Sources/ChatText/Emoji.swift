@@ -129,7 +129,7 @@ package enum Emoji {
         grey_question ❔ grey_exclamation ❕ black_circle ⚫ white_circle ⚪
         small_red_triangle 🔺 small_red_triangle_down 🔻 o ⭕ up 🆙 soon 🔜 free 🆓 tm ™
         copyright © registered ® dog2 🐕 cat2 🐈 mouse2 🐁 cow2 🐄 tiger2 🐅 rabbit2 🐇 whale2 🐋
-        racehorse 🐎 pig2 🐖 train2 🚆
+        racehorse 🐎 pig2 🐖 train2 🚆 couplekiss 💏
         """
 
     private static let synonyms = """
