@@ -40,6 +40,9 @@ LETTERS = [
     ("Russian", "Ещё ёлка", ["еще", "елка"]),
     ("Arabic", "مُحَمَّد أحمد", ["محمد", "احمد"]),
     ("full width", "ＭＡＧＰＩＥ ２０２６", ["magpie", "2026"]),
+    ("apostrophe", "it isn't here", ["isnt", "isn\u02bct", "isn\u00b4t", '"it isnt here"']),
+    ("no apostrophe", "it isnt here", ["isn't", "isn\u2019t", "isn`t"]),
+    ("version", "shipped v4.2.1", ["4.2.1", "v4.2.1", '"shipped 4.2"']),
 ]
 
 

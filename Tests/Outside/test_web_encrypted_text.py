@@ -97,6 +97,20 @@ def test_an_encrypted_conversation_is_searched_on_the_device(pair: Pair, tabs: T
     assert pair.has_sent("zinnia")
 
 
+def test_the_device_finds_words_with_any_apostrophe(pair: Pair, tabs: Tabs) -> None:
+    """As the server does, and numbers behind letters too."""
+    texts = ["It isn't v4.2.1", "It isn\u00b4t", "It isnt", "Zoe\u0308\u2019s"]
+    tell_many(pair, texts)
+    page = pair.open(tabs)
+    page.click("#search-here")
+    finds(page, "isnt", *texts[2::-1])
+    finds(page, "4.2.1", texts[0])
+    finds(page, "isn\u2019t", *texts[2::-1])
+    finds(page, "'", texts[0])
+    finds(page, "zoe", texts[3])
+    expect(page.locator(".hit mark")).to_have_text("Zoe\u0308")
+
+
 def test_a_long_search_shows_its_progress_and_can_be_stopped(pair: Pair, tabs: Tabs) -> None:
     """It goes on where it stopped. So does the search for the replies to an old message."""
     first = pair.bob.tell(pair.secret, "The first zinnia")

@@ -113,6 +113,30 @@ struct TypedSearchTests {
         #expect(try world.found("\"첫 학교\"") == [3])
     }
 
+    @Test("a word is found whichever apostrophe is written or left out, also in a phrase")
+    func apostrophes() throws {
+        let words = ["", "'", "’", "‘", "ʼ", "ʻ", "`", "´", "′", "＇", "׳"].map { "isn\($0)t" }
+        let world = try World(words.map { "it \($0) here" } + ["it is not here", "isn t"])
+        for word in words {
+            for query in [word, word + " ", "\"it \(word) here\"", "\"\(word) he"] {
+                #expect(try world.found(query) == Array(words.indices), "\(query)")
+            }
+        }
+    }
+
+    @Test(
+        "a word is found by its parts, also in a phrase",
+        arguments: [
+            ("shipped v4.2.1", "4.2.1 "), ("shipped v4.2.1", "v4.2.1 "), ("shipped v4.2.1", "4.2"),
+            ("shipped v4.2.1 today", "\"shipped 4.2.1 today\""), ("see RFC6455", "6455 "),
+            ("python3.11", "3.11 "), ("lʼété est là", "\"ete est\""), ("at Zoë's", "\"at zoe\""),
+            ("O’Brien’s car", "O'Brien "), ("d'aujourd'hui", "aujourdhui "), ("1'000", "1000 "),
+        ])
+    func parts(text: String, query: String) throws {
+        let world = try World(["14.2.1 a4b.2.1 zoey", text])
+        #expect(try world.found(query) == [1], "\(query) in \(text)")
+    }
+
     @Test(
         "finds what users of other products missed",
         arguments: [

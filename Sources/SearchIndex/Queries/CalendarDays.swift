@@ -80,7 +80,8 @@ package struct CalendarDays: Equatable, Sendable {
         var tokenizer = Tokenizer()
         var text = text
         text.withUTF8 { bytes in
-            tokenizer.tokenize(UnsafeRawBufferPointer(bytes)) { token, _, _, _ in
+            tokenizer.scan(UnsafeRawBufferPointer(bytes)) { kind, token, _, _, _ in
+                if kind == .part { return }
                 var isNumber: Bool?
                 for scalar in String(decoding: token, as: UTF8.self).unicodeScalars {
                     let isDigit = ("0"..."9").contains(scalar)
@@ -167,7 +168,7 @@ package struct CalendarDays: Equatable, Sendable {
 private enum CalendarWords {
     /// Days from today.
     static let near = [
-        "today": 0, "heute": 0, "aujourd hui": 0, "hoy": 0,
+        "today": 0, "heute": 0, "aujourdhui": 0, "aujourd hui": 0, "hoy": 0,
         "yesterday": -1, "gestern": -1, "hier": -1, "ayer": -1,
         "tomorrow": 1, "morgen": 1, "demain": 1, "manana": 1,
     ]

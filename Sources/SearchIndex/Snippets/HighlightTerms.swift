@@ -255,11 +255,8 @@ struct HighlightTerms: Sendable {
         let (position, wraps) = start.addingReportingOverflow(offset)
         guard !wraps, Int(position) < sightings.first.count else { return nil }
         let first = sightings.first[Int(position)]
-        for token in sightings.tokens[first...].prefix(2)
-        where token.position == position && holds(token) {
-            return token.range
-        }
-        return nil
+        return sightings.tokens[first...].prefix { $0.position == position }.first(where: holds)?
+            .range
     }
 
     /// Joins what touches or has one scalar between.

@@ -34,6 +34,7 @@ extension Tokenizer {
         var pieces: [(kind: TokenKind, term: QueryWord.Term)] = []
         var last = 0
         scan(word) { kind, bytes, position, _, end in
+            if kind == .part { return }
             last = max(last, end)
             let term = QueryWord.Term(bytes: [UInt8](bytes), offset: position, isPrefix: false)
             pieces.append((kind, term))
@@ -50,8 +51,8 @@ extension Tokenizer {
                 let isLast = index + 2 == pieces.count && pieces[index + 1].kind == .last
                 let mayGoOn = isLast && isLastPrefix && !pieces[index + 1].term.isHangul
                 query.terms.append(term.prefix(mayGoOn))
-            // The pair before says as much.
-            case .last: continue
+            // The pair or the word before says as much.
+            case .last, .part: continue
             case .whole:
                 // All of the word is this run: its pairs, its last character, and this.
                 guard isFinal, pieces.dropLast(2).allSatisfy({ $0.kind == .pair }) else { continue }

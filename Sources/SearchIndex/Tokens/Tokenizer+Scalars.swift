@@ -1,5 +1,5 @@
-/// Text that is not ASCII alone: one scalar after the other, until a token ends where the loop for
-/// ASCII can go on.
+/// Text that is not ASCII alone, and words with parts: one scalar after the other, until a token
+/// ends where the loop for ASCII can go on.
 extension Tokenizer {
     /// Takes up the text at `start`, where no token is open; gives where to go on.
     @inline(never)
@@ -10,7 +10,7 @@ extension Tokenizer {
         var offset = start
         while offset < text.count {
             let byte = text[offset]
-            if byte < 0x80 {
+            if byte < 0x80, token.form != .word || !Apostrophes.contains(ascii: byte) {
                 let folded = ascii[Int(byte)]
                 if folded < Self.wordBytes.lowerBound || token.form == .run { break }
                 if token.form == .none, offset > start { break }
@@ -23,8 +23,13 @@ extension Tokenizer {
                 offset &+= 1
                 break
             }
-            let profile = ScalarProfile(scalar)
             let next = offset &+ length
+            if Apostrophes.contains(scalar) {
+                if token.form == .word { parts.noteApostrophe() } else { close(sink) }
+                offset = next
+                continue
+            }
+            let profile = ScalarProfile(scalar)
             switch profile.action {
             case .separator:
                 close(sink)
@@ -82,8 +87,10 @@ extension Tokenizer {
             close(sink)
             token.form = .word
             token.start = start
+            parts.begin(at: start)
         }
         flushMarks()
+        parts.note(scalar, at: .init(byte: token.size, text: start), previousEnd: token.end)
         appendStarter(scalar)
         token.marksOfBase = 0
         token.end = end
@@ -198,6 +205,7 @@ extension Tokenizer {
         case .word:
             flushMarks()
             emit(.word, 0..<token.size, token.start, token.end, sink)
+            if parts.mayHaveTerms { emitParts(sink) }
         case .run:
             closeUnit(sink)
             let last = token.unitAt..<token.size
@@ -210,6 +218,14 @@ extension Tokenizer {
         token.size = 0
         token.starter = 0
         token.marksCount = 0
+    }
+
+    @inline(never)
+    private mutating func emitParts(_ sink: Sink) {
+        let (parts, word) = (parts, UnsafeRawBufferPointer(start: buffer, count: token.size))
+        parts.visit(word, textEnd: token.end) { start, end in
+            emit(.part, start.byte..<end.byte, start.text, end.text, sink)
+        }
     }
 
     /// An emoji with its joined parts and tags, without selectors, skin tones and keycaps.

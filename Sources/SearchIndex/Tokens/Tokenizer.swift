@@ -2,7 +2,7 @@ import Bytes
 
 /// What a token stands for; the index does not keep it, a query is planned by it.
 enum TokenKind {
-    /// A word, a part of an identifier, a number, an emoji.
+    /// A word, a piece of an identifier, a number, an emoji.
     case word
     /// Two characters of a run without spaces.
     case pair
@@ -12,20 +12,22 @@ enum TokenKind {
     case lone
     /// All of a run of Hangul, at the position of its last character.
     case whole
+    /// One of the ``WordParts`` of the word before it, at that word's position.
+    case part
 }
 
 /// Turns text into the terms of the index, by one implementation for messages and queries. A change
 /// that gives any text other terms needs a new `version`.
 ///
-/// ASCII words are folded in one loop. From the first other byte of a token on, the text goes
-/// scalar by scalar through the tables: a scalar is mapped (NFKC_Casefold, decomposed), and the
-/// result is stripped, composed and added to the open token. Only `init` allocates, and the work is
-/// linear in the text: of a word about the first 1,020 bytes are read, of a character 16 marks.
+/// ASCII words without parts are folded in one loop. Other tokens go scalar by scalar through the
+/// tables: a scalar is mapped (NFKC_Casefold, decomposed), and the result is stripped, composed and
+/// added to the open token. Only `init` allocates, and the work is linear in the text: of a word
+/// about the first 1,020 bytes are read, of a character 16 marks.
 ///
 /// Rules: docs/formats/search-tokens.md.
 package struct Tokenizer: ~Copyable {
     /// The number of these rules, and of the terms that a message has beside its words.
-    package static let version: UInt16 = 3
+    package static let version: UInt16 = 4
     /// The version of Unicode of the tables: 15_00_00 is 15.0.0.
     package static let unicodeVersion = UnicodeClasses.version
     /// The longest token in bytes. A longer one is its beginning, "~" and 16 hexadecimal digits.
@@ -41,6 +43,8 @@ package struct Tokenizer: ~Copyable {
     /// The open token, folded, and behind it the place where a token is cut to its longest.
     let buffer: UnsafeMutablePointer<UInt8>
     var token = OpenToken()
+    /// Those of the open token, if it is a word.
+    var parts = WordParts()
     private var position: UInt32 = 0
 
     /// A tokenizer for any number of texts, one after the other.
@@ -55,8 +59,8 @@ package struct Tokenizer: ~Copyable {
 
     /// Calls `body` for each token of `text`: its bytes (1 to 64, valid only inside the call), its
     /// position, and the bytes of the text that it comes from, `start ..< end`. Positions never
-    /// fall and are dense from 0; the spaced Korean word shares that of its last character. Bytes
-    /// that are no UTF-8 separate tokens.
+    /// fall and are dense from 0; the parts of a word share its position, and the spaced Korean
+    /// word that of its last character. Bytes that are no UTF-8 separate tokens.
     package mutating func tokenize(
         _ text: UnsafeRawBufferPointer,
         _ body: (
@@ -88,7 +92,11 @@ package struct Tokenizer: ~Copyable {
                 folded = ascii[Int(text[offset])]
                 if folded < Self.wordBytes.lowerBound { break }
             }
-            if offset < text.count, ascii[Int(text[offset])] >= Self.wordBytes.lowerBound {
+            let next = offset < text.count ? text[offset] : 0
+            let mayGoOn =
+                ascii[Int(next)] >= Self.wordBytes.lowerBound || Apostrophes.contains(ascii: next)
+            // A word that begins with a letter and ends with a digit may have a number as a part.
+            if mayGoOn || buffer[offset &- start &- 1] <= 0x39 && buffer[0] > 0x39 {
                 offset = scanScalars(text, from: start, sink)
             } else {
                 emit(.word, 0..<(offset &- start), start, offset, sink)
@@ -105,7 +113,7 @@ package struct Tokenizer: ~Copyable {
     ) {
         var bytes = UnsafeRawBufferPointer(start: buffer + range.lowerBound, count: range.count)
         if range.count > Self.tokenBytesMax { bytes = cut(bytes) }
-        if kind == .whole {
+        if kind == .whole || kind == .part {
             sink(kind, bytes, position &- 1, start, end)
         } else {
             sink(kind, bytes, position, start, end)

@@ -25,6 +25,8 @@ struct HighlighterTests {
             ("te", "tea, tee, a tree", "[tea], [tee], a tree"),
             ("te ", "tea, te", "tea, [te]"),
             ("ete", "L’été et l'ÉTÉ", "L’[été] et l'[ÉTÉ]"),
+            ("isnt", "it isn’t", "it [isn’t]"), ("4.2.1", "in v4.2.1", "in v[4.2.1]"),
+            ("\"ete est\"", "l'été est", "l'[été est]"),
             ("hot tea", "tea is hot, hot tea", "[tea] is [hot], [hot] [tea]"),
             ("\"hot tea\"", "tea is hot, hot tea", "tea is hot, [hot tea]"),
             ("\"hot tea\"", "hot -- tea", "[hot] -- [tea]"),

@@ -5,11 +5,14 @@ import Testing
 
 /// What the tokenizer makes of single scalars and of marks, against the Unicode character database.
 struct FoldTests {
+    /// Accents that people type for an apostrophe. Their compatibility forms begin with a space.
+    private static let accents: Set = ["00B4", "0384", "1FFD"]
+
     @Test("gives equal tokens for the five forms of every line of NormalizationTest")
     func normalizationTest() throws {
         let rows = try UnicodeFiles.rows("NormalizationTest.txt.bz2").filter { $0.count >= 5 }
         #expect(rows.count > 19000)
-        for fields in rows {
+        for fields in rows where !Self.accents.contains(fields[0]) {
             let forms = fields.prefix(5).map { folded("x" + UnicodeFiles.text($0) + "y") }
             if Set(forms).count != 1 { Issue.record("\(fields.prefix(5)): \(forms)") }
         }
@@ -26,7 +29,7 @@ struct FoldTests {
                 guard let text = UnicodeFiles.text(number) else { continue }
                 seen += 1
                 let parts = text.decomposedStringWithCompatibilityMapping.unicodeScalars
-                if parts.contains("\u{345}") { continue }
+                if parts.contains("\u{345}") || Self.accents.contains(fields[0]) { continue }
                 let probe = folded("x" + text + "y")
                 if probe != folded("x" + target + "y") {
                     Issue.record("U+\(String(number, radix: 16)): \(probe)")

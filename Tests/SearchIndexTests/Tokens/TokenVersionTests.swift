@@ -8,7 +8,7 @@ struct TokenVersionTests {
     /// The digest of the terms that these numbers stand for. It changes with the rules and with the
     /// tables, and then a number must change as well.
     private static let digest: UInt64 = 9_906_175_436_945_388_702
-    private static let version: UInt16 = 3
+    private static let version: UInt16 = 4
     private static let unicodeVersion: UInt32 = 15_00_00
 
     @Test("makes the terms that its version has always made")

@@ -9,17 +9,33 @@ struct TokenizerTests {
         arguments: [
             ("", ""), ("  \n...", ""), ("Hello, World", "hello@0 world@1"),
             ("sess.opts", "sess@0 opts@1"), ("foo.bar-baz_qux", "foo@0 bar@1 baz@2 qux@3"),
-            ("it's L’été", "it@0 s@1 l@2 ete@3"), ("a:b 3.14 1,000", "a@0 b@1 3@2 14@3 1@4 000@5"),
-            ("ann@example.org", "ann@0 example@1 org@2"), ("@ann #Release42", "ann@0 release42@1"),
+            ("a:b 3.14 1,000", "a@0 b@1 3@2 14@3 1@4 000@5"),
+            ("ann@example.org", "ann@0 example@1 org@2"),
+            ("@ann #Release42", "ann@0 release42@1 42@1"),
             ("https://x.io/a?b=c&d", "https@0 x@1 io@2 a@3 b@4 c@5 d@6"),
             ("C:\\Temp\\größe.txt", "c@0 temp@1 grosse@2 txt@3"), ("10.0.0.1", "10@0 0@1 0@2 1@3"),
-            ("東京都", "東京@0 京都@1 都@2"), ("東", "東@0"), ("東京tower3階", "東京@0 京@1 tower3@2 階@3"),
+            ("東京都", "東京@0 京都@1 都@2"), ("東", "東@0"), ("東京tower3階", "東京@0 京@1 tower3@2 3@2 階@3"),
             ("東京、大阪", "東京@0 京@1 大阪@2 阪@3"), ("カタカナ", "カタ@0 タカ@1 カナ@2 ナ@3"),
             ("학교에서 LG전자", "학교@0 교에@1 에서@2 서@3 학교에서@3 lg@4 전자@5 자@6"),
             ("한 집 나라", "한@0 집@1 나라@2 라@3"), ("กินข้าว", "กิน@0 นข้@1 ข้า@2 าว@3 ว@4"),
             ("हिन्दी में", "हिन्दी@0 में@1"), ("привет, мир!", "привет@0 мир@1"),
         ])
     func examples(text: String, expected: String) {
+        #expect(line(text) == expected)
+    }
+
+    @Test(
+        "gives a word its parts, each once and at its position",
+        arguments: [
+            ("it's L’été", "its@0 it@0 s@0 lete@1 l@1 ete@1"), ("'a' b'", "a@0 b@1"),
+            ("O'Brien's", "obriens@0 o@0 obrien@0 brien@0 briens@0 s@0"),
+            ("ha'ha'ha", "hahaha@0 ha@0 haha@0"), ("faʿʿāl", "faal@0 fa@0 al@0"),
+            ("a'b'c'd'e", "abcde@0 a@0 ab@0 b@0 abc@0 bc@0 c@0 bcde@0 cde@0 de@0"),
+            ("v4.2.1", "v4@0 4@0 2@1 1@2"), ("Ту154 m²", "ту154@0 154@0 m2@1 2@1"),
+            ("l'A320", "la320@0 l@0 a320@0 320@0"), ("a3f9 3rd 4k2 42", "a3f9@0 3rd@1 4k2@2 42@3"),
+            ("東'京 a'東", "東@0 京@1 a@2 東@3"),
+        ])
+    func parts(text: String, expected: String) {
         #expect(line(text) == expected)
     }
 
@@ -40,8 +56,8 @@ struct TokenizerTests {
         let seen = tokens("Zoë's 東京Café, 학교에서 👍🏽").map { "\($0) \($0.start)-\($0.end)" }
         #expect(
             seen == [
-                "zoe@0 0-4", "s@1 5-6", "東京@2 7-13", "京@3 10-13", "cafe@4 13-18", "학교@5 20-26",
-                "교에@6 23-29", "에서@7 26-32", "서@8 29-32", "학교에서@8 20-32", "👍@9 33-41",
+                "zoes@0 0-6", "zoe@0 0-4", "s@0 5-6", "東京@1 7-13", "京@2 10-13", "cafe@3 13-18",
+                "학교@4 20-26", "교에@5 23-29", "에서@6 26-32", "서@7 29-32", "학교에서@7 20-32", "👍@8 33-41",
             ])
     }
 
@@ -63,7 +79,8 @@ struct TokenizerTests {
             let text = Array(maker.mixed(8).utf8)
             var next: UInt32 = 0
             for token in tokens(text) {
-                #expect(token.position == (token.kind == .whole ? next - 1 : next), "seed \(seed)")
+                let isShared = token.kind == .whole || token.kind == .part
+                #expect(token.position == (isShared ? next - 1 : next), "seed \(seed)")
                 next = token.position + 1
                 #expect(0 <= token.start && token.start < token.end && token.end <= text.count)
                 #expect((1...Tokenizer.tokenBytesMax).contains(token.bytes.count))
@@ -185,12 +202,13 @@ struct TokenizerTests {
         var seen = 0
         for (number, name) in classes {
             guard let text = UnicodeFiles.text(number), !isSeveral(text) else { continue }
-            let count = tokens("x" + text + "x").count
+            let count = tokens("x" + text + "x").count { $0.kind != .part }
             let isUnit =
                 unspaced.contains(scripts[number] ?? "") || lineBreaks[number] != nil
                 || name == "Katakana"
             let expected =
                 switch name {
+                case _ where Apostrophes.contains(number): 1
                 case "Extend", "Format", "ZWJ": 1
                 case "ALetter", "Hebrew_Letter", "Numeric": isUnit ? 3 : 1
                 case "Katakana", "Regional_Indicator": 3

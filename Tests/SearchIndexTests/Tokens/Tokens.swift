@@ -37,13 +37,13 @@ func line(_ text: String) -> String {
 
 /// The text that the tokens were made of: words, and runs put together from their pairs.
 func folded(_ text: String) -> [String] {
-    let seen = tokens(text).filter { $0.kind != .whole }
+    let seen = tokens(text).filter { $0.kind != .whole && $0.kind != .part }
     var result: [String] = []
     var run: [[UInt8]] = []
     for token in seen.reversed() {
         switch token.kind {
         case .pair: run.append([UInt8](token.bytes.dropLast(run.last?.count ?? 0)))
-        case .last, .lone, .word, .whole:
+        case .last, .lone, .word, .whole, .part:
             if !run.isEmpty { result.append(joined(run)) }
             run = []
             if token.kind == .last { run = [token.bytes] } else { result.append(token.text) }
@@ -105,7 +105,7 @@ struct TextMaker {
         "かがはばぱへべヘベ\u{3099}\u{309A}ー", "한국어각\u{1112}\u{1161}\u{11AB}ㅋ", "ไทยกิ็ำ", "ລາວຂໍ", "ខ្មែរ",
         "မြန်မာ",
         "😀👍🏽❤\u{FE0F}\u{200D}🔥🇩🇪", "  .,:;'’_-/@#\n", "\u{200B}\u{200C}\u{AD}\u{FEFF}",
-        "ＡｂｶﾞﾊﾟﬁⅧ①½㍿㈱ﷺ", "𝒜𝟘𐐀𠮷",
+        "ＡｂｶﾞﾊﾟﬁⅧ①½㍿㈱ﷺ", "𝒜𝟘𐐀𠮷", "abcé12'’",
     ]
 
     /// Words of one script each, mixed with separators.

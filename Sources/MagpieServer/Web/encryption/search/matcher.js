@@ -8,7 +8,11 @@ const PART = /(-?)(?:(\w+):)?(?:"([^"]*)"?|(\S+))/g;
 const BEFORE_CHARACTERS = 40;
 const SNIPPET_CHARACTERS = 200;
 
-const fold = (text) => plain(text).replace(/\s/g, " ");
+// The server's tokenizer takes the same signs for apostrophes.
+const APOSTROPHES =
+  /['`\xb4\u02b9-\u02bf\u0374\u0384\u055a\u05f3\u1fef\u1ffd\u2018\u2019\u201b\u2032-\u2034\u2057\ua78b\ua78c\uff07\uff40]/g;
+
+const fold = (text) => plain(text.replace(APOSTROPHES, "")).replace(/\s/g, " ");
 const anyFile = (test) => (message) => message.media?.some((file) => test(kindOf(file)));
 const HAS = [
   ["image photo picture pic", anyFile((kind) => kind === "picture")],
@@ -52,17 +56,20 @@ const OPERATORS = new Map([
 // Where the folded `words` are in a text. Folding changes lengths, so it goes by characters.
 function placesOf(words, text) {
   const starts = []; // index in the folded text → index in the text
+  const ends = []; // A character ends behind its marks, but before an apostrophe.
   let folded = "";
   let at = 0;
   for (const character of text) {
     folded += fold(character);
     while (starts.length < folded.length) starts.push(at);
     at += character.length;
+    while (ends.length < folded.length) ends.push(at);
+    if (folded && /\p{M}/u.test(character)) ends[folded.length - 1] = at;
   }
   const places = [];
   for (const word of words)
     for (let i = folded.indexOf(word); i >= 0; i = folded.indexOf(word, i + word.length))
-      places.push({ start: starts[i], length: (starts[i + word.length] ?? at) - starts[i] });
+      places.push({ start: starts[i], length: ends[i + word.length - 1] - starts[i] });
   return places.sort((a, b) => a.start - b.start);
 }
 
@@ -94,11 +101,15 @@ export class Matcher {
     const value = phrase ?? word;
     let test = OPERATORS.get(operator)?.(store, value);
     if (!test) {
-      const wanted = fold(sign ? `${sign}:${value}` : value);
+      const typed = sign ? `${sign}:${value}` : value;
+      const wanted = fold(typed);
       if (OPERATORS.has(operator)) this.notUnderstood.push(whole.slice(minus.length));
-      if (!wanted) return;
-      if (!minus) this.#words.push(wanted);
-      test = (_, folded) => folded.includes(wanted);
+      if (!typed) return;
+      if (wanted && !minus) this.#words.push(wanted);
+      // Apostrophes alone fold to nothing, which every text has.
+      test = wanted
+        ? (_, folded) => folded.includes(wanted)
+        : ({ message }) => textsOf(message).some((text) => text.includes(typed));
     }
     if (operator === "from" && !minus) this.#senders.push(test);
     else if (isOr) this.#groups.at(-1).push(minus ? (...all) => !test(...all) : test);
