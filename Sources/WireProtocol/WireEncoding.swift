@@ -84,7 +84,7 @@ enum WireCodec {
             var options = JSONDecodingOptions()
             options.ignoreUnknownFields = true
             options.messageDepthLimit = 16
-            return try Body(jsonUTF8Bytes: bytes, options: options)
+            return try Body(jsonUTF8Bytes: SurrogatePairs.unescaped(in: bytes), options: options)
         case .binary:
             var options = BinaryDecodingOptions()
             options.messageDepthLimit = 16

@@ -37,3 +37,14 @@ def test_reactions(sites: list[Site]) -> None:
     assert reactions == [{"emoji": "❤️", "count": 1}]
     ada.erase(room, seq)
     assert "reactions" not in ben.entry(room, seq)["message"]
+
+
+def test_characters_that_json_escapes_as_pairs(site: Site) -> None:
+    """Python escapes them all, such as the tags of the Scottish flag and rare Han."""
+    scotland = "\U0001f3f4\U000e0067\U000e0062\U000e0073\U000e0063\U000e0074\U000e007f"
+    ada, text = Member(site), f"\U00020bb7 {scotland}"
+    room = ada.group()
+    seq = ada.say(room, text)
+    assert "sent" in react(ada, room, seq, scotland)
+    message = ada.entry(room, seq)["message"]
+    assert (message["text"], message["reactions"][0]["emoji"]) == (text, scotland)
