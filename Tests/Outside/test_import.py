@@ -210,6 +210,27 @@ def test_an_author_is_somebody_who_has_an_account(node: Node, own_folder: Path) 
     assert "was imported as another account" in said
 
 
+def test_an_imported_reaction_is_the_one_that_members_send(node: Node, own_folder: Path) -> None:
+    """Telegram leaves out the selector inside a joined emoji."""
+    typed, stored = "\u2764\u200d\U0001f525", "\u2764\ufe0f\u200d\U0001f525"
+    reaction = {"type": "emoji", "count": 1, "emoji": typed, "recent": [{"from_id": "user82"}]}
+    date = {"date": "2024-03-15T11:00:00", "date_unixtime": str(exports.START)}
+    said = {"type": "message", **date, "text": "Hot"}
+    messages = [
+        {**said, "id": 1, "from": "Rita Funke", "from_id": "user81", "reactions": [reaction]},
+        {**said, "id": 2, "from": "Rolf Glut", "from_id": "user82"},
+    ]
+    chat = {"name": "Fire", "type": "private_supergroup", "id": 80, "messages": messages}
+    export = Export(exports.write(own_folder / "fire", {"result.json": chat}), "Telegram", [], {})
+    rita = take_over(node.site, links_in(bring(node, export))["Rita Funke"])
+    [room] = rita.listed()
+    seq = entries(rita, room)[0]["seq"]
+    with rita.connect() as live:
+        assert live.attempt("react", conversation=room, target=seq, emoji=typed) == "sent"
+    reactions = rita.entry(room, int(seq))["message"]["reactions"]
+    assert reactions == [{"emoji": stored, "count": 2, "mine": True}]
+
+
 def unpack(content: bytes) -> dict[str, dict[str, list[bytes]]]:
     """The conversations of an archive by their ids: texts, each with its files."""
     found = {}

@@ -163,6 +163,10 @@ final class Imports: ImportPort {
                     file.name = limits.shownName(file.name)
                     return file
                 }
+                // What this release does not know as an emoji stays as the export has it.
+                message.reactions = message.reactions.map {
+                    .init(emoji: Reaction.emoji($0.emoji) ?? $0.emoji, user: $0.user)
+                }
                 return message
             }
         } then: { [self] messages in

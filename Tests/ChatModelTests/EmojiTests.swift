@@ -1,8 +1,6 @@
 import ChatModel
 import Testing
 
-@testable import WireProtocol
-
 @Suite struct EmojiTests {
     @Test(
         "one emoji is taken, however the keyboard wrote it",
