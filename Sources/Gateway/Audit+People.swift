@@ -12,8 +12,8 @@ extension Audit {
         case .revoke: "invitation revoked"
         case .accept: "invitation accepted"
         case .join(let group): "joined group \(group)"
-        case .account, .findUsers, .friends, .blocks, .relate, .invitations, .groups, .visit,
-            .setOwn:
+        case .account, .findUsers, .friends, .blocks, .relate, .invitations, .groupInvitations,
+            .groups, .visit, .setOwn:
             nil
         }
     }

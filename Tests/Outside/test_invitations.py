@@ -129,6 +129,43 @@ def test_makers_and_operators_revoke(sites: list[Site], operator: Caller) -> Non
     assert [code for code in made if works(sites[2], code)] == codes(ada) == made[2:]
 
 
+@pytest.mark.usefixtures("members_invite")
+def test_an_owner_lists_and_revokes_the_links_of_admins(
+    sites: list[Site], operator: Caller
+) -> None:
+    """Only those to the group, and without learning a code that lets somebody in."""
+    ada, ben, cora = (Member(site) for site in sites)
+    room = ada.group(cora)
+    ada.add(room, ben, "ADMIN")
+    path = f"/v1/invites?conversation={room}"
+    own, bens = ada.invite(conversation=room), [ben.invite(conversation=room) for _ in range(3)]
+    others = [
+        ben.invite(),
+        ben.invite(conversation=ben.group()),
+        operator.invite(conversation=room),
+    ]
+
+    pages = [ada.get(f"{path}&limit=1")]
+    while "cursor" in pages[-1]:
+        pages.append(ada.get(f"{path}&limit=1&cursor={pages[-1]['cursor']}"))
+    listed = [one for page in pages for one in page["invites"]]
+    assert [one["code"] for one in listed if "url" in one] == [own]
+    stubs = [one["code"] for one in listed if one["by"]["id"] == ben.id]
+    assert stubs == sorted(f"{code[:19]}0000-000000000000" for code in bens)
+    assert len(listed) == 4 and not any(code[19:] in str(pages) for code in bens + others)
+    assert not works(sites[0], stubs[0])
+    assert [one.status("GET", path) for one in (ben, cora, Member(sites[0]))] == [403, 403, 404]
+    assert [ada.status("GET", path + wrong) for wrong in ("x", "&cursor=x")] == [400, 400]
+
+    for person, code in [(ben, own), (cora, stubs[0]), *((ada, code) for code in others)]:
+        assert person.status("DELETE", f"/v1/invites/{code}") == 404
+    bens.sort()
+    for code in (stubs[0], bens[1]):
+        assert ada.status("DELETE", f"/v1/invites/{code}") == 204
+    assert [code for code in bens if works(sites[2], code)] == bens[2:]
+    assert len(ada.get(path)["invites"]) == 2
+
+
 @one_node
 def test_members_do_not_invite_by_default(site: Site, operator: Caller) -> None:
     """An operator's account does, as long as it is one."""

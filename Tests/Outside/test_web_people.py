@@ -40,6 +40,23 @@ def test_profile_and_privacy(site: Site, tabs: Tabs) -> None:
     expect(page.locator("#me")).to_have_accessible_name("<i>Ada</i>: settings and more")
 
 
+def test_an_owner_revokes_the_link_of_an_admin(server: Server, site: Site, tabs: Tabs) -> None:
+    """Also an owner who may not invite."""
+    ada, ben = Member(site), Member(site)
+    room = ada.group(title="Choir")
+    ada.add(room, ben, "ADMIN")
+    Caller(site, server.operator_token).manage(ben, "make-admin")
+    code = ben.invite(conversation=room)
+    page = tabs.sign_in(ada)
+    row(page, "Choir").click()
+    press(page, "Details", "Links to this group")
+    expect(page.locator("#pages li")).to_contain_text([ben.name])
+    press(page, "Revoke")
+    confirm(page)
+    sees(page, "No invitation is open.")
+    assert site.call("GET", f"/v1/invites/{code}").status == 404
+
+
 def test_devices_are_signed_out(site: Site, tabs: Tabs) -> None:
     """One from the list, the rest by a new password."""
     ada = Member(site)

@@ -6,14 +6,14 @@ extension Applier {
     static var defaultGroupsMax: Int { 50 }
     private static var usesMax: Int { 10_000 }
     /// Of one maker, so that one command can revoke them all.
-    private static var invitationsMax: Int { 2_000 }
+    fileprivate static var invitationsMax: Int { 2_000 }
 
     func change(_ change: ServerChange) throws {
         switch change {
         case .invite(let invitation): try invite(invitation)
         case .useInvitation(let id, let user): try use(id, by: user)
         case .revokeInvitation(let id): try forget(id)
-        case .revokeInvitations(let maker): try invitations(of: maker).forEach(forget)
+        case .revokeInvitations(let maker): try rows.invitations(of: maker).forEach(forget)
         case .report(let id, let report): rows.put(.meta, ShardTable.reports.key(id.bytes), report)
         case .closeReport(let id): rows.delete(.meta, ShardTable.reports.key(id.bytes))
         case .letMembersInvite(let isOn): set(ShardTable.membersMayInvite.key(), isOn)
@@ -52,15 +52,9 @@ extension Applier {
         index(invitation, true)
     }
 
-    private func invitations(of maker: UserID) throws -> [InvitationID] {
-        let found: [TableRow<Invitation>] = try rows.rows(
-            of: .invitationMakers, prefix: maker.bytes, limit: Self.invitationsMax)
-        return found.map(\.id)
-    }
-
     /// At the limit, an invitation that is over gives way: no list shows it to be revoked.
     private func makeRoom(for maker: UserID, key: UInt64) throws {
-        let ids = try invitations(of: maker)
+        let ids = try rows.invitations(of: maker)
         if ids.count < Self.invitationsMax { return }
         for nowMs in [certainMs, stampMs] {
             for id in ids {
@@ -105,6 +99,13 @@ extension Applier {
 extension RowView {
     func invitation(_ id: InvitationID) throws -> Invitation? {
         try row(.meta, ShardTable.invitations.key(id.bytes))
+    }
+
+    /// All that a user has made, ascending, whether they work or not.
+    func invitations(of maker: UserID) throws -> [InvitationID] {
+        let found: [TableRow<Invitation>] = try rows(
+            of: .invitationMakers, prefix: maker.bytes, limit: Applier.invitationsMax)
+        return found.map(\.id)
     }
 
     /// Whether an invitation has time and a use left for a user; nil: for somebody new.

@@ -81,3 +81,12 @@ package struct Invitation: Equatable, Sendable {
         writer.write(varint: used)
     }
 }
+
+extension Identifier where Kind == Invitation {
+    /// The code without its second half. It names the invitation to a group's owner, who may
+    /// revoke it, but it lets nobody in: the maker may have rights that the owner lacks.
+    package var stub: Self { Self(high: high, low: 0) }
+
+    /// No whole code is one, because its second half has the variant's bit.
+    package var isStub: Bool { low == 0 }
+}

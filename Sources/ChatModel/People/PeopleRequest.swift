@@ -9,6 +9,8 @@ package enum PeopleRequest: Equatable, Sendable {
     case report(Report)
     case invite(Invitation.Terms)
     case invitations(Listing)
+    /// Those that a group's admins and owners have made for it.
+    case groupInvitations(ConversationID, Listing)
     case revoke(InvitationID)
     case accept(InvitationID)
     case groups(Listing)

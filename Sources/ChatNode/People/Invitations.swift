@@ -52,11 +52,16 @@ struct Invitations: Sendable {
         return .answer(.invitation(try queries.invitationView(invitation)))
     }
 
-    /// - Parameter maker: nil for operators, who revoke everybody's.
-    func revoke(_ id: InvitationID, by maker: UserID?, _ queries: Queries) throws -> Plan {
-        guard let invitation = try queries.invitation(id), maker == nil || invitation.maker == maker
-        else { throw ServiceError(.notFound, "no such invitation") }
-        return .change([.server(.revokeInvitation(id))])
+    /// - Parameter user: nil for operators, who revoke everybody's.
+    func revoke(_ id: InvitationID, by user: UserID?, _ queries: Queries) throws -> Plan {
+        let found =
+            if let user {
+                try queries.invitation(id, revocableBy: user)
+            } else {
+                try queries.invitation(id)
+            }
+        guard let found else { throw ServiceError(.notFound, "no such invitation") }
+        return .change([.server(.revokeInvitation(found.id))])
     }
 
     func accept(_ id: InvitationID, by user: UserID, _ queries: Queries) throws -> Plan {

@@ -68,6 +68,9 @@ final class People: PeoplePort {
         case .invitations(let listing):
             let nowMs = shards.wallMs
             return .answer(.invitations(try queries.invitations(by: user, listing, nowMs: nowMs)))
+        case .groupInvitations(let group, let listing):
+            let list = try queries.invitations(to: group, for: user, listing, nowMs: shards.wallMs)
+            return .answer(.invitations(list))
         case .revoke(let id): return try invitations.revoke(id, by: user, queries)
         case .accept(let id): return try invitations.accept(id, by: user, queries)
         case .groups(let listing):

@@ -22,7 +22,7 @@ extension Routes {
             Call(.post, "/v1/reports", report),
             ask(.post, "/v1/invites") { request, _ in .invite(try await peopleBody(request).terms())
             },
-            ask(.get, "/v1/invites") { request, _ in .invitations(try listing(request)) },
+            ask(.get, "/v1/invites") { request, _ in try invitations(request) },
             Call(.get, "/v1/invites/:code", invitation),
             ask(.delete, "/v1/invites/:code") { .revoke(try $1.identifier("code")) },
             ask(.post, "/v1/invites/:code/accept") { .accept(try $1.identifier("code")) },
@@ -78,6 +78,13 @@ extension Routes {
             node.registrations.invitation(id, from: context.caller.network, answer: $0)
         }
         return reply(.invitation(view), to: request, context, by: nil)
+    }
+
+    private func invitations(_ request: Request) throws -> PeopleRequest {
+        guard let group: ConversationID = try identifier(request, "conversation") else {
+            return .invitations(try listing(request))
+        }
+        return .groupInvitations(group, try listing(request))
     }
 
     func peopleBody(_ request: Request) async throws -> PeopleBody {

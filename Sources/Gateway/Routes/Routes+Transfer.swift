@@ -124,7 +124,8 @@ extension Routes {
         return try await upload(request, by: author)
     }
 
-    private func identifier<Kind>(_ request: Request, _ name: String) throws -> Identifier<Kind>? {
+    /// A query parameter that is an id.
+    func identifier<Kind>(_ request: Request, _ name: String) throws -> Identifier<Kind>? {
         try query(request, name).map { text in
             guard let id = Identifier<Kind>(text) else {
                 throw ServiceError(.invalidArgument, "\(name): is no UUID")

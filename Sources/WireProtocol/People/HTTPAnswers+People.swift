@@ -102,7 +102,7 @@ extension HTTPAnswerEncoder {
         let terms = view.invitation.terms
         var wire = WireInvite()
         wire.code = view.invitation.id.description
-        wire.url = "\(base)/#invite=\(wire.code)"
+        if !view.invitation.id.isStub { wire.url = "\(base)/#invite=\(wire.code)" }
         if let maker = view.maker { wire.by = writer.user(maker) }
         wire.conversation = terms.conversation?.description ?? ""
         wire.title = view.title

@@ -2,12 +2,13 @@
 import { actionList, avatar, field, rows, switchRow } from "../parts/controls.js";
 import { ask, copy, warn } from "../parts/dialog.js";
 import { el, refill } from "../parts/dom.js";
+import { showPage } from "../parts/pages.js";
 import { t } from "../parts/words.js";
-import { invite } from "../people/invitations.js";
+import { invitationList, invite } from "../people/invitations.js";
 import { pictureChoice } from "../people/picture.js";
 import { inOrder, memberRow, showMembers } from "./members.js";
 
-// `made` hears of a new invitation.
+// `made` hears of a new invitation, and of one that was revoked.
 export function groupSections(store, c, made) {
   const isMember = !store.me.guest;
   const section = (...parts) => el("section", { class: "group" }, ...parts);
@@ -26,6 +27,14 @@ export function groupSections(store, c, made) {
             icon: "clock",
             label: t("inviteAGuest"),
             run: () => invite(store, { group: c, isForGuests: true }),
+          },
+          c.role === "OWNER" && {
+            icon: "link",
+            label: t("linksToThisGroup"),
+            run: () =>
+              showPage(t("linksToThisGroup"), [
+                invitationList(store, { conversation: c.id, revoked: made }).node,
+              ]),
           },
         ],
         "group",

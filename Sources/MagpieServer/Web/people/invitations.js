@@ -94,30 +94,37 @@ export function invite(store, { group, isForGuests, path = OWN, made } = {}) {
   );
 }
 
-export function invitationsPage(store, path = OWN) {
+// A group's owner gets no `url` for the links that others made.
+export function invitationList(store, { path = OWN, conversation, revoked }) {
   const revoke = ({ code }) =>
     warn(
       t("revokeThisInvitation"),
       [t("revokeEffect")],
       async () => {
         await store.api.call("DELETE", `${path}/${code}`);
+        revoked?.();
         await listing.load();
       },
       t("revoke"),
     );
   const makerOf = ({ by }) =>
     by && by.id !== store.me.id ? `, ${t("byName", { name: by.displayName })}` : "";
-  const noteOf = (one) =>
-    `${termsOf(one)}${makerOf(one)}. ${t("linkEndsIn", { end: one.code.slice(-4) })}`;
+  const endOf = ({ url, code }) => (url ? `. ${t("linkEndsIn", { end: code.slice(-4) })}` : "");
+  const noteOf = (one) => `${termsOf(one)}${makerOf(one)}${endOf(one)}`;
   const listing = new Listing({
     empty: t("noInvitationIsOpen"),
-    read: (fields) => store.api.part(path, "invites", fields),
+    read: (fields) => store.api.part(path, "invites", { ...fields, conversation }),
     row: (one) =>
       row(
-        head(tile("link"), titleOf(one), noteOf(one), () => showLink(one)),
+        head(tile("link"), titleOf(one), noteOf(one), one.url && (() => showLink(one))),
         textButton(t("revoke"), () => revoke(one)),
       ),
   });
+  return listing;
+}
+
+export function invitationsPage(store, path = OWN) {
+  const listing = invitationList(store, { path });
   return [
     t("groupLinksElsewhere"),
     store.mayInviteNewcomers &&
