@@ -78,7 +78,7 @@ final class NodeBuilder {
         quotas: quotas, random: random)
     private lazy var operators = OperatorCalls(
         plans: plans, invitations: invitations, accounts: accounts, passwords: passwords,
-        shards: shards, names: names)
+        shards: shards, names: names, quota: quotas.media)
 
     // MARK: Conversations
 

@@ -3026,11 +3026,53 @@ nonisolated struct WireMe: @unchecked Sendable {
     set {_uniqueStorage()._encryption = newValue}
   }
 
+  var usage: WireUsage {
+    get {_storage._usage ?? WireUsage()}
+    set {_uniqueStorage()._usage = newValue}
+  }
+  /// Returns true if `usage` has been explicitly set.
+  var hasUsage: Bool {_storage._usage != nil}
+  /// Clears the value of `usage`. Subsequent reads from it will return its default value.
+  mutating func clearUsage() {_uniqueStorage()._usage = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// How much of their quota a user's files take.
+nonisolated struct WireUsage: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var usedBytes: UInt64 {
+    get {_usedBytes ?? 0}
+    set {_usedBytes = newValue}
+  }
+  /// Returns true if `usedBytes` has been explicitly set.
+  var hasUsedBytes: Bool {self._usedBytes != nil}
+  /// Clears the value of `usedBytes`. Subsequent reads from it will return its default value.
+  mutating func clearUsedBytes() {self._usedBytes = nil}
+
+  /// Absent if there is no limit.
+  var quotaBytes: UInt64 {
+    get {_quotaBytes ?? 0}
+    set {_quotaBytes = newValue}
+  }
+  /// Returns true if `quotaBytes` has been explicitly set.
+  var hasQuotaBytes: Bool {self._quotaBytes != nil}
+  /// Clears the value of `quotaBytes`. Subsequent reads from it will return its default value.
+  mutating func clearQuotaBytes() {self._quotaBytes = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _usedBytes: UInt64? = nil
+  fileprivate var _quotaBytes: UInt64? = nil
 }
 
 /// Absent keeps, empty clears.
@@ -3755,6 +3797,16 @@ nonisolated struct WireAccount: @unchecked Sendable {
   var hasDevices: Bool {_storage._devices != nil}
   /// Clears the value of `devices`. Subsequent reads from it will return its default value.
   mutating func clearDevices() {_uniqueStorage()._devices = nil}
+
+  /// Absent in lists.
+  var usage: WireUsage {
+    get {_storage._usage ?? WireUsage()}
+    set {_uniqueStorage()._usage = newValue}
+  }
+  /// Returns true if `usage` has been explicitly set.
+  var hasUsage: Bool {_storage._usage != nil}
+  /// Clears the value of `usage`. Subsequent reads from it will return its default value.
+  mutating func clearUsage() {_uniqueStorage()._usage = nil}
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -8408,7 +8460,7 @@ nonisolated extension WireTicket: SwiftProtobuf.Message, SwiftProtobuf._MessageI
 
 nonisolated extension WireMe: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Me"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}device\0\u{3}websocket_url\0\u{1}nodes\0\u{1}limits\0\u{3}jitsi_url\0\u{1}encryption\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}device\0\u{3}websocket_url\0\u{1}nodes\0\u{1}limits\0\u{3}jitsi_url\0\u{1}encryption\0\u{1}usage\0")
 
   fileprivate class _StorageClass {
     var _user: WireUser? = nil
@@ -8418,6 +8470,7 @@ nonisolated extension WireMe: SwiftProtobuf.Message, SwiftProtobuf._MessageImple
     var _limits: WireLimits? = nil
     var _jitsiURL: String = String()
     var _encryption: Bool = false
+    var _usage: WireUsage? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -8435,6 +8488,7 @@ nonisolated extension WireMe: SwiftProtobuf.Message, SwiftProtobuf._MessageImple
       _limits = source._limits
       _jitsiURL = source._jitsiURL
       _encryption = source._encryption
+      _usage = source._usage
     }
   }
 
@@ -8460,6 +8514,7 @@ nonisolated extension WireMe: SwiftProtobuf.Message, SwiftProtobuf._MessageImple
         case 5: try { try decoder.decodeSingularMessageField(value: &_storage._limits) }()
         case 6: try { try decoder.decodeSingularStringField(value: &_storage._jitsiURL) }()
         case 7: try { try decoder.decodeSingularBoolField(value: &_storage._encryption) }()
+        case 8: try { try decoder.decodeSingularMessageField(value: &_storage._usage) }()
         default: break
         }
       }
@@ -8493,6 +8548,9 @@ nonisolated extension WireMe: SwiftProtobuf.Message, SwiftProtobuf._MessageImple
       if _storage._encryption != false {
         try visitor.visitSingularBoolField(value: _storage._encryption, fieldNumber: 7)
       }
+      try { if let v = _storage._usage {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -8509,10 +8567,50 @@ nonisolated extension WireMe: SwiftProtobuf.Message, SwiftProtobuf._MessageImple
         if _storage._limits != rhs_storage._limits {return false}
         if _storage._jitsiURL != rhs_storage._jitsiURL {return false}
         if _storage._encryption != rhs_storage._encryption {return false}
+        if _storage._usage != rhs_storage._usage {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireUsage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".Usage"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}used_bytes\0\u{3}quota_bytes\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self._usedBytes) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self._quotaBytes) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._usedBytes {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._quotaBytes {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireUsage, rhs: WireUsage) -> Bool {
+    if lhs._usedBytes != rhs._usedBytes {return false}
+    if lhs._quotaBytes != rhs._quotaBytes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -9538,7 +9636,7 @@ nonisolated extension WireRegistration: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WireAccount: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Account"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}disabled\0\u{1}operator\0\u{1}provider\0\u{3}may_invite\0\u{3}guest_until_ms\0\u{3}last_seen_visibility\0\u{3}who_may_write\0\u{3}who_may_add\0\u{1}devices\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}disabled\0\u{1}operator\0\u{1}provider\0\u{3}may_invite\0\u{3}guest_until_ms\0\u{3}last_seen_visibility\0\u{3}who_may_write\0\u{3}who_may_add\0\u{1}devices\0\u{1}usage\0")
 
   fileprivate class _StorageClass {
     var _user: WireUser? = nil
@@ -9551,6 +9649,7 @@ nonisolated extension WireAccount: SwiftProtobuf.Message, SwiftProtobuf._Message
     var _whoMayWrite: WireCircle.Value = .unspecified
     var _whoMayAdd: WireCircle.Value = .unspecified
     var _devices: UInt32? = nil
+    var _usage: WireUsage? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -9571,6 +9670,7 @@ nonisolated extension WireAccount: SwiftProtobuf.Message, SwiftProtobuf._Message
       _whoMayWrite = source._whoMayWrite
       _whoMayAdd = source._whoMayAdd
       _devices = source._devices
+      _usage = source._usage
     }
   }
 
@@ -9599,6 +9699,7 @@ nonisolated extension WireAccount: SwiftProtobuf.Message, SwiftProtobuf._Message
         case 8: try { try decoder.decodeSingularEnumField(value: &_storage._whoMayWrite) }()
         case 9: try { try decoder.decodeSingularEnumField(value: &_storage._whoMayAdd) }()
         case 10: try { try decoder.decodeSingularUInt32Field(value: &_storage._devices) }()
+        case 11: try { try decoder.decodeSingularMessageField(value: &_storage._usage) }()
         default: break
         }
       }
@@ -9641,6 +9742,9 @@ nonisolated extension WireAccount: SwiftProtobuf.Message, SwiftProtobuf._Message
       try { if let v = _storage._devices {
         try visitor.visitSingularUInt32Field(value: v, fieldNumber: 10)
       } }()
+      try { if let v = _storage._usage {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -9660,6 +9764,7 @@ nonisolated extension WireAccount: SwiftProtobuf.Message, SwiftProtobuf._Message
         if _storage._whoMayWrite != rhs_storage._whoMayWrite {return false}
         if _storage._whoMayAdd != rhs_storage._whoMayAdd {return false}
         if _storage._devices != rhs_storage._devices {return false}
+        if _storage._usage != rhs_storage._usage {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -255,6 +255,10 @@ final class FakeNode: SocketPort, RegistrationPort, SignInPort, ProfilePort, Peo
         reply(answer, .success(ids.map(view)))
     }
 
+    func usage(of identity: Identity, answer: @escaping Answer<Usage>) {
+        reply(answer, .success(Usage(usedBytes: 0, quotaBytes: nil)))
+    }
+
     func user(
         named name: String, for identity: Identity, answer: @escaping Answer<[UserView]>
     ) {

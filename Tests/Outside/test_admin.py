@@ -70,6 +70,19 @@ def test_accounts_are_listed_found_and_shown(console: Console) -> None:
     console.finds_audit("add user bea.ray")
 
 
+def test_the_use_of_a_quota_is_shown(serve: Serve, site: Site) -> None:
+    """To its user and to operators; without a quota, only what is used."""
+    console = Console(serve("--user-quota", "100"))
+    ada = Member(console.site)
+    for size in (3_000, 4_000, 5_000):
+        ada.upload(bytes(size), "application/octet-stream")
+    usage = {"usedBytes": "12000", "quotaBytes": str(100 << 20)}
+    assert ada.get("/v1/me")["usage"] == ada.get("/v1/me/account")["usage"] == usage
+    assert "12 kB of 104 MB" in console.run("user", "show", ada.name)
+    assert Member(console.site).get("/v1/me")["usage"] == usage | {"usedBytes": "0"}
+    assert Member(site).get("/v1/me")["usage"] == {"usedBytes": "0"}
+
+
 def test_a_forgotten_password(console: Console) -> None:
     """Only the new one works, and the log does not show it."""
     ada = Member(console.site)

@@ -57,6 +57,15 @@ def test_an_owner_revokes_the_link_of_an_admin(server: Server, site: Site, tabs:
     assert site.call("GET", f"/v1/invites/{code}").status == 404
 
 
+def test_the_settings_show_the_use_of_the_quota(serve: Serve, tabs: Tabs) -> None:
+    """In the units of files."""
+    ada = Member(serve("--user-quota", "100").sites[0])
+    ada.upload(bytes(12_000), "application/octet-stream")
+    page = tabs.sign_in(ada)
+    go_to(page, "Settings", "Your data")
+    sees(page, "Uploaded files take 12 kB of 105 MB.")
+
+
 def test_devices_are_signed_out(site: Site, tabs: Tabs) -> None:
     """One from the list, the rest by a new password."""
     ada = Member(site)

@@ -30,6 +30,8 @@ package struct AccountView: Equatable, Sendable {
     package var mayInvite: Bool
     /// How many are signed in.
     package var devices: Int
+    /// Lists leave it out, because it takes a read in each shard.
+    package var usage: Usage?
 
     package init(
         user: UserView, account: Account, isLastSeenVisible: Bool, mayInvite: Bool, devices: Int

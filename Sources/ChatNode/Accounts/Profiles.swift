@@ -43,6 +43,14 @@ final class Profiles: ProfilePort {
         }
     }
 
+    /// What the asker's files take, by this node's rows. Clients ask `/v1/me` to find a node that
+    /// works, so that call must not wait for the leaders of all shards.
+    func usage(of identity: Identity, answer: @escaping Answer<Usage>) {
+        shards.readAdmitted(.any, for: .user(identity.user), answer) { [quotas] in
+            try $0.usage(of: identity.user, under: quotas.media)
+        }
+    }
+
     /// Changes the asker's profile. A new password needs the current one, and signs the other
     /// devices out.
     func updateProfile(

@@ -28,8 +28,14 @@ extension Queries {
     }
 
     /// An account as its owner and operators see it.
-    func accountAnswer(_ user: UserID) throws -> PeopleAnswer {
-        guard let view = try accountView(user) else { throw ServiceError.noUser }
+    func accountAnswer(_ user: UserID, _ quota: MediaQuota) throws -> PeopleAnswer {
+        guard var view = try accountView(user) else { throw ServiceError.noUser }
+        view.usage = try usage(of: user, under: quota)
         return .account(view)
+    }
+
+    /// How much of the quota a user's files take.
+    func usage(of user: UserID, under quota: MediaQuota) throws -> Usage {
+        Usage(usedBytes: try usage(of: user), quotaBytes: quota.limit)
     }
 }

@@ -13,10 +13,11 @@ final class OperatorCalls: OperatorPort {
     private let passwords: Passwords
     private let shards: Shards
     private let names: Names
+    private let quota: MediaQuota
 
     init(
         plans: PlanRunner, invitations: Invitations, accounts: AccountChanges, passwords: Passwords,
-        shards: Shards, names: Names
+        shards: Shards, names: Names, quota: MediaQuota
     ) {
         self.plans = plans
         self.invitations = invitations
@@ -25,6 +26,7 @@ final class OperatorCalls: OperatorPort {
         self.passwords = passwords
         self.shards = shards
         self.names = names
+        self.quota = quota
     }
 
     /// Answers the request of an operator's account, or of the operator's token (nil).
@@ -41,7 +43,7 @@ final class OperatorCalls: OperatorPort {
         switch request {
         case .accounts(let listing): return .answer(.accounts(try queries.accounts(listing)))
         case .account(let name):
-            return .answer(try queries.accountAnswer(queries.user(named: name, names).id))
+            return .answer(try queries.accountAnswer(queries.user(named: name, names).id, quota))
         case .change(let name, let change):
             return try plan(change, of: try queries.user(named: name, names).id, by: asker)
         case .resetPassword(let name):
@@ -85,7 +87,8 @@ final class OperatorCalls: OperatorPort {
         return .run { [self] answer in
             let show: Answer<Void> = unlessRefused(answer) { [self] in
                 if case .delete = change { return answer(.success(.done)) }
-                shards.read(.any, for: .node, answer) { try $0.accountAnswer(user) }
+                shards.read(.any, for: .node, answer) { [quota] in try $0.accountAnswer(user, quota)
+                }
             }
             accounts.change(user, change, answer: show)
         }

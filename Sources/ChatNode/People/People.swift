@@ -49,7 +49,7 @@ final class People: PeoplePort {
     {
         let user = identity.user
         switch request {
-        case .account: return .answer(try queries.accountAnswer(user))
+        case .account: return .answer(try queries.accountAnswer(user, quotas.media))
         case .deleteAccount(let password, let erasesMessages):
             return .run { [self] answer in
                 profiles.deleteAccount(identity, password: password, erasesMessages: erasesMessages)

@@ -163,12 +163,13 @@ extension Routes {
         guard let user = users.first else {
             throw ServiceError(.unauthenticated, "this account is gone")
         }
+        let usage = try await answer { node.profiles.usage(of: identity, answer: $0) }
         return reply(request) {
             $0.me(
                 user, device: identity.device,
                 websocketURL: websocketURL(context, of: identity.user, isSigningIn: false),
-                nodes: nodes(context), limits: limits, jitsiURL: configuration.jitsiURL,
-                offersEncryption: node.identities.isOffered)
+                nodes: nodes(context), limits: limits, usage: usage,
+                jitsiURL: configuration.jitsiURL, offersEncryption: node.identities.isOffered)
         }
     }
 

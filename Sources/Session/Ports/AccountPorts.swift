@@ -29,6 +29,7 @@ package protocol ProfilePort: Sendable {
         _ ids: [UserID], for identity: Identity, answer: @escaping Answer<[UserView]>)
     func user(
         named name: String, for identity: Identity, answer: @escaping Answer<[UserView]>)
+    func usage(of identity: Identity, answer: @escaping Answer<Usage>)
     func updateProfile(
         _ identity: Identity, _ request: ProfileRequest, answer: @escaping Answer<UserView>)
 }

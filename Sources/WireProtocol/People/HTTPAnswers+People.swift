@@ -95,6 +95,7 @@ extension HTTPAnswerEncoder {
         wire.whoMayWrite = view.account.writers.wire
         wire.whoMayAdd = view.account.adders.wire
         wire.devices = UInt32(clamping: view.devices)
+        if let usage = view.usage { wire.usage = WireUsage(usage) }
         return wire
     }
 

@@ -18,6 +18,8 @@ package struct AccountAnswer: Sendable {
     package let guestUntilMs: Milliseconds?
     /// How many devices are signed in.
     package let devices: UInt32
+    /// Nil in lists, and from servers before 0.4.0.
+    package let usage: Usage?
 
     package init(json: [UInt8]) throws(ServiceError) {
         let wire = try parse(WireAccount.self, json) { $0.hasUser }
@@ -25,6 +27,7 @@ package struct AccountAnswer: Sendable {
         (isDisabled, isOperator, usesProvider) = (wire.disabled, wire.operator, wire.provider)
         guestUntilMs = wire.hasGuestUntilMs ? wire.guestUntilMs : nil
         devices = wire.devices
+        usage = wire.hasUsage ? wire.usage.usage : nil
     }
 }
 

@@ -42,3 +42,14 @@ extension WireRelation {
             isBlocked: blocked)
     }
 }
+
+/// The use of a quota, in both directions.
+extension WireUsage {
+    init(_ usage: Usage) {
+        self.init()
+        usedBytes = usage.usedBytes
+        if let bytes = usage.quotaBytes { quotaBytes = bytes }
+    }
+
+    var usage: Usage { Usage(usedBytes: usedBytes, quotaBytes: hasQuotaBytes ? quotaBytes : nil) }
+}

@@ -37,7 +37,7 @@ package struct HTTPAnswerEncoder: Sendable {
     /// `GET /v1/me`.
     package func me(
         _ user: UserView, device: DeviceID, websocketURL: String, nodes: [NodeView], limits: Limits,
-        jitsiURL: String? = nil, offersEncryption: Bool = false
+        usage: Usage, jitsiURL: String? = nil, offersEncryption: Bool = false
     ) -> [UInt8] {
         var wire = WireMe()
         wire.user = writer.user(user)
@@ -47,6 +47,7 @@ package struct HTTPAnswerEncoder: Sendable {
         wire.limits = writer.limits(limits)
         wire.jitsiURL = jitsiURL ?? ""
         wire.encryption = offersEncryption
+        wire.usage = WireUsage(usage)
         return WireCodec.encode(wire, encoding)
     }
 

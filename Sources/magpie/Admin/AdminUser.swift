@@ -171,11 +171,16 @@ extension AccountAnswer: ShownAnswer {
         user.isDeleted ? "deleted" : isDisabled ? "disabled" : "active"
     }
 
+    private var files: String? {
+        usage.map { sized($0.usedBytes) + ($0.quotaBytes.map { " of \(sized($0))" } ?? "") }
+    }
+
     var lines: [String] {
         labelled([
             "user": user.username.nonEmpty, "name": user.displayName.nonEmpty, "id": user.id,
             "role": role, "state": state, "guest until": guestUntilMs.map(shownTime),
             "signs in with": usesProvider ? "OpenID Connect" : nil, "devices": devices,
+            "files": files,
         ])
     }
 }

@@ -6,7 +6,7 @@ import { checkbox, field, textButton } from "../parts/controls.js";
 import { toast, warn } from "../parts/dialog.js";
 import { el } from "../parts/dom.js";
 import { save } from "../parts/save.js";
-import { t } from "../parts/words.js";
+import { sizeOf, t } from "../parts/words.js";
 
 // For a call that the user's password must prove.
 export function blamePassword(problem) {
@@ -26,7 +26,17 @@ export async function download(api, conversation) {
   toast(t("downloadBegins"));
 }
 
+// Nodes before 0.4.0 do not tell it.
+export function usageOf({ usage }) {
+  if (!usage) return null;
+  const used = sizeOf(Number(usage.usedBytes));
+  return usage.quotaBytes
+    ? t("filesTakeOfQuota", { used, quota: sizeOf(Number(usage.quotaBytes)) })
+    : t("filesTake", { used });
+}
+
 export const dataPage = (store, exit) => [
+  usageOf(store.account),
   t("downloadNote"),
   textButton(t("downloadMyData"), () => download(store.api), "go"),
   el("h3", {}, t("deleteAccount")),

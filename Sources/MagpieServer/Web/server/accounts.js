@@ -6,6 +6,7 @@ import { $ } from "../parts/dom.js";
 import { Listing } from "../parts/listing.js";
 import { momentOf } from "../parts/times.js";
 import { t } from "../parts/words.js";
+import { usageOf } from "../people/data.js";
 import { showCard } from "../people/person.js";
 
 const stateOf = ({ disabled, operator }) => (disabled ? t("disabled") : operator && t("operator"));
@@ -153,6 +154,7 @@ export async function showAccount({ api, me }, id, changed) {
       provider && t("signsInThroughTheOrganisation"),
       guestUntilMs && t("until", { when: momentOf(guestUntilMs) }),
       t("deviceCount", { count: devices }),
+      usageOf(account),
       id === me.id && t("ownAccountElsewhere"),
     ],
     id === me.id || user.deleted ? [] : actions,
