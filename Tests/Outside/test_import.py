@@ -238,6 +238,7 @@ def unpack(content: bytes) -> dict[str, dict[str, list[bytes]]]:
         assert archive.testzip() is None
         names = archive.namelist()
         unexplained = set(names) - {"people.jsonl"}
+        unexplained -= {name for name in names if name.endswith("/reactions.jsonl")}
         assert len(set(names)) == len(names)
         for name in names:
             parts = name.split("/")

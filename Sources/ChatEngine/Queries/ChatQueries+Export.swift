@@ -5,6 +5,11 @@ import LSMTree
 /// A message that is not erased.
 package typealias ExportedMessage = (entry: Entry, message: Message, isPinned: Bool)
 
+/// Where the next page of a conversation's reactions begins.
+package struct ReactionCursor: Sendable {
+    fileprivate let key: [UInt8]
+}
+
 /// Exports as JSON lines, a page at a time. `reader` is the user who exports, and limits it to what
 /// they may read; nil is an operator.
 ///
@@ -106,6 +111,65 @@ extension ChatQueries {
         ]) + "\n"
     }
 
+    /// A line for each of the next reactions to messages up to `lastSeq`, and where to go on. They
+    /// are not part of their message's line, which would grow with the members.
+    package func exportReactions(
+        in conversation: ConversationID, for reader: UserID?, upTo lastSeq: EntrySequence,
+        from cursor: ReactionCursor?
+    ) throws -> (lines: String, next: ReactionCursor?) {
+        let sight = try reader.flatMap { try view.sight(of: $0, in: conversation) }
+        if reader != nil, sight == nil { return ("", nil) }
+        let firstSeq = sight?.stretches.ranges.first?.lowerBound ?? 1
+        guard firstSeq <= lastSeq else { return ("", nil) }
+        let start = KeySchema.ownReactions(conversation, to: firstSeq)
+        var (lines, left, next) = ("", limits.pageMax, ReactionCursor?.none)
+        try view.scan(
+            .conversations, from: cursor?.key ?? start,
+            to: KeySchema.ownReactions(conversation, to: lastSeq &+ 1), isReversed: false
+        ) { key, value in
+            guard left > 0 else {
+                next = ReactionCursor(key: [UInt8](key))
+                return false
+            }
+            left -= 1
+            guard let seq = OrderedKey.integer(UInt64.self, in: key, at: start.count - 8),
+                let id = UserID(bytes: key.dropFirst(start.count)),
+                try sight.map({ try showsReactions(to: seq, $0) }) ?? true
+            else { return true }
+            let row: OwnReactionsRow = try view.row(.conversations, key, value: value)
+            let user = try person(id)
+            for emoji in row.emoji {
+                lines += object([
+                    "type": text("reaction"), "seq": "\(seq)", "emoji": text(emoji), "user": user,
+                ])
+                lines += "\n"
+            }
+            return true
+        }
+        return (lines, next)
+    }
+
+    /// As in pages, those who have left see no reactions that changed since, nor those to a
+    /// message that did.
+    private func showsReactions(to seq: EntrySequence, _ sight: Sight) throws -> Bool {
+        guard sight.stretches.contains(seq) else { return false }
+        guard sight.hasLeft else { return true }
+        let key = KeySchema.reactions(sight.conversation, to: seq)
+        guard let counted: ReactionsRow = try view.row(.conversations, key),
+            case .message(let message) = try view.existingEntry(sight.conversation, seq).entry.body
+        else { return false }
+        return counted.changedSeq <= sight.last && sight.sees(message)
+    }
+
+    /// A user's picture, and where their export has it.
+    package func exportPicture(of user: UserID) throws -> (path: String, record: BlobRecord)? {
+        guard let id = try self.user(user).flatMap({ BlobID($0.avatar) }),
+            let record = try blob(id), try name(of: record, at: .profile(user)) != nil
+        else { return nil }
+        let subtype = record.type.drop { $0 != "/" }.dropFirst().prefix { $0 != "+" && $0 != ";" }
+        return (ShownName.fileName("picture.\(subtype)"), record)
+    }
+
     /// The lines of the next accounts, or all about one; and the cursor of the page behind.
     package func exportPeople(
         for reader: UserID?, cursor: String?
@@ -118,7 +182,11 @@ extension ChatQueries {
             let page = try accounts(listing)
             return (try page.items.map { try line("account", $0.user.id) }.joined(), page.cursor)
         }
-        var lines = try line("account", reader)
+        var lines = object([
+            "type": text("account"), "user": try person(reader),
+            "picture": try exportPicture(of: reader).map { text($0.path) },
+        ])
+        lines += "\n"
         for device in try devices(reader) {
             lines += object([
                 "type": text("device"), "name": text(device.name),

@@ -17,6 +17,8 @@ final class Export: ExportStream, @unchecked Sendable {
         case nextConversation
         case members(ConversationID, from: UserID?)
         case messages(ConversationID, after: EntrySequence)
+        /// Their file begins with the first line, so that it is never empty.
+        case reactions(ConversationID, from: ReactionCursor?, isBegun: Bool)
         /// A second pass: an archive has one entry open at a time.
         case files(ConversationID, after: EntrySequence?)
         case over
@@ -26,6 +28,8 @@ final class Export: ExportStream, @unchecked Sendable {
     private let shards: Shards
     private let media: MediaKeeper
     private let reader: UserID?
+    /// Whose drafts it has. An export of one conversation has none, because people pass it on.
+    private let drafter: UserID?
     private let asker: Asker
     private let atMs: Milliseconds
     private var zip = ZipStream()
@@ -47,6 +51,7 @@ final class Export: ExportStream, @unchecked Sendable {
     ) {
         (self.shards, self.media, self.asker) = (shards, media, asker)
         (self.reader, self.conversations) = (reader, (conversations ?? [])[...])
+        drafter = hasPeople ? reader : nil
         atMs = shards.wallMs
         name = "magpie-\(ShownName.fileName(title))-\(UTCTime(ms: atMs).date).zip"
         stage = hasPeople ? .people(cursor: nil) : .nextConversation
@@ -94,7 +99,8 @@ final class Export: ExportStream, @unchecked Sendable {
         } catch  where !(error is ServiceError) {
             let what =
                 switch stage {
-                case .members(let id, _), .messages(let id, _), .files(let id, _):
+                case .members(let id, _), .messages(let id, _), .reactions(let id, _, _),
+                    .files(let id, _):
                     "conversation \(id)"
                 case .people, .nextConversation, .over: "its data"
                 }
@@ -110,6 +116,9 @@ final class Export: ExportStream, @unchecked Sendable {
         case .people(let cursor):
             let page = try queries.exportPeople(for: reader, cursor: cursor)
             stage = page.cursor.map(Stage.people) ?? .nextConversation
+            if let reader, let picture = try queries.exportPicture(of: reader) {
+                files.append((picture.path, picture.record, atMs))
+            }
             let start = cursor == nil ? zip.begin(name: "people.jsonl", atMs: atMs) : []
             return start + write(page.lines) + (page.cursor == nil ? zip.end() : [])
         case .nextConversation: return try beginConversation(queries)
@@ -120,9 +129,19 @@ final class Export: ExportStream, @unchecked Sendable {
         case .messages(let id, let seq):
             let page = try queries.exportMessages(of: id, for: reader, after: seq)
             lastSeq = page.messages.last?.entry.seq ?? lastSeq
-            stage = page.last.map { .messages(id, after: $0) } ?? .files(id, after: 0)
+            stage =
+                page.last.map { .messages(id, after: $0) }
+                ?? .reactions(id, from: nil, isBegun: false)
             return write(try page.messages.map(queries.exportLine).joined())
                 + (page.last == nil ? zip.end() : [])
+        case .reactions(let id, let cursor, let wasBegun):
+            let page = try queries.exportReactions(in: id, for: reader, upTo: lastSeq, from: cursor)
+            let isBegun = wasBegun || !page.lines.isEmpty
+            stage =
+                page.next.map { .reactions(id, from: $0, isBegun: isBegun) } ?? .files(id, after: 0)
+            guard isBegun else { return [] }
+            let start = wasBegun ? [] : zip.begin(name: folder + "reactions.jsonl", atMs: atMs)
+            return start + write(page.lines) + (page.next == nil ? zip.end() : [])
         case .files(let id, let seq?) where seq < lastSeq:
             let page = try queries.exportMessages(of: id, for: reader, after: seq)
             for (entry, message, _) in page.messages where entry.seq <= lastSeq {
@@ -153,14 +172,19 @@ final class Export: ExportStream, @unchecked Sendable {
         guard let id = conversations.popFirst() else {
             stage = .over
             if missing.isEmpty { return zip.finish() }
-            return zip.begin(name: "missing-files.txt", atMs: atMs) + write(missing) + zip.end()
-                + zip.finish()
+            return write(missing, as: "missing-files.txt") + zip.finish()
         }
         guard let head = try queries.exportHead(of: id, for: reader) else { return [] }
+        let draft = try drafter.flatMap { try queries.ownSettings(of: $0, in: id)?.draft } ?? ""
         let title = ShownName.fileName(head.name)
         (folder, lastSeq) = ("\(title.isEmpty ? "" : title + " ")\(id)/", 0)
         stage = .members(id, from: nil)
-        return zip.begin(name: folder + "messages.jsonl", atMs: atMs) + write(head.line)
+        let before = draft.isEmpty ? [] : write(draft, as: folder + "draft.txt")
+        return before + zip.begin(name: folder + "messages.jsonl", atMs: atMs) + write(head.line)
+    }
+
+    private func write(_ text: String, as path: String) -> [UInt8] {
+        zip.begin(name: path, atMs: atMs) + write(text) + zip.end()
     }
 
     private func write(_ lines: String) -> [UInt8] { zip.add(Array(lines.utf8)) }
