@@ -9,6 +9,8 @@ package import ChatModel
 package struct SessionLimits: Equatable, Sendable {
     /// Time for a valid `auth` after the socket opened.
     package let authMs: Milliseconds = 10_000
+    /// Bytes of the requests that wait while `auth` is checked; further ones are refused.
+    package let earlyBytes = 128 << 10
     /// Requests that wait for the node; above it they are refused.
     package var outstanding = 1_024
     /// Pages and searches among them, whose questions are kept here until their turn.

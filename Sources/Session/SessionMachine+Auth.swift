@@ -18,6 +18,17 @@ extension SessionMachine {
         ask(.authenticate(proof), .proof(id: id))
     }
 
+    /// Keeps a request that came right behind `auth` until the proof is checked.
+    mutating func waitForSignIn(_ body: ClientFrameBody, id: String?) {
+        guard stage == .authenticating else {
+            refuse(id, .unauthenticated, "auth comes first")
+            return
+        }
+        if resume?.early.hold(body, id: id, bytesMax: bounds.earlyBytes) != true {
+            refuse(id, .rateLimited, "too much waits for the sign-in", retryAfterMs: 1_000)
+        }
+    }
+
     mutating func handleIdentity(_ answer: SessionAnswer, id: String?) {
         switch answer {
         case .identity(let identity):
@@ -32,6 +43,9 @@ extension SessionMachine {
             // First the ear, then the question: what happens between the two is heard.
             tell(.attach(identity))
             beginResume(identity)
+            for (body, id) in resume?.early.take() ?? [] where stage != .closed {
+                handle(body, id: id)
+            }
         case .failure(let error):
             send(.error(error), id: id)
             switch error.code {

@@ -9,7 +9,7 @@ extension SessionMachine {
             return
         }
         guard let identity else {
-            refuse(id, .unauthenticated, "auth comes first")
+            waitForSignIn(body, id: id)
             return
         }
         showPresence()

@@ -23,6 +23,7 @@ struct ResumeState {
     private var have: [ConversationID: EntrySequence] = [:]
     /// The client's conversations, in its order.
     let haveOrder: [ConversationID]
+    var early = EarlyRequests()
 
     /// Listed by the node, not sent yet.
     var views: [ChangedView] = []

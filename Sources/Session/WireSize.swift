@@ -18,6 +18,17 @@ package enum WireSize {
         of(hit.entry) + hit.snippet.utf8.count + hit.highlights.count * 32
     }
 
+    static func of(request: ClientFrameBody) -> Int {
+        switch request {
+        case .message(let message): 2 * small + (message.change.content?.estimatedBytes ?? 0)
+        case .mark(let marks): small + marks.count * 96
+        case .search(let query): 2 * small + query.text.utf8.count + (query.cursor?.utf8.count ?? 0)
+        case .watch(let conversations, let users), .unwatch(let conversations, let users):
+            small + (conversations.count + users.count) * 40
+        case .auth, .typing, .pull, .activity, .ping: small
+        }
+    }
+
     /// The estimate for an event.
     package static func of(_ frame: ServerFrame) -> Int {
         switch frame {

@@ -56,6 +56,44 @@ final class SessionMachineTests {
         #expect(socket.closed == nil)
     }
 
+    @Test("Requests right behind auth are carried out after the sign-in, in their order")
+    func behindAuth() {
+        socket.say(.auth(.token("t"), resume: nil))
+        for number: UInt64 in 1...3 { socket.say(Make.send(1, number), id: "\(number)") }
+        #expect(socket.questions.count == 1)
+        socket.answer(.identity(socket.identity))
+        #expect(submitted == [Make.cid(1), Make.cid(2), Make.cid(3)])
+        #expect(socket.frames.allSatisfy { code($0.frame) == nil })
+    }
+
+    @Test("Requests behind a wrong proof never reach the node")
+    func behindWrongProof() {
+        socket.say(.auth(.token("bad"), resume: nil))
+        socket.say(Make.send(1, 1), id: "x")
+        socket.answer(.failure(ServiceError(.unauthenticated, "no")))
+        #expect(socket.closed == .authFailed)
+        #expect(socket.questions.isEmpty)
+    }
+
+    @Test("Only so many bytes wait for the sign-in")
+    func tooMuchBehindAuth() {
+        socket.say(.auth(.token("t"), resume: nil))
+        let long = MessageContent(text: String(repeating: "x", count: 16_000))
+        for number: UInt64 in 1...9 {
+            let send = MessageRequest.send(.conversation(one), cid: Make.cid(number), content: long)
+            socket.say(.message(send), id: "\(number)")
+        }
+        #expect(socket.frames.filter { code($0.frame) == .rateLimited }.map(\.id) == ["9"])
+        socket.answer(.identity(socket.identity))
+        #expect(submitted.count == 8)
+    }
+
+    private var submitted: [ClientMessageID] {
+        socket.asked.compactMap { question in
+            if case .submit(.message(let request), _) = question { request.cid } else { nil }
+        }
+    }
+
     @Test("A second auth is refused")
     func secondAuth() {
         socket.signIn()

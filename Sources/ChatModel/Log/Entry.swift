@@ -125,7 +125,8 @@ package struct MessageContent: Equatable, Sendable {
         self.encrypted = encrypted
     }
 
-    fileprivate var estimatedBytes: Int {
+    /// About as many bytes as it takes in JSON.
+    package var estimatedBytes: Int {
         var bytes = text.utf8.count + mentions.count * 40 + (encrypted?.count ?? 0) * 4 / 3
         for item in media { bytes += 320 + item.name.utf8.count + item.type.utf8.count }
         return bytes
