@@ -53,6 +53,9 @@ extension Applier {
             try check(content, under: head.keyEpoch)
             try check(
                 content, answering: content.replyTo.map { _ in member.stretches(upTo: head.seq) })
+            if level >= .careful, let replyTo = content.replyTo {
+                try requireMessage(conversation, answered: replyTo)
+            }
         }
         if !member.hasTakenPart { takePart(author.user, member, in: conversation, head) }
         let marks = try self.marks(conversation, author.user, member)
@@ -76,6 +79,14 @@ extension Applier {
         let newcomers = head.m == 1 ? listedByFirstMessage(head, audience) : []
         noteChange(conversation, &head, cameOrWent: newcomers)
         return entry
+    }
+
+    /// An erased message may be answered: the reply and the erasure can cross.
+    private func requireMessage(_ conversation: ConversationID, answered seq: EntrySequence) throws
+    {
+        guard case .message = try rows.existingEntry(conversation, seq).entry.body else {
+            throw ServiceError(.invalidArgument, "replyTo: this entry is not a message")
+        }
     }
 
     /// An edit gives a message new text and mentions; what it answers and its media stand.
