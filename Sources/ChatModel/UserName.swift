@@ -1,7 +1,8 @@
 /// The rules of the names with which people sign in.
 package enum UserName {
     /// The one form of a user name: what phones, input methods and copying add to the letters is
-    /// taken away. `Anna`, ` anna `, `Ａｎｎａ` and an `anna` with an invisible character mean `anna`.
+    /// taken away. `Anna`, ` anna `, `@anna`, `Ａｎｎａ` and an `anna` with an invisible character all
+    /// mean `anna`.
     ///
     /// A valid name is its own form, so that identifiers stay what they are. What has no place in
     /// names stays as well, to be refused.
@@ -21,7 +22,7 @@ package enum UserName {
         guard let first = folded.firstIndex(where: { !isSpace($0) }),
             let last = folded.lastIndex(where: { !isSpace($0) })
         else { return "" }
-        return String(folded[first...last])
+        return String(folded[first...last].dropFirst(folded[first] == "@" ? 1 : 0))
     }
 
     private static func lowercase(_ value: UInt32) -> String.UnicodeScalarView {

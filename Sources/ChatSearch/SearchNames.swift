@@ -21,18 +21,20 @@ final class SearchNames {
 
     /// The user whose name it is, perhaps behind an `@`; nobody when there is no such account.
     func users(_ name: String) -> [UserID] {
-        let name = name.hasPrefix("@") ? String(name.dropFirst()) : name
-        return names.users(name).filter { user in
+        names.users(name).filter { user in
             // Of whom the rows cannot be read now, there may be messages.
             do { return try queries.user(user)?.isDeleted == false } catch { return true }
         }
     }
 
-    /// What `in:` can mean: a conversation's id, the title of some of the asker's, `@` and the
-    /// other's name of a direct one. Other people's conversations are filtered out anyway.
+    /// What `in:` can mean: a conversation's id, the title of some of the asker's, or else the
+    /// other's name of a direct one. A name behind an `@` is never a title. Other people's
+    /// conversations are filtered out anyway.
     func conversations(_ name: String) -> [ConversationID] {
-        if name.hasPrefix("@") { return users(name).flatMap { names.pairs(asker, $0) } }
         if let id = ConversationID(name) { return [id] }
-        return titled[name.lowercased()]?.map(\.conversation) ?? []
+        if !name.hasPrefix("@"), let groups = titled[name.lowercased()] {
+            return groups.map(\.conversation)
+        }
+        return users(name).flatMap { names.pairs(asker, $0) }
     }
 }

@@ -52,8 +52,7 @@ extension Audit {
     }
 
     private static func account(_ text: String) -> String {
-        UserID(text)?.description ?? name(typed: String(text.trimmingPrefix("@")))
-            ?? "an invalid name"
+        UserID(text)?.description ?? name(typed: text) ?? "an invalid name"
     }
 
     private static func verb(for change: AccountChange) -> String {

@@ -9,7 +9,7 @@ import Testing
         "What devices add to a name is taken away",
         arguments: [
             "anna.i", "Anna.I", "ANNA.İ", " anna.i ", "anna.i\n", "\u{3000}anna.i", "Ａｎｎａ．ｉ",
-            "anna\u{200B}.i", "\u{FEFF}anna.i", "\u{202A}anna.i\u{202C}",
+            "anna\u{200B}.i", "\u{FEFF}anna.i", "\u{202A}anna.i\u{202C}", "@anna.i", " ＠Anna.i",
         ])
     func folded(name: String) {
         #expect(UserName.fold(name) == "anna.i")

@@ -20,7 +20,7 @@ extension Queries {
 
     /// The account of a name or an id, also a deleted one: its messages can still be erased.
     func user(named name: String, _ names: Names) throws -> UserView {
-        let ids = UserID(name).map { [$0] } ?? names.users(String(name.trimmingPrefix("@")))
+        let ids = UserID(name).map { [$0] } ?? names.users(name)
         guard let found = try ids.compactMap({ try user($0) }).first else {
             throw ServiceError(.notFound, "no account has this user name")
         }
