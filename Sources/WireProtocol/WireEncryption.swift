@@ -33,7 +33,7 @@ extension HTTPAnswerEncoder {
     package func ownIdentities(_ identities: [OwnIdentity]) -> [UInt8] {
         var wire = WireOwnIdentities()
         wire.identities = identities.map { WireOwnIdentity($0) }
-        return WireCodec.encode(wire, encoding)
+        return encode(wire)
     }
 
     /// `GET /v1/identities`.
@@ -44,14 +44,14 @@ extension HTTPAnswerEncoder {
             (wire.user, wire.identity) = (one.user.description, Data(one.identity))
             return wire
         }
-        return WireCodec.encode(wire, encoding)
+        return encode(wire)
     }
 
     /// `GET /v1/conversations/{id}/key-epochs`.
     package func keyEpochs(_ page: KeyEpochPage) -> [UInt8] {
         var wire = WireKeyEpochs()
         (wire.keyEpochs, wire.more) = (page.keyEpochs.map { WireKeyEpoch($0) }, page.hasMore)
-        return WireCodec.encode(wire, encoding)
+        return encode(wire)
     }
 }
 

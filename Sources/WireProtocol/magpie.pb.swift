@@ -17,6 +17,9 @@
 ///   in JSON (marks, heads, counts) because readers index it without asking.
 /// - Each enumeration stands alone in a message so that JSON shows short names; UNSPECIFIED is
 ///   invalid in input.
+/// - The first list of messages is the main list of a message that has nothing else, or that has
+///   `cursor` or `more`. HTTP answers write it even when it is empty.
+/// - Comments above messages and fields become descriptions in /openapi.json.
 /// - Numbers and names once used, or planned for, are never given to anything else.
 ///
 /// After a change: Tools/generate-protobuf, then the golden lines of Tests/WireProtocolTests.
@@ -415,6 +418,7 @@ nonisolated struct WireEntry: @unchecked Sendable {
     set {_uniqueStorage()._seq = newValue}
   }
 
+  /// The number of messages up to and including this entry; `seq` counts all kinds of entries.
   var m: UInt64 {
     get {_storage._m ?? 0}
     set {_uniqueStorage()._m = newValue}
@@ -1972,7 +1976,7 @@ nonisolated struct WireResume: Sendable {
   fileprivate var _position: String? = nil
 }
 
-/// A message to be. Over HTTP the path names the conversation.
+/// A message to be. Over HTTP the path names the conversation: leave out `conversation` and `user`.
 nonisolated struct WireSend: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -1996,6 +2000,7 @@ nonisolated struct WireSend: Sendable {
     set {to = .user(newValue)}
   }
 
+  /// A UUID under which the message is stored once, however often it is sent. Optional over HTTP.
   var cid: String = String()
 
   var text: String = String()
@@ -2009,6 +2014,7 @@ nonisolated struct WireSend: Sendable {
   /// Clears the value of `replyTo`. Subsequent reads from it will return its default value.
   mutating func clearReplyTo() {self._replyTo = nil}
 
+  /// User ids. An `@name` in the text mentions nobody by itself.
   var mentions: [String] = []
 
   var media: [WireMedia] = []
@@ -3400,6 +3406,68 @@ nonisolated struct WireMemberPut: Sendable {
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
+}
+
+/// New words for a message, which keeps its files and what it replies to.
+nonisolated struct WireEntryPatch: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var text: String {
+    get {_text ?? String()}
+    set {_text = newValue}
+  }
+  /// Returns true if `text` has been explicitly set.
+  var hasText: Bool {self._text != nil}
+  /// Clears the value of `text`. Subsequent reads from it will return its default value.
+  mutating func clearText() {self._text = nil}
+
+  /// They replace the earlier ones.
+  var mentions: [String] = []
+
+  var cid: String = String()
+
+  /// Instead of `text`, in an encrypted conversation.
+  var encrypted: Data = Data()
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _text: String? = nil
+}
+
+/// The seq up to which the caller has received or read; absent keeps. Marks never move back.
+nonisolated struct WireMarkPut: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var delivered: UInt64 {
+    get {_delivered ?? 0}
+    set {_delivered = newValue}
+  }
+  /// Returns true if `delivered` has been explicitly set.
+  var hasDelivered: Bool {self._delivered != nil}
+  /// Clears the value of `delivered`. Subsequent reads from it will return its default value.
+  mutating func clearDelivered() {self._delivered = nil}
+
+  var read: UInt64 {
+    get {_read ?? 0}
+    set {_read = newValue}
+  }
+  /// Returns true if `read` has been explicitly set.
+  var hasRead: Bool {self._read != nil}
+  /// Clears the value of `read`. Subsequent reads from it will return its default value.
+  mutating func clearRead() {self._read = nil}
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _delivered: UInt64? = nil
+  fileprivate var _read: UInt64? = nil
 }
 
 /// An upload, as its uploader sees it.
@@ -9009,6 +9077,94 @@ nonisolated extension WireMemberPut: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
   static func ==(lhs: WireMemberPut, rhs: WireMemberPut) -> Bool {
     if lhs.role != rhs.role {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireEntryPatch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".EntryPatch"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}text\0\u{1}mentions\0\u{1}cid\0\u{1}encrypted\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self._text) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.mentions) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.cid) }()
+      case 4: try { try decoder.decodeSingularBytesField(value: &self.encrypted) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._text {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 1)
+    } }()
+    if !self.mentions.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.mentions, fieldNumber: 2)
+    }
+    if !self.cid.isEmpty {
+      try visitor.visitSingularStringField(value: self.cid, fieldNumber: 3)
+    }
+    if !self.encrypted.isEmpty {
+      try visitor.visitSingularBytesField(value: self.encrypted, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireEntryPatch, rhs: WireEntryPatch) -> Bool {
+    if lhs._text != rhs._text {return false}
+    if lhs.mentions != rhs.mentions {return false}
+    if lhs.cid != rhs.cid {return false}
+    if lhs.encrypted != rhs.encrypted {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireMarkPut: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".MarkPut"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}delivered\0\u{1}read\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self._delivered) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self._read) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._delivered {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._read {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireMarkPut, rhs: WireMarkPut) -> Bool {
+    if lhs._delivered != rhs._delivered {return false}
+    if lhs._read != rhs._read {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

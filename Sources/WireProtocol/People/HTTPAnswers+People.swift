@@ -9,12 +9,12 @@ extension HTTPAnswerEncoder {
         wire.open = mode == .open
         wire.mode = mode.rawValue
         if let provider { wire.provider = provider }
-        return WireCodec.encode(wire, encoding)
+        return encode(wire)
     }
 
     /// - Parameter base: the URL with which invitations begin.
     package func people(_ answer: PeopleAnswer, base: String) -> [UInt8] {
-        WireCodec.encode(message(answer, base), encoding)
+        encode(message(answer, base))
     }
 
     private func message(_ answer: PeopleAnswer, _ base: String) -> any SwiftProtobuf.Message {

@@ -23,7 +23,7 @@ package struct HTTPAnswerEncoder: Sendable {
         wire.expiresAtMs = signedIn.expiresAtMs
         wire.websocketURL = websocketURL
         wire.nodes = nodes.map(writer.node)
-        return WireCodec.encode(wire, encoding)
+        return encode(wire)
     }
 
     /// A single-use ticket.
@@ -31,7 +31,7 @@ package struct HTTPAnswerEncoder: Sendable {
         var wire = WireTicket()
         wire.ticket = ticket
         wire.expiresAtMs = expiresAtMs
-        return WireCodec.encode(wire, encoding)
+        return encode(wire)
     }
 
     /// `GET /v1/me`.
@@ -48,21 +48,21 @@ package struct HTTPAnswerEncoder: Sendable {
         wire.jitsiURL = jitsiURL ?? ""
         wire.encryption = offersEncryption
         wire.usage = WireUsage(usage)
-        return WireCodec.encode(wire, encoding)
+        return encode(wire)
     }
 
     /// One user; after a new password, with the number of devices that it signed out.
     package func user(_ user: UserView, signedOutDevices: Int? = nil) -> [UInt8] {
         var wire = writer.user(user)
         if let signedOutDevices { wire.signedOutDevices = UInt32(clamping: signedOutDevices) }
-        return WireCodec.encode(wire, encoding)
+        return encode(wire)
     }
 
     /// Users, in the order given.
     package func users(_ users: [UserView]) -> [UInt8] {
         var wire = WireUsers()
         wire.users = users.map(writer.user)
-        return WireCodec.encode(wire, encoding)
+        return encode(wire)
     }
 
     /// The asker's devices.
@@ -76,12 +76,12 @@ package struct HTTPAnswerEncoder: Sendable {
             if let usedAtMs = view.usedAtMs { device.usedAtMs = usedAtMs }
             return device
         }
-        return WireCodec.encode(wire, encoding)
+        return encode(wire)
     }
 
     /// One conversation.
     package func conversation(_ view: ConversationView) -> [UInt8] {
-        WireCodec.encode(writer.conversation(view), encoding)
+        encode(writer.conversation(view))
     }
 
     /// Part of the list of conversations.
@@ -89,7 +89,7 @@ package struct HTTPAnswerEncoder: Sendable {
         var wire = WireConversations()
         wire.conversations = list.items.map(writer.conversation)
         if let cursor = list.cursor { wire.cursor = cursor }
-        return WireCodec.encode(wire, encoding)
+        return encode(wire)
     }
 
     /// Part of the list of members.
@@ -97,7 +97,7 @@ package struct HTTPAnswerEncoder: Sendable {
         var wire = WireMembers()
         wire.members = list.items.map(writer.member)
         if let cursor = list.cursor { wire.cursor = cursor }
-        return WireCodec.encode(wire, encoding)
+        return encode(wire)
     }
 
     /// Part of the list of marks.
@@ -105,39 +105,39 @@ package struct HTTPAnswerEncoder: Sendable {
         var wire = WireMarks()
         wire.marks = list.items.map(writer.mark)
         if let cursor = list.cursor { wire.cursor = cursor }
-        return WireCodec.encode(wire, encoding)
+        return encode(wire)
     }
 
     /// A member as changed by a PUT.
     package func member(_ view: MemberView) -> [UInt8] {
-        WireCodec.encode(writer.member(view), encoding)
+        encode(writer.member(view))
     }
 
     /// A page of entries.
     package func page(_ page: PageView) -> [UInt8] {
-        WireCodec.encode(writer.page(page), encoding)
+        encode(writer.page(page))
     }
 
     /// One entry.
     package func entry(_ entry: Entry) -> [UInt8] {
-        WireCodec.encode(writer.entry(entry), encoding)
+        encode(writer.entry(entry))
     }
 
     /// The VAPID key.
     package func pushKey(_ publicKey: String) -> [UInt8] {
         var wire = WirePushKey()
         wire.publicKey = publicKey
-        return WireCodec.encode(wire, encoding)
+        return encode(wire)
     }
 
     /// What a search found.
     package func results(_ view: SearchView) -> [UInt8] {
-        WireCodec.encode(writer.results(view), encoding)
+        encode(writer.results(view))
     }
 
     /// The answer to a send.
     package func sent(_ sent: Sent) -> [UInt8] {
-        WireCodec.encode(writer.sent(sent), encoding)
+        encode(writer.sent(sent))
     }
 
     /// An upload, as its uploader sees it.
@@ -148,14 +148,14 @@ package struct HTTPAnswerEncoder: Sendable {
         wire.size = blob.size
         wire.type = blob.type
         wire.sha256 = Hex.encode(blob.contentHash)
-        return WireCodec.encode(wire, encoding)
+        return encode(wire)
     }
 
     /// Presence, in the order given.
     package func presence(_ views: [PresenceView]) -> [UInt8] {
         var wire = WirePresenceList()
         wire.presence = views.map(writer.presence)
-        return WireCodec.encode(wire, encoding)
+        return encode(wire)
     }
 
     /// An error: `application/problem+json` (RFC 9457) whatever the encoding of other answers.
