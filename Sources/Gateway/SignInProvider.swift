@@ -12,3 +12,13 @@ package protocol SignInProvider: Sendable {
     /// Signs in whoever the code in a JSON body stands for. `network` is the asker's, or empty.
     func signIn(body: [UInt8], network: String) async throws -> SignedIn
 }
+
+/// The body of `POST /v1/oidc/sessions`.
+package struct ProviderSession: Decodable, Sendable {
+    /// What the callback has handed to the page.
+    package var code = ""
+    /// The secret whose hash was the challenge.
+    package var verifier = ""
+    /// The name of the new device.
+    package var device: String?
+}

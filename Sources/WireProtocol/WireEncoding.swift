@@ -33,6 +33,17 @@ package enum WireEncoding: Sendable, CaseIterable {
         }
     }
 
+    /// The same for a body that has arrived. `curl -d` calls any body a form, and `fetch` calls it
+    /// text, so an empty body and one that begins like a JSON object may have any type.
+    package init?(contentType: String?, body: [UInt8]) {
+        let first = body.first { ![0x20, 0x09, 0x0A, 0x0D].contains($0) }
+        let mayBeJSON = body.isEmpty || first == UInt8(ascii: "{")
+        guard let encoding = Self(contentType: contentType) ?? (mayBeJSON ? .json : nil) else {
+            return nil
+        }
+        self = encoding
+    }
+
     /// The encoding of an answer: what `Accept` names first, or that of the request's body.
     package static func forAnswer(accept: String?, contentType: String?) -> WireEncoding {
         for part in (accept ?? "").split(separator: ",") {

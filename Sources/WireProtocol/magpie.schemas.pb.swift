@@ -74,6 +74,7 @@ package enum WireSchema: String, Sendable {
     case signedIn = "SignedIn"
     case ticket = "Ticket"
     case me = "Me"
+    case usage = "Usage"
     case profilePatch = "ProfilePatch"
     case devices = "Devices"
     case users = "Users"
@@ -779,7 +780,15 @@ package enum WireSchema: String, Sendable {
             "nodes":{"type":"array","items":{"$ref":"#/components/schemas/Node"}},\#
             "limits":{"$ref":"#/components/schemas/Limits"},\#
             "jitsiUrl":{"type":"string","description":"The Jitsi server for calls, if the operator has named one."},\#
-            "encryption":{"type":"boolean","description":"The operator lets people set up encryption and turn it on."}\#
+            "encryption":{"type":"boolean","description":"The operator lets people set up encryption and turn it on."},\#
+            "usage":{"$ref":"#/components/schemas/Usage"}\#
+            }}
+            """#
+        case .usage:
+            #"""
+            {"type":"object","description":"How much of their quota a user's files take.","properties":{\#
+            "usedBytes":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$"},\#
+            "quotaBytes":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$","description":"Absent if there is no limit."}\#
             }}
             """#
         case .profilePatch:
@@ -1004,7 +1013,8 @@ package enum WireSchema: String, Sendable {
             "lastSeenVisibility":{"$ref":"#/components/schemas/LastSeenVisibility"},\#
             "whoMayWrite":{"$ref":"#/components/schemas/Circle"},\#
             "whoMayAdd":{"$ref":"#/components/schemas/Circle"},\#
-            "devices":{"type":"integer","minimum":0,"maximum":4294967295}\#
+            "devices":{"type":"integer","minimum":0,"maximum":4294967295},\#
+            "usage":{"$ref":"#/components/schemas/Usage","description":"Absent in lists."}\#
             }}
             """#
         case .accounts:

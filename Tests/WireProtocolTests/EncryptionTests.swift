@@ -76,11 +76,14 @@ struct EncryptionTests {
         for (members, field) in fields {
             let body = Array(#"{"cid":"\#(WireSamples.cid)",\#(members)}"#.utf8)
             let error = #expect(throws: ServiceError.self) {
-                try HTTPBodyDecoder.send(
-                    body, .json, to: WireSamples.conversation, idempotencyKey: nil, Limits())
+                try WireSamples.changes().send(body, .json)
             }
             #expect(error?.code == .invalidArgument && error?.detail.hasPrefix(field) == true)
         }
+        let unbound = #expect(throws: ServiceError.self) {
+            try WireSamples.changes().send(Array(#"{"encrypted":"\#(base64)"}"#.utf8), .json)
+        }
+        #expect(unbound?.detail.hasPrefix("cid") == true)
     }
 
     @Test("bodies and answers read back as they were", arguments: WireEncoding.allCases)

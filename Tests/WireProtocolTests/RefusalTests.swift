@@ -188,19 +188,19 @@ struct RefusalTests {
         expect("password") {
             try HTTPBodyDecoder.session(bytes(#"{"username":"x","password":7}"#), .json, limits)
         }
-        expect("cid") {
-            try HTTPBodyDecoder.send(
-                bytes(#"{"text":"x"}"#), .json, to: WireSamples.conversation, idempotencyKey: nil,
-                limits)
+        expect("Idempotency-Key") {
+            try WireSamples.changes(idempotencyKey: "soon").send(bytes(#"{"text":"x"}"#), .json)
         }
+        expect("text") { try WireSamples.changes().edit(1, bytes(#"{"txet":"x"}"#), .json) }
+        expect("emoji") { try WireSamples.changes().react(1, with: "tada", isRemoved: false) }
     }
 
-    @Test("the idempotency key stands in for a missing cid")
+    @Test("the idempotency key stands in for a missing cid, and a new id for both")
     func idempotencyKey() throws {
-        let body = try HTTPBodyDecoder.send(
-            bytes(#"{"text":"x"}"#), .json, to: WireSamples.conversation,
-            idempotencyKey: Self.cid, Limits())
-        #expect(body.cid == WireSamples.cid)
+        let body = bytes(#"{"text":"x"}"#)
+        let keyed = try WireSamples.changes(idempotencyKey: Self.cid).send(body, .json)
+        #expect(keyed.cid == WireSamples.cid)
+        #expect(try WireSamples.changes().send(body, .json).cid == WireSamples.newID)
     }
 
     @Test("content types and Accept choose the encoding")

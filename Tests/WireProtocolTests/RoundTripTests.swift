@@ -91,7 +91,7 @@ struct RoundTripTests {
         wire.set(WireSamples.content)
         let sent = WireCodec.encode(wire, encoding)
         #expect(
-            try HTTPBodyDecoder.send(sent, encoding, to: conversation, idempotencyKey: nil, limits)
+            try WireSamples.changes().send(sent, encoding)
                 == .send(.conversation(conversation), cid: cid, content: WireSamples.content))
     }
 

@@ -1,5 +1,6 @@
 import Bytes
 import ChatModel
+import WireProtocol
 
 /// Identifiers and frames that the tests share.
 enum WireSamples {
@@ -203,4 +204,14 @@ enum WireSamples {
 /// Links that are easy to recognise.
 struct SampleLinks: MediaLinks {
     func url(for blob: BlobID, in place: MediaPlace) -> String { "/media/\(blob)?s=1" }
+}
+
+extension WireSamples {
+    /// The id of a change that names none.
+    static let newID = ClientMessageID(high: 4, low: 4)
+
+    /// Reads HTTP calls in the sample conversation.
+    static func changes(idempotencyKey: String? = nil) -> HTTPChangeDecoder {
+        HTTPChangeDecoder(conversation, idempotencyKey: idempotencyKey, Limits()) { newID }
+    }
 }

@@ -232,8 +232,7 @@ extension Applier {
         var all = try rows.row(.conversations, key) ?? ReactionsRow()
         var own = try rows.row(.conversations, ownKey) ?? OwnReactionsRow()
         guard own.emoji.contains(emoji) == isRemoved else {
-            throw ServiceError(
-                .conflict, "emoji: your reaction \(isRemoved ? "is not" : "is already") there")
+            throw isRemoved ? ServiceError.noReaction : ServiceError.sameReaction
         }
         if isRemoved {
             own.emoji.removeAll { $0 == emoji }

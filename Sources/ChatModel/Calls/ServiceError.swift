@@ -66,6 +66,11 @@ package struct ServiceError: Error, Equatable, Sendable {
     /// For what users add while the disk has no room for it.
     package static let diskIsFull = ServiceError(
         .readOnly, "the server's disk is full; try again later", retryAfterMs: 60_000)
+    /// For a reaction that its asker has put on the message before.
+    package static let sameReaction = ServiceError(
+        .conflict, "emoji: your reaction is already there")
+    /// For the removal of a reaction that its asker does not have on the message.
+    package static let noReaction = ServiceError(.conflict, "emoji: your reaction is not there")
     /// For a block and for a setting alike.
     package static let unwelcome = ServiceError(
         .permissionDenied, "this person does not accept messages or requests from you")

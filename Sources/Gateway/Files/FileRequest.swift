@@ -24,6 +24,7 @@ enum FileRequest {
         if isUpload {
             guard let request = try? UploadRequest(fields, bytesMax: uploadBytesMax()),
                 request.size != nil,
+                !MediaDisposition.isEnvelope(fields.joined("content-type") ?? ""),
                 let token = Routes.bearerToken(in: fields.joined("authorization"))
             else { return nil }
             let encoding = WireEncoding.forAnswer(

@@ -20,6 +20,14 @@ enum MediaDisposition {
         return String(type.prefix { $0 != ";" }).trimmingBlanks().lowercased()
     }
 
+    /// Whether a body of this type wraps files, as forms do. A saved web page is a file, and
+    /// browsers call it `multipart/related` without a boundary.
+    static func isEnvelope(_ type: String) -> Bool {
+        let essence = essence(type)
+        guard essence.hasPrefix("multipart/") else { return false }
+        return essence == "multipart/form-data" || type.lowercased().contains("boundary=")
+    }
+
     /// `inline` or `attachment`.
     static func of(_ type: String) -> String {
         inlineTypes.contains(essence(type)) ? "inline" : "attachment"

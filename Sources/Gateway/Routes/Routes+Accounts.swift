@@ -9,34 +9,63 @@ import WireProtocol
 extension Routes {
     var accountCalls: [Call] {
         [
-            Call(.post, "/v1/accounts", register),
-            Call(.post, "/v1/guests", registerGuest),
-            Call(.get, "/v1/registration", registration),
-            Call(.post, "/v1/registration/name", checkName),
-            Call(.post, "/v1/sessions", signIn),
-            Call(.post, "/v1/sessions/current/refresh", refresh),
-            Call(.delete, "/v1/sessions/current", signOut),
-            Call(.post, "/v1/tickets", ticket),
-            Call(.get, "/v1/me", me),
-            Call(.patch, "/v1/me", updateProfile),
-            Call(.get, "/v1/devices", devices),
-            Call(.delete, "/v1/devices/:device", revokeDevice),
+            Route(.post, "/v1/accounts", register)
+                .named(
+                    "createAccount", .anybody, takes: [.body(.newAccount)],
+                    gives: [.created(.signedIn), .forbidden]),
+            Route(.post, "/v1/guests", registerGuest)
+                .named(
+                    "createGuest", .anybody, takes: [.body(.newAccount)],
+                    gives: [.created(.signedIn), .forbidden],
+                    note: "Only invite, displayName and device count."),
+            Route(.get, "/v1/registration", registration)
+                .named("getRegistration", .anybody, takes: [], gives: [.ok(.registration)]),
+            Route(.post, "/v1/registration/name", checkName)
+                .named(
+                    "checkUsername", .anybody, takes: [.body(.newAccount)],
+                    gives: [.noContent, .forbidden], note: "Only username and invite count."),
+            Route(.post, "/v1/sessions", signIn)
+                .named(
+                    "createSession", .anybody, takes: [.body(.newSession)],
+                    gives: [.created(.signedIn), .unauthenticated, .forbidden]),
+            Route(.post, "/v1/sessions/current/refresh", refresh)
+                .named("refreshSession", .user, takes: [], gives: [.ok(.signedIn)]),
+            Route(.delete, "/v1/sessions/current", signOut)
+                .named("deleteSession", .user, takes: [], gives: [.noContent]),
+            Route(.post, "/v1/tickets", ticket)
+                .named("createTicket", .user, takes: [], gives: [.ok(.ticket)]),
+            Route(.get, "/v1/me", me)
+                .named("getMe", .user, takes: [], gives: [.ok(.me)]),
+            Route(.patch, "/v1/me", updateProfile)
+                .named("updateMe", .user, takes: [.body(.profilePatch)], gives: [.ok(.user)]),
+            Route(.get, "/v1/devices", devices)
+                .named("listDevices", .user, takes: [], gives: [.ok(.devices)]),
+            Route(.delete, "/v1/devices/:device", revokeDevice)
+                .named("deleteDevice", .user, takes: [], gives: [.noContent]),
         ]
     }
 
     var userCalls: [Call] {
         [
-            Call(.get, "/v1/users", users),
-            Call(.get, "/v1/users/:user", user),
-            Call(.get, "/v1/presence", presence),
+            Route(.get, "/v1/users", users)
+                .named(
+                    "findUsers", .user,
+                    takes: [.text("username"), .ids("ids"), .text("query"), paging],
+                    gives: [.ok(.users)], note: "It needs one of username, ids and query."),
+            Route(.get, "/v1/users/:user", user)
+                .named("getUser", .user, takes: [], gives: [.ok(.user)]),
+            Route(.get, "/v1/presence", presence)
+                .named(
+                    "getPresence", .user, takes: [.ids("users").required],
+                    gives: [.ok(.presenceList)]),
         ]
     }
 
     @Sendable private func register(
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
-        let body = try HTTPBodyDecoder.account(
-            try await body(request), try bodyEncoding(request), limits)
+        let (bytes, encoding) = try await wireBody(request)
+        let body = try HTTPBodyDecoder.account(bytes, encoding, limits)
         return try await admit(body, request, context)
     }
 
@@ -105,8 +134,8 @@ extension Routes {
     @Sendable private func signIn(
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
-        var body = try HTTPBodyDecoder.session(
-            try await body(request), try bodyEncoding(request), limits)
+        let (bytes, encoding) = try await wireBody(request)
+        var body = try HTTPBodyDecoder.session(bytes, encoding, limits)
         body.network = context.caller.network
         let name = Audit.name(typed: body.username)
         let signedIn = try await audited("signed in", name, context) {
@@ -177,8 +206,8 @@ extension Routes {
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
         let identity = try await identity(request)
-        let change = try HTTPBodyDecoder.profile(
-            try await body(request), try bodyEncoding(request), limits)
+        let (bytes, encoding) = try await wireBody(request)
+        let change = try HTTPBodyDecoder.profile(bytes, encoding, limits)
         var others: Int?
         if change.password != nil {
             others = try await answer { node.signIns.devices(identity, answer: $0) }.count - 1
@@ -225,7 +254,8 @@ extension Routes {
         } else if let ids: [UserID] = try identifiers(request, "ids", max: limits.pageMax) {
             found = try await answer { node.profiles.users(ids, for: identity, answer: $0) }
         } else {
-            throw ServiceError(.invalidArgument, "username: it, ids or query is missing")
+            throw ServiceError(
+                .invalidArgument, "username, ids or query: one of these parameters is needed")
         }
         return reply(request) { $0.users(found) }
     }

@@ -14,8 +14,8 @@ extension Routes {
     func admin(
         _ method: HTTPRequest.Method, _ path: RouterPath, checking first: AdminRequest.Right? = nil,
         _ read: @escaping AdminReader
-    ) -> Call {
-        Call(method, path) { request, context in
+    ) -> Route {
+        Route(method, path) { request, context in
             var asker: Identity?
             if let first { asker = try await require(first, request, context) }
             let asked = try await read(request, context)

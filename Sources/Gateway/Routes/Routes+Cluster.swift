@@ -5,7 +5,10 @@ import HummingbirdCore
 
 /// What operators do about nodes, shards, stored files and the cluster's key.
 extension Routes {
-    var clusterCalls: [Call] {
+    /// These calls are made for `magpie admin` and the Server page.
+    var clusterCalls: [Call] { clusterRoutes.map(\.outsideDocument) }
+
+    private var clusterRoutes: [Route] {
         [
             admin(.get, "/admin/server") { _, _ in .server },
             admin(.get, "/admin/nodes") { _, _ in .nodes },

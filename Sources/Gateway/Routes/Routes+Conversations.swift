@@ -9,19 +9,39 @@ import WireProtocol
 extension Routes {
     var conversationCalls: [Call] {
         [
-            Call(.get, "/v1/conversations", conversations),
-            Call(.post, "/v1/conversations", createConversation),
-            Call(.get, "/v1/conversations/:conversation", conversation),
-            Call(.patch, "/v1/conversations/:conversation", patchConversation),
-            Call(.get, "/v1/conversations/:conversation/members", members),
-            Call(.put, "/v1/conversations/:conversation/members/:user", putMember),
-            Call(.delete, "/v1/conversations/:conversation/members/:user", removeMember),
-            Call(.get, "/v1/conversations/:conversation/marks", marks),
-            Call(.get, "/v1/conversations/:conversation/entries", entries),
-            Call(.post, "/v1/conversations/:conversation/entries", send),
-            Call(.put, "/v1/conversations/:conversation/pins/:seq", pin),
-            Call(.delete, "/v1/conversations/:conversation/pins/:seq", pin),
-        ]
+            Route(.get, "/v1/conversations", conversations)
+                .named(
+                    "listConversations", .user, takes: [.flag("left"), paging],
+                    gives: [.ok(.conversations)]),
+            Route(.post, "/v1/conversations", createConversation)
+                .named(
+                    "createConversation", .user, takes: [.body(.newConversation)],
+                    gives: [.created(.conversation), .ok(.conversation)],
+                    note: "One that exists already gets 200."),
+            Route(.get, "/v1/conversations/:conversation", conversation)
+                .named("getConversation", .user, takes: [], gives: [.ok(.conversation)]),
+            Route(.patch, "/v1/conversations/:conversation", patchConversation)
+                .named(
+                    "updateConversation", .user, takes: [.body(.conversationPatch)],
+                    gives: [.ok(.conversation)]),
+            Route(.get, "/v1/conversations/:conversation/members", members)
+                .named(
+                    "listMembers", .user, takes: [.cursor, .limit(limits.membersPerCall)],
+                    gives: [.ok(.members)]),
+            Route(.put, "/v1/conversations/:conversation/members/:user", putMember)
+                .named(
+                    "setMember", .user, takes: [.body(.memberPut).optional], gives: [.noContent]),
+            Route(.delete, "/v1/conversations/:conversation/members/:user", removeMember)
+                .named("removeMember", .user, takes: [], gives: [.noContent]),
+            Route(.get, "/v1/conversations/:conversation/marks", marks)
+                .named(
+                    "listMarks", .user, takes: [.cursor, .limit(limits.membersPerCall)],
+                    gives: [.ok(.marks)]),
+            Route(.get, "/v1/conversations/:conversation/entries", entries)
+                .named(
+                    "listEntries", .user, takes: [anchoring], gives: [.ok(.page)],
+                    note: "It takes at most one of before, after and around, each a seq."),
+        ] + entryCalls
     }
 
     @Sendable private func conversations(
@@ -42,7 +62,7 @@ extension Routes {
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
         let identity = try await identity(request, reading: .all)
-        let (bytes, encoding) = (try await body(request), try bodyEncoding(request))
+        let (bytes, encoding) = try await wireBody(request)
         let change = try HTTPBodyDecoder.conversation(bytes, encoding, limits)
         let retention = try HTTPBodyDecoder.retention(bytes, encoding, isNew: true)
         guard
@@ -75,7 +95,7 @@ extension Routes {
     ) async throws -> Response {
         let (identity, id): (_, ConversationID) = try await identity(
             request, context, reading: "conversation")
-        let (bytes, encoding) = (try await body(request), try bodyEncoding(request))
+        let (bytes, encoding) = try await wireBody(request)
         let patch = try HTTPBodyDecoder.conversationPatch(bytes, encoding, limits)
         let retention = try HTTPBodyDecoder.retention(bytes, encoding, isNew: false)
         // A refusal leaves everything as it was: so first what owners alone may do.
@@ -135,7 +155,8 @@ extension Routes {
         let identity = try await identity(request, reading: .all)
         let id: ConversationID = try context.identifier("conversation")
         let user: UserID = try context.identifier("user")
-        let role = try HTTPBodyDecoder.role(try await body(request), try bodyEncoding(request))
+        let (bytes, encoding) = try await wireBody(request)
+        let role = try HTTPBodyDecoder.role(bytes, encoding)
         _ = try await submit(.changeMember(id, user: user, role: role), by: identity, context)
         return Self.noContent
     }
@@ -175,39 +196,8 @@ extension Routes {
         return anchors.first ?? .newest
     }
 
-    @Sendable private func send(
-        _ request: Request, _ context: GatewayContext
-    ) async throws -> Response {
-        let identity = try await identity(request)
-        let id: ConversationID = try context.identifier("conversation")
-        // The draft standard has the key in quotes.
-        let key = HTTPField.Name("Idempotency-Key").flatMap { request.headers[$0] }
-            .flatMap { $0.split(separator: "\"").first.map(String.init) }
-        let message = try HTTPBodyDecoder.send(
-            try await body(request), try bodyEncoding(request), to: id, idempotencyKey: key, limits)
-        let result = try await submit(.message(message), by: identity, context)
-        guard case .sent(let sent) = result else {
-            throw ServiceError(.internal, "the node answered something else")
-        }
-        return reply(request, sent.isDuplicate ? .ok : .created, by: identity) { $0.sent(sent) }
-    }
-
-    @Sendable private func pin(
-        _ request: Request, _ context: GatewayContext
-    ) async throws -> Response {
-        let identity = try await identity(request)
-        guard let seq = context.parameters.get("seq", as: EntrySequence.self) else {
-            throw ServiceError(.notFound, "the path names nothing")
-        }
-        let pin = MessageRequest.pin(
-            try context.identifier("conversation"), target: seq,
-            cid: ClientMessageID(high: host.randomSeed(), low: host.randomSeed()),
-            isRemoved: request.method == .delete)
-        _ = try await submit(.message(pin), by: identity, context)
-        return Self.noContent
-    }
-
-    private func submit(
+    /// Has the node make a change, and throws its refusal.
+    func submit(
         _ change: ChangeRequest, by identity: Identity, _ context: GatewayContext
     ) async throws -> CommandResult {
         let result = try await answer { answer in

@@ -10,12 +10,20 @@ import WireProtocol
 extension Routes {
     var encryptionCalls: [Call] {
         [
-            Call(.get, "/v1/me/identities", ownIdentities),
-            Call(.post, "/v1/me/identities", addIdentity),
-            Call(.get, "/v1/identities", identities),
-            Call(.get, "/v1/conversations/:conversation/key-epochs", keyEpochs),
-            Call(.post, "/v1/conversations/:conversation/key-epochs", beginKeyEpoch),
-            Call(.post, "/v1/conversations/:conversation/shared-keys", shareKeys),
+            Route(.get, "/v1/me/identities", ownIdentities)
+                .named("listOwnIdentities", .user, takes: [], gives: [.ok(.ownIdentities)]),
+            Route(.post, "/v1/me/identities", addIdentity)
+                .named("addIdentity", .user, takes: [.body(.ownIdentity)], gives: [.noContent]),
+            Route(.get, "/v1/identities", identities)
+                .named(
+                    "listIdentities", .user, takes: [.ids("users").required],
+                    gives: [.ok(.userIdentities)]),
+            Route(.get, "/v1/conversations/:conversation/key-epochs", keyEpochs)
+                .named("listKeyEpochs", .user, takes: [.number("after")], gives: [.ok(.keyEpochs)]),
+            Route(.post, "/v1/conversations/:conversation/key-epochs", beginKeyEpoch)
+                .named("beginKeyEpoch", .user, takes: [.body(.keyEpoch)], gives: [.noContent]),
+            Route(.post, "/v1/conversations/:conversation/shared-keys", shareKeys)
+                .named("shareKeys", .user, takes: [.body(.sharedKeys)], gives: [.noContent]),
         ]
     }
 
@@ -31,7 +39,8 @@ extension Routes {
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
         let identity = try await identity(request)
-        let new = try HTTPBodyDecoder.identity(try await body(request), try bodyEncoding(request))
+        let (bytes, encoding) = try await wireBody(request)
+        let new = try HTTPBodyDecoder.identity(bytes, encoding)
         func note(refusal: ServiceError? = nil) {
             audit.note(
                 "identity added", by: "\(identity.user)", from: context.caller.address,
@@ -80,7 +89,8 @@ extension Routes {
         // The node confirms the members' identities once the body is here, however slow it is.
         let identity = try await identity(request)
         let id: ConversationID = try context.identifier("conversation")
-        let new = try HTTPBodyDecoder.keyEpoch(try await body(request), try bodyEncoding(request))
+        let (bytes, encoding) = try await wireBody(request)
+        let new = try HTTPBodyDecoder.keyEpoch(bytes, encoding)
         let number = try await answer {
             node.keyEpochs.begin(new, in: id, by: identity, answer: $0)
         }
@@ -97,8 +107,8 @@ extension Routes {
     ) async throws -> Response {
         let (identity, id): (_, ConversationID) = try await identity(
             request, context, reading: "conversation")
-        let shared = try HTTPBodyDecoder.sharedKeys(
-            try await body(request), try bodyEncoding(request))
+        let (bytes, encoding) = try await wireBody(request)
+        let shared = try HTTPBodyDecoder.sharedKeys(bytes, encoding)
         try await answer { node.keyEpochs.share(shared, in: id, by: identity, answer: $0) }
         audit.note(
             "keys shared", by: "\(identity.user)", from: context.caller.address,

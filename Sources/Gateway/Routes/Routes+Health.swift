@@ -8,10 +8,10 @@ import NIOCore
 extension Routes {
     var healthCalls: [Call] {
         [
-            Call(.get, "/healthz", { _, _ in Self.text("ok\n") }),
-            Call(.get, "/readyz", ready),
-            Call(.get, "/status", status),
-            Call(.get, "/metrics", metrics),
+            Route(.get, "/healthz", { _, _ in Self.text("ok\n") }).outsideDocument,
+            Route(.get, "/readyz", ready).outsideDocument,
+            Route(.get, "/status", status).outsideDocument,
+            Route(.get, "/metrics", metrics).outsideDocument,
         ]
     }
 

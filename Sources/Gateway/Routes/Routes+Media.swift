@@ -14,12 +14,39 @@ extension Routes {
     static let uploadPath = "/v1/media"
 
     var mediaCalls: [Call] {
-        [
-            Call(.post, RouterPath(Self.uploadPath)) { request, _ in
-                try await upload(request, by: identity(request))
-            },
-            Call(.get, "/media/:blob", blob),
+        let link: [OpenAPI.Input] = [
+            .id("c"), .number("n"), .id("u"), .id("g"), .number("e"), .text("s"),
+            .query("download", .choice(["1"])), .header("Range"), .header("If-Range"),
+            .header("If-None-Match"),
         ]
+        return [
+            Route(.post, RouterPath(Self.uploadPath), takeUpload)
+                .named(
+                    "uploadFile", .user,
+                    takes: [.bytes("application/octet-stream"), .header("X-Content-SHA256")],
+                    gives: [.created(.upload), .overQuota],
+                    note: "The body is the file itself, and Content-Type may name its type."),
+            Route(.get, "/media/:blob", blob)
+                .named(
+                    "downloadFile", .userOrLink, takes: link,
+                    gives: [
+                        .file(.ok), .file(.partialContent).with("Content-Range"),
+                        .empty(.notModified), .refusal(.rangeNotSatisfiable),
+                    ], note: "Load the url of a Media as it is: its query is the right to do so."),
+        ]
+    }
+
+    @Sendable private func takeUpload(
+        _ request: Request, _ context: GatewayContext
+    ) async throws -> Response {
+        let identity = try await identity(request)
+        guard !MediaDisposition.isEnvelope(request.headers[.contentType] ?? "") else {
+            throw ServiceError(
+                .unsupportedMediaType,
+                "Content-Type: multipart is not taken; send the file itself as the body, "
+                    + "as curl --data-binary @FILE does")
+        }
+        return try await upload(request, by: identity)
     }
 
     func upload(_ request: Request, by identity: Identity) async throws -> Response {

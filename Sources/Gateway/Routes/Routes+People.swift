@@ -9,39 +9,65 @@ import WireProtocol
 extension Routes {
     var peopleCalls: [Call] {
         [
-            ask(.get, "/v1/me/account") { _, _ in .account },
-            ask(.delete, "/v1/me") { request, _ in try await peopleBody(request).deletion() },
-            ask(.get, "/v1/friends") { request, _ in .friends(try listing(request)) },
-            ask(.put, "/v1/friends/:user") { .relate(try $1.identifier("user"), .friend(true)) },
+            ask(.get, "/v1/me/account") { _, _ in .account }
+                .named("getAccount", .user, takes: [], gives: [.ok(.account)]),
+            ask(.delete, "/v1/me") { request, _ in try await peopleBody(request).deletion() }
+                .named(
+                    "deleteMe", .user, takes: [.body(.accountDeletion).optional],
+                    gives: [.noContent]),
+            ask(.get, "/v1/friends") { request, _ in .friends(try listing(request)) }
+                .named("listFriends", .user, takes: [paging], gives: [.ok(.friends)]),
+            ask(.put, "/v1/friends/:user") { .relate(try $1.identifier("user"), .friend(true)) }
+                .named("addFriend", .user, takes: [], gives: [.noContent]),
             ask(.delete, "/v1/friends/:user") {
                 .relate(try $1.identifier("user"), .friend(false))
-            },
-            ask(.get, "/v1/blocks") { request, _ in .blocks(try listing(request)) },
-            ask(.put, "/v1/blocks/:user") { .relate(try $1.identifier("user"), .block(true)) },
-            ask(.delete, "/v1/blocks/:user") { .relate(try $1.identifier("user"), .block(false)) },
-            Call(.post, "/v1/reports", report),
+            }
+            .named("removeFriend", .user, takes: [], gives: [.noContent]),
+            ask(.get, "/v1/blocks") { request, _ in .blocks(try listing(request)) }
+                .named("listBlocks", .user, takes: [paging], gives: [.ok(.users)]),
+            ask(.put, "/v1/blocks/:user") { .relate(try $1.identifier("user"), .block(true)) }
+                .named("addBlock", .user, takes: [], gives: [.noContent]),
+            ask(.delete, "/v1/blocks/:user") { .relate(try $1.identifier("user"), .block(false)) }
+                .named("removeBlock", .user, takes: [], gives: [.noContent]),
+            Route(.post, "/v1/reports", report)
+                .named("createReport", .user, takes: [.body(.newReport)], gives: [.noContent]),
             ask(.post, "/v1/invites") { request, _ in .invite(try await peopleBody(request).terms())
-            },
-            ask(.get, "/v1/invites") { request, _ in try invitations(request) },
-            Call(.get, "/v1/invites/:code", invitation),
-            ask(.delete, "/v1/invites/:code") { .revoke(try $1.identifier("code")) },
-            ask(.post, "/v1/invites/:code/accept") { .accept(try $1.identifier("code")) },
-            ask(.get, "/v1/groups") { request, _ in .groups(try listing(request)) },
+            }
+            .named(
+                "createInvite", .user, takes: [.body(.invite).optional], gives: [.created(.invite)],
+                note: "Only conversation, uses, expiresMs and guestUntilMs count."),
+            ask(.get, "/v1/invites") { request, _ in try invitations(request) }
+                .named(
+                    "listInvites", .user, takes: [.id("conversation"), paging],
+                    gives: [.ok(.invites)]),
+            Route(.get, "/v1/invites/:code", invitation)
+                .named("getInvite", .anybody, takes: [], gives: [.ok(.invite)]),
+            ask(.delete, "/v1/invites/:code") { .revoke(try $1.identifier("code")) }
+                .named("deleteInvite", .user, takes: [], gives: [.noContent]),
+            ask(.post, "/v1/invites/:code/accept") { .accept(try $1.identifier("code")) }
+                .named("acceptInvite", .user, takes: [], gives: [.ok(.conversation)]),
+            ask(.get, "/v1/groups") { request, _ in .groups(try listing(request)) }
+                .named(
+                    "listOpenGroups", .user, takes: [.text("query"), paging],
+                    gives: [.ok(.groups)]),
             ask(.get, "/v1/groups/:group/entries") {
                 .visit(try $1.identifier("group"), try anchor($0), limit: try listing($0).limit)
-            },
-            ask(.post, "/v1/groups/:group/join") { .join(try $1.identifier("group")) },
+            }
+            .named("listOpenEntries", .user, takes: [anchoring], gives: [.ok(.page)]),
+            ask(.post, "/v1/groups/:group/join") { .join(try $1.identifier("group")) }
+                .named("joinGroup", .user, takes: [], gives: [.ok(.conversation)]),
             ask(.patch, "/v1/conversations/:conversation/mine") {
                 .setOwn(try $1.identifier("conversation"), try await peopleBody($0).ownSettings())
-            },
+            }
+            .named("updateMine", .user, takes: [.body(.mine)], gives: [.ok(.mine)]),
         ]
     }
 
     private func ask(
         _ method: HTTPRequest.Method, _ path: RouterPath,
         _ read: @escaping @Sendable (Request, GatewayContext) async throws -> PeopleRequest
-    ) -> Call {
-        Call(method, path) { request, context in
+    ) -> Route {
+        Route(method, path) { request, context in
             try await people(request, context) { _ in try await read(request, context) }
         }
     }
@@ -88,7 +114,8 @@ extension Routes {
     }
 
     func peopleBody(_ request: Request) async throws -> PeopleBody {
-        PeopleBody(try await body(request), try bodyEncoding(request), limits)
+        let (bytes, encoding) = try await wireBody(request)
+        return PeopleBody(bytes, encoding, limits)
     }
 
     func listing(_ request: Request) throws -> Listing {

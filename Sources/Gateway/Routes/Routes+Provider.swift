@@ -4,6 +4,7 @@ import HTTPTypes
 import Hummingbird
 import HummingbirdCore
 import Logging
+import WireProtocol
 
 /// Sign-in by OpenID Connect.
 extension Routes {
@@ -11,9 +12,19 @@ extension Routes {
 
     var providerCalls: [Call] {
         [
-            Call(.get, "/v1/oidc/start", start),
-            Call(.get, "/v1/oidc/callback", callback),
-            Call(.post, "/v1/oidc/sessions", finish),
+            Route(.get, "/v1/oidc/start", start)
+                .named(
+                    "startProviderSignIn", .anybody, takes: [.text("challenge").required],
+                    gives: [.redirect, .notFound]),
+            Route(.get, "/v1/oidc/callback", callback)
+                .named(
+                    "returnFromProvider", .anybody,
+                    takes: [.text("state"), .text("code"), .text("iss"), .text("error")],
+                    gives: [.redirect, .notFound]),
+            Route(.post, "/v1/oidc/sessions", finish)
+                .named(
+                    "createProviderSession", .anybody, takes: [.body(json: ProviderSession.self)],
+                    gives: [.created(.signedIn), .unauthenticated, .forbidden]),
         ]
     }
 

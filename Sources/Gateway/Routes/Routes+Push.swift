@@ -9,10 +9,16 @@ import WireProtocol
 extension Routes {
     var pushCalls: [Call] {
         [
-            Call(.get, "/v1/push-key", pushKey),
-            Call(.post, "/v1/push-subscriptions", subscribe),
-            Call(.delete, "/v1/push-subscriptions", unsubscribe),
-            Call(.post, "/v1/push-subscriptions/test", testPush),
+            Route(.get, "/v1/push-key", pushKey)
+                .named("getPushKey", .anybody, takes: [], gives: [.ok(.pushKey), .notFound]),
+            Route(.post, "/v1/push-subscriptions", subscribe)
+                .named(
+                    "subscribeToPush", .user, takes: [.body(.pushSubscription)], gives: [.noContent]
+                ),
+            Route(.delete, "/v1/push-subscriptions", unsubscribe)
+                .named("unsubscribeFromPush", .user, takes: [], gives: [.noContent]),
+            Route(.post, "/v1/push-subscriptions/test", testPush)
+                .named("testPush", .user, takes: [], gives: [.noContent, .gone]),
         ]
     }
 
@@ -34,8 +40,8 @@ extension Routes {
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
         let (identity, push) = (try await identity(request), try push())
-        var subscription = try HTTPBodyDecoder.subscription(
-            try await body(request), try bodyEncoding(request))
+        let (bytes, encoding) = try await wireBody(request)
+        var subscription = try HTTPBodyDecoder.subscription(bytes, encoding)
         if subscription.page.isEmpty { subscription.page = baseURL(context) + "/" }
         try push.check(subscription)
         try await answer { [subscription] in push.set(subscription, of: identity, answer: $0) }

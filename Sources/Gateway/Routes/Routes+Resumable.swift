@@ -11,12 +11,37 @@ import WireProtocol
 /// Uploads that resume: tus 1.0 with creation, expiration and termination.
 extension Routes {
     var resumableCalls: [Call] {
-        [
-            Call(.options, "/v1/media/uploads", tus(abilities)),
-            Call(.post, "/v1/media/uploads", tus(create)),
-            Call(.get, "/v1/media/uploads/:upload", tus(progress)),
-            Call(.patch, "/v1/media/uploads/:upload", tus(resume)),
-            Call(.delete, "/v1/media/uploads/:upload", tus(cancel)),
+        let version = OpenAPI.Input.header("Tus-Resumable", .choice([Tus.version]))
+        let otherVersion = OpenAPI.Output.empty(.preconditionFailed).with("Tus-Version")
+        return [
+            Route(.options, "/v1/media/uploads", tus(abilities))
+                .named(
+                    "getUploadOptions", .anybody, takes: [],
+                    gives: [.noContent.with("Tus-Version", "Tus-Extension", "Tus-Max-Size")]),
+            Route(.post, "/v1/media/uploads", tus(create))
+                .named(
+                    "createUpload", .user,
+                    takes: [
+                        version, .header("Upload-Length", .number).required,
+                        .header("Upload-Metadata"), .header("X-Content-SHA256"),
+                    ],
+                    gives: [
+                        .empty(.created).with("Location", "Upload-Expires"), otherVersion,
+                        .refusal(.tooLarge), .overQuota,
+                    ], note: "The last segment of Location is the blob id of the file."),
+            Route(.get, "/v1/media/uploads/:upload", tus(progress))
+                .named(
+                    "getUpload", .user, takes: [version],
+                    gives: [.empty(.ok).with("Upload-Offset", "Upload-Length"), otherVersion],
+                    note: "Once the upload is finished, the body is what uploadFile answers."),
+            Route(.patch, "/v1/media/uploads/:upload", tus(resume))
+                .named(
+                    "continueUpload", .user,
+                    takes: [
+                        version, .header("Upload-Offset", .number).required, .bytes(Tus.pieceType),
+                    ], gives: [.noContent.with("Upload-Offset"), otherVersion, .overQuota]),
+            Route(.delete, "/v1/media/uploads/:upload", tus(cancel))
+                .named("deleteUpload", .user, takes: [version], gives: [.noContent, otherVersion]),
         ]
     }
 

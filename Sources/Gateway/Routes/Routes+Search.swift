@@ -6,7 +6,20 @@ import WireProtocol
 
 /// The search over what the asker may read.
 extension Routes {
-    var searchCalls: [Call] { [Call(.get, "/v1/search", search)] }
+    var searchCalls: [Call] {
+        let offset = Int(SearchFields.utcOffsetMinutesMax)
+        let fields: [OpenAPI.Input] = [
+            .text("q"), .id("conversation"), .id("from"), .number("replyTo"), .number("beforeMs"),
+            .number("afterMs"), .query("has", .list(.choice(SearchHas.allCases.map(\.rawValue)))),
+            .query("sort", .choice(SearchSort.allCases.map(\.rawValue))),
+            .query("utcOffsetMinutes", .integer(-offset...offset)), .cursor,
+            .limit(SearchQuery.limitMax),
+        ]
+        return [
+            Route(.get, "/v1/search", search)
+                .named("searchMessages", .user, takes: fields, gives: [.ok(.results), .notFound])
+        ]
+    }
 
     @Sendable private func search(
         _ request: Request, _ context: GatewayContext

@@ -9,17 +9,32 @@ import Session
 /// Data that leaves or comes as a whole: backups, imports and exports. For operators, these need
 /// the token: an operator's account must not read everybody's messages.
 extension Routes {
+    /// Why this node broke an export off.
+    private struct ExportFailure: Encodable, OpenAPI.Record {
+        var reason = ""
+    }
+
     var transferCalls: [Call] {
         let broken = BrokenDownloads()
         return [
-            Call(.get, "/v1/export", exportOwn),
-            Call(.get, "/admin/export") { try await exportAny($0, $1, broken) },
-            Call(.get, "/admin/export/failures/:attempt") {
+            Route(.get, "/v1/export", exportOwn)
+                .named(
+                    "exportMine", .userOrLink, takes: [.id("conversation"), .text("ticket")],
+                    gives: [.file(.ok, type: "application/zip"), .notFound]),
+            Route(.get, "/admin/export") { try await exportAny($0, $1, broken) }
+                .named(
+                    "exportAny", .operatorToken,
+                    takes: [.id("conversation"), .id("user"), .id("attempt")],
+                    gives: [.file(.ok, type: "application/zip"), .notFound]),
+            Route(.get, "/admin/export/failures/:attempt") {
                 try await exportFailure($0, $1, broken)
-            },
-            Call(.post, "/admin/backup", backUp),
-            Call(.post, "/admin/import", takeImport),
-            Call(.post, "/admin/import/files", takeImportedFile),
+            }
+            .named(
+                "getExportFailure", .operatorToken, takes: [],
+                gives: [.ok(json: ExportFailure.self)]),
+            Route(.post, "/admin/backup", backUp).outsideDocument,
+            Route(.post, "/admin/import", takeImport).outsideDocument,
+            Route(.post, "/admin/import/files", takeImportedFile).outsideDocument,
         ]
     }
 
@@ -56,7 +71,7 @@ extension Routes {
         guard let reason = broken.reason(try context.identifier("attempt")) else {
             throw ServiceError(.notFound, "this node has not broken that export off")
         }
-        return try Self.json(["reason": reason])
+        return try Self.json(ExportFailure(reason: reason))
     }
 
     private func export(

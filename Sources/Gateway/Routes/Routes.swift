@@ -29,7 +29,7 @@ struct Routes: Sendable {
             + resumableCalls + peopleCalls + providerCalls + pushCalls + adminUserCalls
             + healthCalls + clusterCalls + transferCalls + encryptionCalls
         var methods: [(path: RouterPath, methods: [HTTPRequest.Method])] = []
-        for call in table {
+        for call in table + [documentCall(table)] {
             router.on(call.path, method: call.method, use: call.handler)
             if let index = methods.firstIndex(where: { $0.path == call.path }) {
                 methods[index].methods.append(call.method)
@@ -56,21 +56,6 @@ struct Routes: Sendable {
             }
         }
         return router
-    }
-
-    /// One line of the table of calls.
-    struct Call {
-        let method: HTTPRequest.Method
-        let path: RouterPath
-        let handler: Handler
-
-        init(
-            _ method: HTTPRequest.Method, _ path: RouterPath, _ handler: @escaping Handler
-        ) {
-            self.method = method
-            self.path = path
-            self.handler = handler
-        }
     }
 
     private static let refusable: [HTTPRequest.Method] = [.get, .post, .put, .patch, .delete]
@@ -103,13 +88,15 @@ struct Routes: Sendable {
 
     // MARK: Reading requests
 
-    /// The encoding of the body.
-    func bodyEncoding(_ request: Request) throws(ServiceError) -> WireEncoding {
-        guard let encoding = WireEncoding(contentType: request.headers[.contentType]) else {
+    /// A body that is a message of the schema, and its encoding.
+    func wireBody(_ request: Request) async throws -> (bytes: [UInt8], encoding: WireEncoding) {
+        let bytes = try await body(request)
+        guard let encoding = WireEncoding(contentType: request.headers[.contentType], body: bytes)
+        else {
             throw ServiceError(
                 .unsupportedMediaType, "bodies are application/json or application/x-protobuf")
         }
-        return encoding
+        return (bytes, encoding)
     }
 
     /// The whole body, within the limit.
@@ -201,12 +188,13 @@ struct Routes: Sendable {
         return limit
     }
 
-    /// Identifiers separated by commas.
+    /// Identifiers separated by commas, or in a parameter that is repeated.
     func identifiers<Kind>(
         _ request: Request, _ name: String, max: Int
     ) throws(ServiceError) -> [Identifier<Kind>]? {
-        guard let text = query(request, name) else { return nil }
-        let parts = text.split(separator: ",")
+        let texts = FormQuery(request.uri.query).all(name)
+        guard !texts.isEmpty else { return nil }
+        let parts = texts.flatMap { $0.split(separator: ",") }
         guard parts.count <= max else {
             throw ServiceError(.invalidArgument, "\(name): more than \(max)")
         }

@@ -12,12 +12,6 @@ import Secrets
 /// when the page shows it. So a code is worthless in any other browser, and the provider sees to it
 /// that it works once.
 struct SignInFlow: SignInProvider {
-    private struct Body: Decodable {
-        let code: String
-        let verifier: String
-        let device: String?
-    }
-
     private static let codeBytesMax = 4_096
     /// A sign-in that cannot be checked lasts as long as four checks, and at most this.
     private static let uncheckedMinutes: Milliseconds = 55
@@ -79,7 +73,7 @@ struct SignInFlow: SignInProvider {
     }
 
     func signIn(body bytes: [UInt8], network: String) async throws -> SignedIn {
-        guard let body = try? JSONDecoder().decode(Body.self, from: Data(bytes)),
+        guard let body = try? JSONDecoder().decode(ProviderSession.self, from: Data(bytes)),
             (43...128).contains(body.verifier.utf8.count)
         else {
             throw ServiceError(

@@ -182,26 +182,4 @@ package enum HTTPBodyDecoder {
         }
         return role
     }
-
-    /// The body of `POST /v1/conversations/{id}/entries`. `idempotencyKey` is the header's value
-    /// and counts when the body has no cid.
-    package static func send(
-        _ bytes: [UInt8], _ encoding: WireEncoding, to conversation: ConversationID,
-        idempotencyKey: String?, _ limits: Limits
-    ) throws(ServiceError) -> MessageRequest {
-        let wire = try FieldReader.parse(WireSend.self, bytes, encoding, what: "body")
-        switch wire.to {
-        case .conversation(let text):
-            let named: ConversationID = try FieldReader.identifier(text, "conversation")
-            guard named == conversation else {
-                throw FieldReader.refusal("conversation", "differs from the path's")
-            }
-        case .user: throw FieldReader.refusal("user", "the path names the conversation")
-        case nil: break
-        }
-        let cid = wire.cid.isEmpty ? (idempotencyKey ?? "") : wire.cid
-        return .send(
-            .conversation(conversation), cid: try FieldReader.identifier(cid, "cid"),
-            content: try FieldReader.content(wire, "", limits))
-    }
 }
