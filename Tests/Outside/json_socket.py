@@ -41,6 +41,16 @@ class JSONSocket:
         """Sends one frame."""
         _wait(self._connection.send(text))
 
+    def send_together(self, texts: list[str]) -> None:
+        """Sends frames in one write, so that the server has them all before it answers any."""
+
+        async def send() -> None:
+            for text in texts:
+                self._connection.protocol.send_text(text.encode())
+            self._connection.transport.write(b"".join(self._connection.protocol.data_to_send()))
+
+        _wait(send())
+
     def receive(self, seconds: float) -> str:
         """The next frame. Raises TimeoutError if none comes in time."""
         return str(_wait(self._connection.recv(), seconds))

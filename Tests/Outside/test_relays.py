@@ -24,6 +24,7 @@ from relays import TOKEN, Relay, Relayed, Upstream, await_log, megabytes, metric
 from rooms import Caller, Member
 from servers import BINARIES, ROOT, Program, free_port, wait_until
 from tabs import Tabs, row, sees, write
+from test_http_calls import a_message_lives_over_http, sends_right_behind_auth
 from test_load import output
 from test_resumable import MB, PIECE, begin, create, loaded, offset_of, patch, send_part
 from test_web_story import a_club_meets
@@ -195,6 +196,18 @@ def test_frames_equal_those_of_a_direct_socket(node: Upstream, relay: Relay) -> 
         assert "ONLINE" in both_hear("presence")
         writer.ask({"activity": {"active": False}})
         assert "AWAY" in both_hear("presence")
+
+
+def test_programs_use_a_relay_as_they_do_a_node(node: Upstream, relay: Relay) -> None:
+    """The description sends them to the relay, and its calls work there."""
+    document = relay.site.call("GET", "/openapi.json").json()
+    assert document["servers"] == [{"url": relay.site.url}]
+    assert document["paths"] == node.site.call("GET", "/openapi.json").json()["paths"]
+    ada = Member(relay.site)
+    a_message_lives_over_http(ada, Member(relay.site))
+    sends_right_behind_auth(ada)
+    form = {"Content-Type": "multipart/form-data; boundary=x"}
+    assert ada.call("POST", "/v1/media", b"--x--", form).status == 415
 
 
 def test_signing_out_ends_the_socket(node: Upstream, relay: Relay) -> None:
