@@ -220,8 +220,8 @@ let package = Package(
             "Relay",
             [
                 "Platform", "ChatModel", "WebSocketCodec", "WireProtocol", "RelayCache",
-                "RelayLink", "Gateway", asyncHTTPClient, httpTypes, hummingbirdCore, logging,
-                nioCore, nioHTTP1, nioPosix, nioSSL,
+                "RelayLink", "Gateway", "Outbound", asyncHTTPClient, httpTypes, hummingbirdCore,
+                logging, nioCore, nioHTTP1, nioPosix, nioSSL,
             ]),
         // Rank 7
         library(
@@ -241,7 +241,7 @@ let package = Package(
             [
                 "Bytes", "Platform", "ChatModel", "ChatImport", "Backup", "ChatNode",
                 "ChatMedia", "Gateway", "WireProtocol", "MagpieServer", "Relay",
-                "Secrets", argumentParser, asyncHTTPClient, logging, nioHTTP1,
+                "Secrets", "Outbound", argumentParser, asyncHTTPClient, logging, nioHTTP1,
             ],
             path: "Sources/magpie", links: ["mimalloc"], settings: unoptimized),
         tool(

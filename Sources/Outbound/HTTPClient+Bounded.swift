@@ -8,7 +8,7 @@ extension HTTPClient.Configuration {
     /// Follows no redirect and repeats nothing. `authorityFile` is a PEM file of whom to trust
     /// instead of the system's authorities; reading it blocks.
     package static func bounded(authorityFile: String?) throws -> Self {
-        var tls = TLSConfiguration.makeClientConfiguration()
+        var tls = TLSConfiguration.outbound
         if let authorityFile {
             tls.trustRoots = .certificates(try NIOSSLCertificate.fromPEMFile(authorityFile))
         }

@@ -4,6 +4,7 @@ package import NIOCore
 import NIOHTTP1
 import NIOPosix
 import NIOSSL
+import Outbound
 package import Platform
 package import RelayLink
 import Synchronization
@@ -38,7 +39,7 @@ package final class Uplink: Sendable {
         to upstreams: [Upstream], token: String, authorityFile: String?, group: any EventLoopGroup,
         random: any RandomSource, logger: Logger
     ) throws {
-        var tls = TLSConfiguration.makeClientConfiguration()
+        var tls = TLSConfiguration.outbound
         tls.minimumTLSVersion = .tlsv12
         if let authorityFile {
             tls.trustRoots = .certificates(try NIOSSLCertificate.fromPEMFile(authorityFile))

@@ -3,6 +3,7 @@ import Foundation
 import NIOCore
 import NIOHTTP1
 import NIOSSL
+import Outbound
 
 /// Small HTTP calls of the operator's commands.
 enum Fetch {
@@ -25,7 +26,7 @@ enum Fetch {
         token: String? = nil, trust: Trust = .certified, address: String? = nil,
         seconds: Int64 = usualSeconds, take: ((Data) throws -> Void)? = nil
     ) async throws -> (status: Int, body: Data) {
-        var security = TLSConfiguration.makeClientConfiguration()
+        var security = TLSConfiguration.outbound
         if trust == .anybody { security.certificateVerification = .none }
         var configuration = HTTPClient.Configuration(
             tlsConfiguration: security, redirectConfiguration: .disallow)

@@ -83,6 +83,28 @@ struct ServerTrustTests {
         #expect(try await get(host: host, authority.certificate, trust) == "GET /chat/x HTTP/1.1")
     }
 
+    @Test(
+        "a server may have a P-521 or Ed25519 key",
+        arguments: [["ec", "-pkeyopt", "ec_paramgen_curve:P-521"], ["ed25519"]])
+    func rareKeys(kind: [String]) async throws {
+        let file = NSTemporaryDirectory() + "rare-\(UUID().uuidString)"
+        let (chain, key) = (file + ".pem", file + ".key")
+        defer { for path in [chain, key] { try? FileManager.default.removeItem(atPath: path) } }
+        let make = ["req", "-x509", "-nodes", "-subj", "/CN=localhost", "-out", chain, "-keyout"]
+        let openssl = URL(fileURLWithPath: "/usr/bin/openssl")
+        try Process.run(openssl, arguments: make + [key, "-newkey"] + kind).waitUntilExit()
+        var server = TLSConfiguration.makeServerConfiguration(
+            certificateChain: try NIOSSLCertificate.fromPEMFile(chain).map { .certificate($0) },
+            privateKey: .privateKey(try NIOSSLPrivateKey(file: key, format: .pem)))
+        for version in [TLSVersion.tlsv12, .tlsv13] {
+            server.maximumTLSVersion = version
+            let answer = try await get(
+                host: "localhost", try NIOSSLContext(configuration: server),
+                try ServerTrust(authorityFile: chain))
+            #expect(answer == "GET /chat/x HTTP/1.1")
+        }
+    }
+
     @Test("a stranger's certificate is refused in words, and so is one for another name")
     func refusals() async throws {
         let authority = try Authority(names: ["chat.example"], addresses: [])

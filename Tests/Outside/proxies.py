@@ -20,14 +20,18 @@ def printed_blocks(language: str) -> list[str]:
 
 
 class Certificate:
-    """A certificate for localhost, and the authority that vouches for it, as PEM files."""
+    """A certificate for localhost, and the authority that vouches for it, as PEM files.
 
-    def __init__(self, folder: Path) -> None:
+    `kind` is the curve of both keys, or Ed25519. `names` replace localhost and its address.
+    """
+
+    def __init__(self, folder: Path, kind: str = "P-256", names: tuple[str, ...] = ()) -> None:
         folder.mkdir(parents=True, exist_ok=True)
         self.authority, self.chain, self.key = (
             folder / name for name in ("authority.pem", "chain.pem", "key.pem")
         )
         settings, authority_key = folder / "openssl.cnf", folder / "authority.key"
+        subjects = ", ".join(f"DNS:{name}" for name in names) or "DNS:localhost, IP:127.0.0.1"
         settings.write_text(
             "[req]\ndistinguished_name = name\n[name]\n"
             "[authority]\nbasicConstraints = critical, CA:TRUE\n"
@@ -36,10 +40,11 @@ class Certificate:
             "keyUsage = critical, digitalSignature\nextendedKeyUsage = serverAuth\n"
             "subjectKeyIdentifier = hash\nauthorityKeyIdentifier = keyid\n"
             "crlDistributionPoints = URI:http://127.0.0.1/none.crl\n"
-            "subjectAltName = DNS:localhost, IP:127.0.0.1\n"
+            f"subjectAltName = {subjects}\n"
         )
         make = ["openssl", "req", "-x509", "-config", str(settings), "-nodes", "-days", "200"]
-        make += ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1"]
+        curve = ["ec", "-pkeyopt", f"ec_paramgen_curve:{kind}"]
+        make += ["-newkey", *(["ed25519"] if kind == "Ed25519" else curve)]
         authority = ["-extensions", "authority", "-subj", "/CN=Test authority"]
         authority += ["-keyout", str(authority_key), "-out", str(self.authority)]
         server = ["-extensions", "server", "-subj", "/CN=localhost"]
@@ -52,6 +57,12 @@ class Certificate:
     def trust(self) -> ssl.SSLContext:
         """What a client needs to believe it."""
         return ssl.create_default_context(cafile=str(self.authority))
+
+    def context(self) -> ssl.SSLContext:
+        """What a server needs to show it."""
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(self.chain, self.key)
+        return context
 
 
 def filled_in(block: str, server_port: int, certificate: Certificate) -> tuple[str, int]:

@@ -3,6 +3,7 @@
 import base64
 import hashlib
 import re
+import ssl
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qsl, unquote, urlsplit
@@ -29,9 +30,11 @@ def error(status: int, code: str) -> tuple[int, bytes]:
 class S3Service(ThreadingHTTPServer):
     """One bucket, in memory."""
 
-    def __init__(self) -> None:
+    def __init__(self, tls: ssl.SSLContext | None = None) -> None:
         super().__init__(("127.0.0.1", 0), Handler)
-        self.endpoint = f"http://127.0.0.1:{self.server_port}"
+        if tls:
+            self.socket = tls.wrap_socket(self.socket, server_side=True)
+        self.endpoint = f"http{'s' if tls else ''}://127.0.0.1:{self.server_port}"
         self.objects: dict[str, bytes] = {}
         self.continuations = 0
         # So many of the next requests are answered with 503, or not at all.
@@ -39,7 +42,7 @@ class S3Service(ThreadingHTTPServer):
         # A bucket with versions answers each deletion with a delete marker.
         self.is_versioned = False
         self.lock = threading.Lock()
-        threading.Thread(target=self.serve_forever, daemon=True).start()
+        threading.Thread(target=self.serve_forever, args=[0.02], daemon=True).start()
 
     def address(self, folder: str = "chat", bucket: str = BUCKET) -> str:
         """What `magpie backup` takes."""
@@ -49,6 +52,9 @@ class S3Service(ThreadingHTTPServer):
         """Ends it."""
         self.shutdown()
         self.server_close()
+
+    def __exit__(self, *_: object) -> None:
+        self.stop()
 
     def answer(
         self, method: str, path: str, query: dict[str, str], body: bytes

@@ -5,10 +5,12 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from conftest import Serve
+from conftest import Keep, Serve
+from keeping import magpie
 from people import Person, Site, chat
 from proxies import Certificate
 from raw import exchange, split
+from relays import Relay, Upstream
 from servers import Server
 
 
@@ -32,6 +34,22 @@ def test_plain_requests_are_sent_on(secure: Server) -> None:
     status, fields, _ = split(exchange(secure.port, request))
     assert status in (301, 302, 307, 308)
     assert fields["location"] == f"https://localhost:{secure.port}/x?y"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("kind", ["P-521", "Ed25519"])
+def test_commands_and_relays_take_a_rare_key(own_folder: Path, keep: Keep, kind: str) -> None:
+    """The server shows whatever key the operator gives it."""
+    certificate = Certificate(own_folder, kind)
+    files = ["--tls-certificate", str(certificate.chain), "--tls-key", str(certificate.key)]
+    node = Upstream(own_folder, *files)
+    keep(node)
+    magpie("admin", "status", "--data", node.data)
+    authority = ["--upstream-authority", str(certificate.authority)]
+    relay = Relay(own_folder, f"https://localhost:{node.port}", *authority)
+    keep(relay)
+    relay.await_link()
+    assert relay.site.register().status == 201
 
 
 @pytest.mark.slow

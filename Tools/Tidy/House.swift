@@ -95,7 +95,7 @@ enum House {
             6,
             [
                 "Platform", "ChatModel", "WebSocketCodec", "WireProtocol", "RelayCache",
-                "RelayLink", "Gateway",
+                "RelayLink", "Gateway", "Outbound",
             ],
             [
                 "AsyncHTTPClient", "FoundationEssentials", "HTTPTypes", "HummingbirdCore",
@@ -143,7 +143,7 @@ enum House {
             8,
             [
                 "Platform", "ChatModel", "ChatImport", "Secrets", "Backup", "ChatNode",
-                "ChatMedia", "Gateway", "WireProtocol", "MagpieServer", "Relay",
+                "ChatMedia", "Gateway", "WireProtocol", "MagpieServer", "Relay", "Outbound",
             ],
             [
                 "ArgumentParser", "AsyncHTTPClient", "Foundation", "Logging", "NIOCore", "NIOHTTP1",

@@ -23,6 +23,13 @@ package struct ServerTrust: Sendable {
         configuration.minimumTLSVersion = .tlsv12
         configuration.applicationProtocols = ["http/1.1"]
         configuration.trustRoots = roots
+        // The defaults refuse a P-521 or Ed25519 key. These are the lists of the target `Outbound`.
+        configuration.verifySignatureAlgorithms = [
+            .ecdsaSecp256R1Sha256, .rsaPssRsaeSha256, .rsaPkcs1Sha256, .ecdsaSecp384R1Sha384,
+            .rsaPssRsaeSha384, .rsaPkcs1Sha384, .ecdsaSecp521R1Sha512, .rsaPssRsaeSha512,
+            .rsaPkcs1Sha512, .ed25519, .rsaPkcs1Sha1,
+        ]
+        configuration.curves = [.x25519_MLKEM768, .x25519, .secp256r1, .secp384r1, .secp521r1]
         return try NIOSSLContext(configuration: configuration)
     }
 

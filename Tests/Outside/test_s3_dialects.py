@@ -1,0 +1,55 @@
+"""Backups in services that speak S3 in their own ways."""
+
+import ssl
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+from keeping import Word, magpie, s3_secrets
+from proxies import Certificate
+from s3_service import S3Service
+from servers import Server
+
+pytestmark = pytest.mark.slow
+
+
+class Backups:
+    """Backs a server up with the same files of secrets each time."""
+
+    def __init__(self, server: Server, folder: Path) -> None:
+        self.server, self.secrets = server, s3_secrets(folder)
+        self.credentials = folder / "credentials"
+
+    def trust(self, certificate: Certificate) -> None:
+        with self.credentials.open("a") as file:
+            file.write(f"AWS_CA_BUNDLE={certificate.authority}\n")
+
+    def make(self, address: str, status: int = 0) -> str:
+        access: list[Word] = ["--data", self.server.data]
+        return magpie("backup", "--out", address, *self.secrets, *access, status=status)
+
+
+@pytest.fixture(scope="module")
+def source(folder: Path) -> Iterator[Server]:
+    server = Server(folder / "s3-source", "--backups", "off")
+    yield server
+    server.stop()
+
+
+@pytest.fixture
+def backups(source: Server, own_folder: Path) -> Backups:
+    return Backups(source, own_folder)
+
+
+@pytest.mark.parametrize("version", [ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3])
+@pytest.mark.parametrize("kind", ["P-521", "Ed25519"])
+def test_a_service_with_a_rare_key(
+    backups: Backups, own_folder: Path, kind: str, version: ssl.TLSVersion
+) -> None:
+    certificate = Certificate(own_folder, kind)
+    tls = certificate.context()
+    tls.maximum_version = version
+    backups.trust(certificate)
+    with S3Service(tls) as s3:
+        backups.make(s3.address())
+        assert "chat/FORMAT" in s3.objects
