@@ -309,6 +309,7 @@ let package = Package(
         tests("MediaPrivacy", ["Bytes", "Fuzz"]),
         tests("Archive", ["Bytes", "Platform"]),
         tests("Secrets", ["Bytes"]),
+        tests("Outbound", [asyncHTTPClient]),
         tests("RecordLog", ["Bytes", "Platform", "Simulation", "TestSupport"], copies: ["Golden"]),
         tests("SortedTable", ["Bytes", "Platform", "TestSupport", "Fuzz"], copies: ["Golden"]),
         tests("BlobStore", ["Bytes", "Platform", "Simulation", "TestSupport"], copies: ["Golden"]),

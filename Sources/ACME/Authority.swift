@@ -1,4 +1,3 @@
-import AsyncHTTPClient
 import Foundation
 import NIOCore
 import NIOHTTP1
@@ -33,7 +32,7 @@ struct Authority {
     private static let answerBytesMax = 1 << 20
     private static let nonceTriesMax = 6
 
-    private let client: HTTPClient
+    private let client: OutboundClient
     private let key: AccountKey
     private let now: @Sendable () -> Int64
     /// `https://`, or `http://` for a directory on this machine.
@@ -45,7 +44,7 @@ struct Authority {
 
     /// Reads the directory and signs in; an account that does not exist is made.
     init(
-        directory url: String, email: String?, key: AccountKey, client: HTTPClient,
+        directory url: String, email: String?, key: AccountKey, client: OutboundClient,
         now: @escaping @Sendable () -> Int64
     ) async throws {
         self.client = client

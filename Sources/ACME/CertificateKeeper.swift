@@ -191,17 +191,19 @@ package final class CertificateKeeper: Sendable {
 
     /// A certificate that is what was asked for.
     private func order(_ names: [String]) async throws -> (KeptCertificate, CertificateFacts) {
-        let surroundings = surroundings
-        let configuration = configuration
-        let (chain, key) = try await HTTPClient.withHTTPClient(
-            eventLoopGroup: group, configuration: try await clientConfiguration()
-        ) { client in
+        let client = OutboundClient(try await clientConfiguration(), group: group)
+        let (chain, key): (String, String)
+        do {
             let authority = try await Authority(
                 directory: configuration.directory, email: configuration.email, key: account,
-                client: client, now: { surroundings.now })
+                client: client, now: { [surroundings] in surroundings.now })
             var order = CertificateOrder(for: names, from: authority, surroundings)
-            return try await order.run()
+            (chain, key) = try await order.run()
+        } catch {
+            await client.shutdown()
+            throw error
         }
+        await client.shutdown()
         let new = KeptCertificate(
             directory: configuration.directory, received: surroundings.now, chain: chain, key: key)
         guard let facts = new.facts, Set(names).isSubset(of: facts.names),

@@ -107,7 +107,9 @@ class Handler(BaseHTTPRequestHandler):
         if not proof or not {"host", "x-amz-content-sha256", "x-amz-date"} <= set(names):
             return False
         headers = {name: self.headers[name] for name in names}
-        request = AWSRequest(self.command, self.server.endpoint + path, headers, params=query)
+        request = AWSRequest(
+            self.command, f"http://{self.headers['Host']}{path}", headers, params=query
+        )
         request.context["timestamp"] = self.headers["x-amz-date"]
         signer = S3SigV4Auth(Credentials(KEY_ID, SECRET), "s3", REGION)
         text = signer.string_to_sign(request, signer.canonical_request(request))

@@ -5,10 +5,11 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from keeping import Word, magpie, s3_secrets
+from keeping import ENVIRONMENT, Word, magpie, s3_secrets
 from proxies import Certificate
 from s3_service import S3Service
 from servers import Server
+from tunnels import Tunnels
 
 pytestmark = pytest.mark.slow
 
@@ -41,6 +42,14 @@ def backups(source: Server, own_folder: Path) -> Backups:
     return Backups(source, own_folder)
 
 
+@pytest.fixture
+def tunnels(monkeypatch: pytest.MonkeyPatch) -> Iterator[Tunnels]:
+    with Tunnels() as tunnels:
+        for name, value in tunnels.variables().items():
+            monkeypatch.setitem(ENVIRONMENT, name, value)
+        yield tunnels
+
+
 @pytest.mark.parametrize("version", [ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3])
 @pytest.mark.parametrize("kind", ["P-521", "Ed25519"])
 def test_a_service_with_a_rare_key(
@@ -53,3 +62,33 @@ def test_a_service_with_a_rare_key(
     with S3Service(tls) as s3:
         backups.make(s3.address())
         assert "chat/FORMAT" in s3.objects
+
+
+def test_a_service_behind_a_proxy(backups: Backups, tunnels: Tunnels, own_folder: Path) -> None:
+    certificate = Certificate(own_folder, names=("s3.test",))
+    backups.trust(certificate)
+    with S3Service(certificate.context()) as s3:
+        tunnels.routes["s3.test:443"] = s3.server_port
+        backups.make("s3://bucket/chat?endpoint=https://s3.test")
+        assert "chat/FORMAT" in s3.objects
+
+
+def test_the_certificate_is_checked_behind_a_proxy(
+    backups: Backups, tunnels: Tunnels, own_folder: Path
+) -> None:
+    certificate = Certificate(own_folder, names=("other.test",))
+    backups.trust(certificate)
+    with S3Service(certificate.context()) as s3:
+        tunnels.routes["s3.test:443"] = s3.server_port
+        said = backups.make("s3://bucket/chat?endpoint=https://s3.test", status=1)
+        assert "HTTPS_PROXY" in said and "ValidateHostname" in said and not s3.objects
+
+
+@pytest.mark.parametrize("host", ["localhost", "127.0.0.1"])
+def test_a_service_on_this_machine_needs_no_proxy(
+    backups: Backups, tunnels: Tunnels, certificate: Certificate, host: str
+) -> None:
+    backups.trust(certificate)
+    with S3Service(certificate.context()) as s3:
+        backups.make(s3.address().replace("127.0.0.1", host))
+    assert not tunnels.asked

@@ -27,7 +27,8 @@ enum House {
         "ChatModel": room(1),
         "ChatText": room(1),
         "MediaPrivacy": room(1),
-        "Outbound": room(1, [], ["AsyncHTTPClient", "NIOCore", "NIOHTTP1", "NIOSSL"]),
+        "Outbound": room(
+            1, [], ["AsyncHTTPClient", "FoundationEssentials", "NIOCore", "NIOHTTP1", "NIOSSL"]),
         "RecordLog": room(1, ["Platform"]),
         "Secrets": room(1, [], ["CCrypto"]),
         "SortedTable": room(1, ["Platform"]),

@@ -15,7 +15,7 @@ final class S3Client: Sendable {
     /// The address without its options, for messages.
     let place: String
     private let bucket: S3Bucket
-    private let client: HTTPClient
+    private let client: OutboundClient
     private let hasMetVersions = Atomic(false)
 
     init(_ address: String, variables: [String: String]) throws {
@@ -25,10 +25,10 @@ final class S3Client: Sendable {
             authorityFile: variables["AWS_CA_BUNDLE"])
         // Nothing is read while a piece goes up a slow line.
         configuration.timeout.read = .minutes(5)
-        client = HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
+        client = OutboundClient(configuration, group: HTTPClient.defaultEventLoopGroup)
     }
 
-    deinit { try? client.syncShutdown() }
+    deinit { client.syncShutdown() }
 
     /// Whether a deletion has left a delete marker, and no rule is said to remove what lies below.
     var keepsRemoved: Bool { hasMetVersions.load(ordering: .relaxed) && !bucket.expiresVersions }

@@ -1,4 +1,3 @@
-import AsyncHTTPClient
 import Bytes
 import Foundation
 import Gateway
@@ -26,12 +25,12 @@ actor ProviderClient {
     let settings: ProviderSettings
     /// Stands before each stored refresh token, so that none is ever sent to another provider.
     let mark: String
-    private let http: HTTPClient
+    private let http: OutboundClient
     private let clock: any Clock
     private var discovery: Task<Result<ProviderEndpoints, ProviderError>, Never>?
     private var discoveryEndNs = UInt64.max
 
-    init(_ settings: ProviderSettings, http: HTTPClient, clock: any Clock) {
+    init(_ settings: ProviderSettings, http: OutboundClient, clock: any Clock) {
         self.settings = settings
         self.http = http
         self.clock = clock

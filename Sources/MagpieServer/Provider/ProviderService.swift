@@ -55,9 +55,7 @@ final class ProviderService: Sendable {
 
     /// Cancel the task and await it before the node closes.
     func start(for accounts: ProviderAccounts, secrets: ClusterSecrets) -> Task<Void, Never> {
-        let http =
-            settings.issuer.isEmpty
-            ? nil : HTTPClient(eventLoopGroup: group, configuration: connections)
+        let http = settings.issuer.isEmpty ? nil : OutboundClient(connections, group: group)
         let client = http.map { ProviderClient(settings, http: $0, clock: seams.clock) }
         let flow = client.map {
             SignInFlow(
@@ -70,7 +68,7 @@ final class ProviderService: Sendable {
             group: group, trouble: trouble, logger: logger)
         return Task {
             await checker.run()
-            try? await http?.shutdown()
+            await http?.shutdown()
         }
     }
 }
