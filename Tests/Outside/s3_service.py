@@ -41,6 +41,8 @@ class S3Service(ThreadingHTTPServer):
         self.busy_for, self.away_for = 0, 0
         # A bucket with versions answers each deletion with a delete marker.
         self.is_versioned = False
+        # A bucket with Object Lock takes no object without Content-MD5.
+        self.has_object_lock = False
         self.lock = threading.Lock()
         threading.Thread(target=self.serve_forever, args=[0.02], daemon=True).start()
 
@@ -119,6 +121,8 @@ class Handler(BaseHTTPRequestHandler):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         place, service = urlsplit(self.path), self.server
         query = dict(parse_qsl(place.query, keep_blank_values=True))
+        checksum = base64.b64encode(hashlib.md5(body).digest()).decode()
+        needs_checksum = service.has_object_lock and self.command == "PUT"
         with service.lock:
             if service.away_for:
                 service.away_for -= 1
@@ -131,6 +135,10 @@ class Handler(BaseHTTPRequestHandler):
                 status, answer = error(403, "SignatureDoesNotMatch")
             elif hashlib.sha256(body).hexdigest() != self.headers["x-amz-content-sha256"]:
                 status, answer = error(400, "XAmzContentSHA256Mismatch")
+            elif needs_checksum and "Content-MD5" not in self.headers:
+                status, answer = error(400, "InvalidRequest")
+            elif self.headers.get("Content-MD5", checksum) != checksum:
+                status, answer = error(400, "BadDigest")
             else:
                 status, answer = service.answer(self.command, place.path, query, body)
         self.send_response(status)

@@ -43,6 +43,12 @@ def backups(source: Server, own_folder: Path) -> Backups:
 
 
 @pytest.fixture
+def s3() -> Iterator[S3Service]:
+    with S3Service() as service:
+        yield service
+
+
+@pytest.fixture
 def tunnels(monkeypatch: pytest.MonkeyPatch) -> Iterator[Tunnels]:
     with Tunnels() as tunnels:
         for name, value in tunnels.variables().items():
@@ -92,3 +98,9 @@ def test_a_service_on_this_machine_needs_no_proxy(
     with S3Service(certificate.context()) as s3:
         backups.make(s3.address().replace("127.0.0.1", host))
     assert not tunnels.asked
+
+
+def test_a_bucket_with_object_lock(backups: Backups, s3: S3Service) -> None:
+    s3.has_object_lock = True
+    backups.make(s3.address())
+    assert "chat/FORMAT" in s3.objects

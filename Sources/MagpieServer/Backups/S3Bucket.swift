@@ -74,6 +74,10 @@ struct S3Bucket {
         let stamp = UTCTime(ms: nowMs).iso.filter { $0 != "-" && $0 != ":" }
         let hash = Hex.encode(SHA256.hash(body))
         var headers = [("host", host), ("x-amz-content-sha256", hash), ("x-amz-date", stamp)]
+        // A bucket with Object Lock takes no object without it. The fields are signed in order.
+        if method == "PUT", let checksum = MD5.hash(body) {
+            headers.insert(("content-md5", Data(checksum).base64EncodedString()), at: 0)
+        }
         if let token { headers.append(("x-amz-security-token", token)) }
         let signed = headers.map(\.0).joined(separator: ";")
         let canonical = [
