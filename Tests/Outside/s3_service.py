@@ -36,13 +36,18 @@ class S3Service(ThreadingHTTPServer):
             self.socket = tls.wrap_socket(self.socket, server_side=True)
         self.endpoint = f"http{'s' if tls else ''}://127.0.0.1:{self.server_port}"
         self.objects: dict[str, bytes] = {}
-        self.continuations = 0
+        self.pages, self.continuations = 0, 0
         # So many of the next requests are answered with 503, or not at all.
         self.busy_for, self.away_for = 0, 0
         # A bucket with versions answers each deletion with a delete marker.
         self.is_versioned = False
         # A bucket with Object Lock takes no object without Content-MD5.
         self.has_object_lock = False
+        # The token of a list's last page, and the one that replaces those of all other pages.
+        self.last_token: str | None = None
+        self.stuck_token: str | None = None
+        # Lists begin with an empty page, as when many delete markers come first.
+        self.begins_empty = False
         self.lock = threading.Lock()
         threading.Thread(target=self.serve_forever, args=[0.02], daemon=True).start()
 
@@ -78,17 +83,25 @@ class S3Service(ThreadingHTTPServer):
 
     def _page(self, query: dict[str, str]) -> bytes:
         after = ""
+        if self.last_token is not None or self.stuck_token is not None:
+            self.pages += 1
+            assert self.pages < 1_000, "a list without end"
         if token := query.get("continuation-token"):
             self.continuations += 1
             after = base64.b64decode(token.removeprefix("+/&=")).decode()
         prefix = query.get("prefix", "")
         keys = sorted(key for key in self.objects if key.startswith(prefix) and key > after)
-        page = "".join(f"<Contents><Key>{escape(key)}</Key></Contents>" for key in keys[:PAGE_KEYS])
-        page += f"<IsTruncated>{str(len(keys) > PAGE_KEYS).lower()}</IsTruncated>"
-        if len(keys) > PAGE_KEYS:
+        count = 0 if self.begins_empty and not token else PAGE_KEYS
+        page = "".join(f"<Contents><Key>{escape(key)}</Key></Contents>" for key in keys[:count])
+        page += f"<IsTruncated>{str(len(keys) > count).lower()}</IsTruncated>"
+        following = self.last_token
+        if len(keys) > count:
             # With signs that need escaping, in XML and in a query.
-            token = "+/&=" + base64.b64encode(keys[PAGE_KEYS - 1].encode()).decode()
-            page += f"<NextContinuationToken>{escape(token)}</NextContinuationToken>"
+            last = keys[count - 1] if count else after
+            following = "+/&=" + base64.b64encode(last.encode()).decode()
+            following = following if self.stuck_token is None else self.stuck_token
+        if following is not None:
+            page += f"<NextContinuationToken>{escape(following)}</NextContinuationToken>"
         space = "http://s3.amazonaws.com/doc/2006-03-01/"
         return f'<ListBucketResult xmlns="{space}">{page}</ListBucketResult>'.encode()
 

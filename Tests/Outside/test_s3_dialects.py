@@ -104,3 +104,21 @@ def test_a_bucket_with_object_lock(backups: Backups, s3: S3Service) -> None:
     s3.has_object_lock = True
     backups.make(s3.address())
     assert "chat/FORMAT" in s3.objects
+
+
+@pytest.mark.parametrize("token", ["", "+/&="])
+def test_a_list_whose_last_page_has_a_token(backups: Backups, s3: S3Service, token: str) -> None:
+    s3.last_token = token
+    backups.make(s3.address())
+
+
+@pytest.mark.parametrize("token", ["", "+/&="], ids=["no token", "the same token"])
+def test_a_list_that_breaks_off_is_named(backups: Backups, s3: S3Service, token: str) -> None:
+    s3.objects = {f"chat/locks/{number}": b"" for number in range(9)}
+    s3.stuck_token = token
+    assert "without a new continuation token" in backups.make(s3.address(), status=1)
+
+
+def test_an_empty_page_is_not_an_empty_place(backups: Backups, s3: S3Service) -> None:
+    s3.objects, s3.begins_empty = {"chat/letter": b"Dear Ada"}, True
+    assert "holds other files" in backups.make(s3.address(), status=1)

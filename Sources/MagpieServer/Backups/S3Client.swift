@@ -33,19 +33,33 @@ final class S3Client: Sendable {
     /// Whether a deletion has left a delete marker, and no rule is said to remove what lies below.
     var keepsRemoved: Bool { hasMetVersions.load(ordering: .relaxed) && !bucket.expiresVersions }
 
-    /// The names that begin so; without `isWhole` only those of the first page.
-    func list(prefix: String, isWhole: Bool) throws -> [String] {
+    /// The names that begin so. The list may end early, once it has a name that `isEnough`.
+    func list(prefix: String, until isEnough: (String) -> Bool = { _ in false }) throws -> [String]
+    {
         var names: [String] = []
+        var tokens: Set<String> = []
         var query = ["list-type": "2", "prefix": bucket.prefix + prefix]
-        repeat {
+        while true {
             let page = String(decoding: try ask(.GET, nil, query: query) ?? [], as: UTF8.self)
             guard page.contains("<ListBucketResult") else {
                 throw BackupError("\(bucket.endpoint) does not answer like an S3 service")
             }
-            names += Self.values("Key", in: page).map { String($0.dropFirst(bucket.prefix.count)) }
-            query["continuation-token"] = Self.values("NextContinuationToken", in: page).first
-        } while isWhole && query["continuation-token"] != nil
-        return names
+            let found = Self.values("Key", in: page).map {
+                String($0.dropFirst(bucket.prefix.count))
+            }
+            names += found
+            let token = Self.values("NextContinuationToken", in: page).first ?? ""
+            let isTruncated = Self.values("IsTruncated", in: page).first?.lowercased()
+            guard isTruncated?.contains("true") ?? !token.isEmpty, !found.contains(where: isEnough)
+            else { return names }
+            // A list with names missing would pass for a place that has lost objects.
+            guard !token.isEmpty, tokens.insert(token).inserted else {
+                throw BackupError(
+                    "\(place): \(bucket.endpoint) breaks a list off without a new continuation "
+                        + "token; use a service that supports ListObjectsV2")
+            }
+            query["continuation-token"] = token
+        }
     }
 
     /// The body of the answer; nil when there is no such object. What may pass is tried again.

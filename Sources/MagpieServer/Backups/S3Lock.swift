@@ -36,7 +36,7 @@ final class S3Lock: Sendable {
     /// Throws when another writer has the lock.
     func take() throws {
         let own = try renew()
-        for name in try client.list(prefix: "locks/", isWhole: true) where name != own {
+        for name in try client.list(prefix: "locks/") where name != own {
             let fields = name.dropFirst("locks/".count).split(separator: "-")
             guard let atMs = fields.first.flatMap({ UInt64($0) }) else { continue }
             let nowMs = clock.wallMilliseconds()

@@ -17,14 +17,13 @@ final class S3Store: ObjectStore, Sendable {
 
     func list(_ folder: String) throws -> [String] {
         try writers.keep()
-        return try client.list(prefix: folder + "/", isWhole: true)
+        return try client.list(prefix: folder + "/")
     }
 
     func isEmpty() throws -> Bool {
         // Consoles make an empty object for a folder.
-        try client.list(prefix: "", isWhole: false).allSatisfy {
-            $0.isEmpty || $0.hasPrefix("locks/")
-        }
+        func isContent(_ name: String) -> Bool { !name.isEmpty && !name.hasPrefix("locks/") }
+        return try !client.list(prefix: "", until: isContent).contains(where: isContent)
     }
 
     func read(_ name: String) throws -> [UInt8]? {
