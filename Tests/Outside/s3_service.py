@@ -48,6 +48,8 @@ class S3Service(ThreadingHTTPServer):
         self.stuck_token: str | None = None
         # Lists begin with an empty page, as when many delete markers come first.
         self.begins_empty = False
+        # The next uploads are answered with 400 and these codes.
+        self.upload_refusals: list[str] = []
         self.lock = threading.Lock()
         threading.Thread(target=self.serve_forever, args=[0.02], daemon=True).start()
 
@@ -73,6 +75,8 @@ class S3Service(ThreadingHTTPServer):
         if not key:
             is_listing = method == "GET" and query.get("list-type") == "2"
             return (200, self._page(query)) if is_listing else error(400, "InvalidRequest")
+        if method == "PUT" and self.upload_refusals:
+            return error(400, self.upload_refusals.pop(0))
         if method == "PUT":
             self.objects[key] = body
             return 200, b""

@@ -122,3 +122,13 @@ def test_a_list_that_breaks_off_is_named(backups: Backups, s3: S3Service, token:
 def test_an_empty_page_is_not_an_empty_place(backups: Backups, s3: S3Service) -> None:
     s3.objects, s3.begins_empty = {"chat/letter": b"Dear Ada"}, True
     assert "holds other files" in backups.make(s3.address(), status=1)
+
+
+def test_a_stalled_upload_is_repeated_and_a_wrong_one_is_not(
+    backups: Backups, s3: S3Service
+) -> None:
+    s3.upload_refusals = ["InvalidArgument"]
+    assert "InvalidArgument" in backups.make(s3.address(), status=1)
+    s3.upload_refusals = ["RequestTimeout"]
+    backups.make(s3.address())
+    assert not s3.upload_refusals

@@ -11,6 +11,12 @@ import Synchronization
 /// The calls of an S3 service. Each blocks, and any thread may make them.
 final class S3Client: Sendable {
     private static let triesMax = 5
+    /// These failures may pass although their status is 4xx. AWS's own clients repeat them too.
+    private static let passingCodes: Set = [
+        "RequestTimeout", "RequestTimeoutException", "PriorRequestNotComplete", "BadDigest",
+        "SlowDown", "Throttling", "ThrottlingException", "RequestThrottled",
+        "RequestLimitExceeded", "BandwidthLimitExceeded",
+    ]
 
     /// The address without its options, for messages.
     let place: String
@@ -88,7 +94,8 @@ final class S3Client: Sendable {
                 if status == 404, name != nil, method != .PUT, code != "NoSuchBucket" { return nil }
                 failure =
                     "answers \(code): \(Self.values("Message", in: text).first ?? "no reason")"
-                if status < 500, status != 408, status != 429 { break }
+                let mayPass = status >= 500 || status == 408 || status == 429
+                guard mayPass || Self.passingCodes.contains(code) else { break }
             } catch {
                 failure = "cannot be reached: \(error)"
             }
