@@ -50,6 +50,8 @@ class S3Service(ThreadingHTTPServer):
         self.begins_empty = False
         # The next uploads are answered with 400 and these codes.
         self.upload_refusals: list[str] = []
+        # The path below which the service answers, and whether the host must name the bucket.
+        self.root, self.needs_bucket_in_host = "", False
         self.lock = threading.Lock()
         threading.Thread(target=self.serve_forever, args=[0.02], daemon=True).start()
 
@@ -64,6 +66,19 @@ class S3Service(ThreadingHTTPServer):
 
     def __exit__(self, *_: object) -> None:
         self.stop()
+
+    def route(
+        self, method: str, host: str, path: str, query: dict[str, str], body: bytes
+    ) -> tuple[int, bytes]:
+        """Answers a request that names the bucket where this service wants it."""
+        if not path.startswith(self.root + "/"):
+            return error(403, "AccessDenied")
+        path = path.removeprefix(self.root)
+        if self.needs_bucket_in_host:
+            if not host.startswith(BUCKET + "."):
+                return error(403, "VirtualHostDomainRequired")
+            path = f"/{BUCKET}{path}"
+        return self.answer(method, path, query, body)
 
     def answer(
         self, method: str, path: str, query: dict[str, str], body: bytes
@@ -157,7 +172,8 @@ class Handler(BaseHTTPRequestHandler):
             elif self.headers.get("Content-MD5", checksum) != checksum:
                 status, answer = error(400, "BadDigest")
             else:
-                status, answer = service.answer(self.command, place.path, query, body)
+                host = self.headers["Host"]
+                status, answer = service.route(self.command, host, place.path, query, body)
         self.send_response(status)
         if status == 204 and service.is_versioned:
             self.send_header("x-amz-delete-marker", "true")

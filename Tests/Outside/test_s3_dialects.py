@@ -132,3 +132,30 @@ def test_a_stalled_upload_is_repeated_and_a_wrong_one_is_not(
     s3.upload_refusals = ["RequestTimeout"]
     backups.make(s3.address())
     assert not s3.upload_refusals
+
+
+def test_a_service_below_a_path(backups: Backups, s3: S3Service) -> None:
+    s3.root = "/storage/v1/s3"
+    backups.make(f"{s3.address()}{s3.root}/")
+    assert "chat/FORMAT" in s3.objects
+
+
+def test_an_endpoint_that_ends_with_the_bucket(backups: Backups, s3: S3Service) -> None:
+    """Release 0.3.0 ignored the path, so its backups are where they would be without it."""
+    backups.make(s3.address() + "/bucket")
+    assert "chat/FORMAT" in s3.objects
+
+
+def test_a_service_that_needs_the_bucket_in_the_host(
+    backups: Backups, tunnels: Tunnels, own_folder: Path
+) -> None:
+    """The proxy stands in for DNS."""
+    certificate = Certificate(own_folder, names=("*.s3.test",))
+    backups.trust(certificate)
+    with S3Service(certificate.context()) as s3:
+        s3.needs_bucket_in_host = True
+        tunnels.routes["bucket.s3.test:8443"] = s3.server_port
+        backups.make("s3://bucket/chat?endpoint=https://s3.test:8443&style=host")
+        assert "chat/FORMAT" in s3.objects
+        assert "with a name" in backups.make(s3.address() + "&style=host", status=1)
+        assert "style=host or path" in backups.make(s3.address() + "&style=other", status=1)

@@ -12,7 +12,7 @@ struct S3Bucket {
     let expiresVersions: Bool
     private let origin: String
     private let host: String
-    /// The bucket, where it is not a part of the host.
+    /// The endpoint's own path, and the bucket where it is not a part of the host.
     private let root: String
     private let region: String
     private let (keyID, secret, token): (String, String, String?)
@@ -23,14 +23,15 @@ struct S3Bucket {
         let folder = (parts?.path ?? "").split(separator: "/").map { $0 + "/" }.joined()
         let options = Dictionary((parts?.queryItems ?? []).map { ($0.name, $0.value ?? "") }) { $1 }
         guard let bucket = parts?.host, !bucket.isEmpty, parts?.user == nil, parts?.port == nil,
-            Set(options.keys).isSubset(of: ["endpoint", "region", "versions"]),
+            Set(options.keys).isSubset(of: ["endpoint", "region", "style", "versions"]),
+            ["host", "path"].contains(options["style"] ?? "path"),
             options["versions"] ?? "expire" == "expire",
             PercentEncoding.encode(bucket + folder, keeping: "-._~/") == bucket + folder
         else {
             throw BackupError(
                 "an S3 address is s3://BUCKET/FOLDER, perhaps with ?endpoint=https://HOST, "
-                    + "&region=NAME and &versions=expire; names have only letters, digits and . _ -"
-            )
+                    + "&region=NAME, &style=host or path, and &versions=expire; names have only "
+                    + "letters, digits and . _ -")
         }
         guard let keyID = variables["AWS_ACCESS_KEY_ID"],
             let secret = variables["AWS_SECRET_ACCESS_KEY"]
@@ -46,8 +47,9 @@ struct S3Bucket {
             ?? "us-east-1"
         let given = options["endpoint"] ?? variables["AWS_ENDPOINT_URL"]
         // Certificates do not cover buckets with dots in a host's name.
-        let isInHost = given == nil && !bucket.contains(".")
-        let endpoint = given ?? "\(isInHost ? bucket + "." : "")s3.\(region).amazonaws.com"
+        let isInHost =
+            options["style"].map { $0 == "host" } ?? (given == nil && !bucket.contains("."))
+        let endpoint = given ?? "s3.\(region).amazonaws.com"
         guard
             let url = URLComponents(
                 string: endpoint.contains("://") ? endpoint : "https://" + endpoint),
@@ -55,9 +57,15 @@ struct S3Bucket {
         else {
             throw BackupError("the S3 endpoint \(endpoint) is no URL like https://s3.example.org")
         }
-        host = name + (url.port.map { ":\($0)" } ?? "")
+        if isInHost, name.contains(":") || name.allSatisfy({ $0.isNumber || $0 == "." }) {
+            throw BackupError("style=host needs an S3 endpoint with a name, not \(endpoint)")
+        }
+        host = (isInHost ? bucket + "." : "") + name + (url.port.map { ":\($0)" } ?? "")
         origin = "\(scheme)://\(host)"
-        root = isInHost ? "/" : "/\(bucket)/"
+        let own = url.path.split(separator: "/").map { PercentEncoding.encode(String($0)) }
+        // Consoles show endpoints that end with the bucket, and release 0.3.0 took them.
+        let steps = (own == [bucket] ? [] : own) + (isInHost ? [] : [bucket])
+        root = "/" + steps.map { $0 + "/" }.joined()
     }
 
     /// For messages.
