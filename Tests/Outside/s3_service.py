@@ -165,6 +165,8 @@ class Handler(BaseHTTPRequestHandler):
                 status, answer = error(503, "SlowDown")
             elif not self._is_signed(place.path, query):
                 status, answer = error(403, "SignatureDoesNotMatch")
+            elif "x-amz-security-token" in self.headers:
+                status, answer = error(400, "InvalidToken")
             elif hashlib.sha256(body).hexdigest() != self.headers["x-amz-content-sha256"]:
                 status, answer = error(400, "XAmzContentSHA256Mismatch")
             elif needs_checksum and "Content-MD5" not in self.headers:

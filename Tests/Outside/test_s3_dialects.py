@@ -159,3 +159,11 @@ def test_a_service_that_needs_the_bucket_in_the_host(
         assert "chat/FORMAT" in s3.objects
         assert "with a name" in backups.make(s3.address() + "&style=host", status=1)
         assert "style=host or path" in backups.make(s3.address() + "&style=other", status=1)
+
+
+@pytest.mark.parametrize("before", ["", "[empty]\naws_session_token = stale\n"])
+def test_profiles_are_not_mixed(backups: Backups, s3: S3Service, before: str) -> None:
+    own = backups.credentials.read_text()
+    other = "aws_access_key_id = a\naws_secret_access_key = b\naws_session_token = c\n"
+    backups.credentials.write_text(f"{before}[default]\n{own}\n[other]\n{other}")
+    backups.make(s3.address())

@@ -121,10 +121,19 @@ package struct BackupPlace: Equatable, Sendable {
         return line.precomposedStringWithCanonicalMapping
     }
 
-    /// The file may be a shell's, systemd's or AWS's own; of several profiles the first counts.
+    /// The file may be a shell's, systemd's or AWS's own. Of several profiles only the first with a
+    /// key counts, together with what stands above them all.
     private func variables() throws -> [String: String] {
         guard let credentialsFile else { return ProcessInfo.processInfo.environment }
-        let pairs = try Self.lines(of: credentialsFile).compactMap { line -> (String, String)? in
+        let lines = try Self.lines(of: credentialsFile)
+        let sections = lines.split(omittingEmptySubsequences: false) { $0.hasPrefix("[") }
+            .map(Self.variables(in:))
+        let profile = sections.first { $0["AWS_ACCESS_KEY_ID"] != nil } ?? [:]
+        return profile.merging(sections.first ?? [:]) { own, _ in own }
+    }
+
+    private static func variables(in lines: ArraySlice<String>) -> [String: String] {
+        let pairs = lines.compactMap { line -> (String, String)? in
             let sides = line.trimmingPrefix("export ").split(separator: "=", maxSplits: 1)
                 .map { $0.trimmingCharacters(in: [" ", "\t", "\"", "'"]) }
             return sides.count == 2 ? (sides[0].uppercased(), sides[1]) : nil
