@@ -1,11 +1,12 @@
 import NIOHTTP1
 import Outbound
+import Platform
 import Secrets
 
 /// The way from names to a certificate (RFC 8555 §7.4).
 struct CertificateOrder {
-    /// Looks at a resource that is still being worked on, some five minutes in all.
-    private static let looksMax = 25
+    /// The authority has five minutes for each step, however often it wants to be asked.
+    private static let patienceNs: UInt64 = 300_000_000_000
     private static let pauseMax: Int64 = 15
 
     private let names: [String]
@@ -92,11 +93,13 @@ struct CertificateOrder {
     private mutating func look<Resource: Decodable>(
         _ url: String, as type: Resource.Type, until isSettled: (Resource) -> Bool
     ) async throws -> Resource {
-        for round in 0..<Self.looksMax {
+        let deadline = surroundings.clock.monotonicNanoseconds() + Self.patienceNs
+        for round in Int64(1)... {
             let answer = try await authority.read(url)
             let resource = try answer.decoded(as: type)
             if isSettled(resource) { return resource }
-            let pause = authority.retryAfter(answer) ?? Int64(1 + round)
+            if surroundings.clock.monotonicNanoseconds() >= deadline { break }
+            let pause = authority.retryAfter(answer) ?? round
             try await surroundings.wait(min(max(pause, 1), Self.pauseMax))
         }
         throw ACMEError("the authority does not come to an end with \(url.forPeople)")

@@ -209,6 +209,21 @@ import Testing
         }
     }
 
+    @Test("An authority has five minutes to issue, also if it wants to be asked often")
+    func slowIssue() async throws {
+        try await Self.withServer(days: 1) { server, authority, machine in
+            authority.setIssuing(seconds: 290)
+            _ = await server.run(on: machine)
+            #expect(authority.orderTimes == [0])
+            #expect(server.certificates().count == 1)
+        }
+        try await Self.withServer(days: 1) { server, authority, _ in
+            authority.setIssuing(seconds: 310)
+            let lines = await server.run(on: TestMachine(seconds: 320))
+            #expect(lines.count == 1 && lines.first?.contains("does not come to an end") == true)
+        }
+    }
+
     @Test("Nonces that the authority has forgotten are replaced at once, a few times")
     func nonces() async throws {
         try await Self.withServer(days: 1) { server, authority, machine in

@@ -32,6 +32,8 @@ final class TestAuthority: Sendable {
         var names: [String] = []
         var proven: Set<String> = []
         var certificate: String?
+        var issuingSeconds: Int64 = 0
+        var issuedAt: Int64 = 0
         var orderTimes: [Int64] = []
         var requestCount = 0
         var validity: (from: Int64, until: Int64) = (-3_600, 90 * 86_400)
@@ -64,6 +66,9 @@ final class TestAuthority: Sendable {
     func setValidity(from: Int64, until: Int64) {
         state.withLock { $0.validity = (from, until) }
     }
+
+    /// How long an order stays `processing`. Meanwhile it asks to be looked at every three seconds.
+    func setIssuing(seconds: Int64) { state.withLock { $0.issuingSeconds = seconds } }
 
     /// What all names' servers answer to a challenge.
     func setSite(_ site: @escaping @Sendable (_ token: String) -> String?) {
@@ -124,8 +129,8 @@ final class TestAuthority: Sendable {
                 state.proven = []
                 state.certificate = nil
             }
-            return Reply(
-                status: 201, headers: ["Location": "\(url)/order/1"], body: order(state))
+            let headers = ["Location": "\(url)/order/1", "Retry-After": "3"]
+            return Reply(status: 201, headers: headers, body: order(state))
         case "proof": return Reply(body: proof(of: name, state))
         case "challenge":
             let expected = try Self.token + "." + thumbprint(state)
@@ -136,6 +141,7 @@ final class TestAuthority: Sendable {
             state.certificate = try TestCrypto.certificate(
                 for: request, from: machine.now + state.validity.from,
                 until: machine.now + state.validity.until)
+            state.issuedAt = machine.now + state.issuingSeconds
             return Reply(body: order(state))
         case "certificate": return Reply(body: state.certificate ?? "")
         default: return .problem("malformed", "no such thing", status: 404)
@@ -147,7 +153,8 @@ final class TestAuthority: Sendable {
     private func order(_ state: State) -> String {
         let proofs = state.names.map { #""\#(url)/proof/\#($0)""# }.joined(separator: ",")
         let isProven = state.proven.isSuperset(of: state.names)
-        let status = state.certificate != nil ? "valid" : isProven ? "ready" : "pending"
+        let finalized = machine.now < state.issuedAt ? "processing" : "valid"
+        let status = state.certificate != nil ? finalized : isProven ? "ready" : "pending"
         return """
             {"status":"\(status)","authorizations":[\(proofs)],"finalize":"\(url)/finalize/1",\
             "certificate":"\(url)/certificate/1"}
