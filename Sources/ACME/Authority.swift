@@ -109,7 +109,7 @@ struct Authority {
     }
 
     private func refusal(_ answer: Answer) -> ACMEError {
-        ACMEError(answer.problem.line, retryAfter: retryAfter(answer))
+        ACMEError(answer.problem.line, retryAfter: retryAfter(answer), problem: answer.problem)
     }
 
     /// Seconds after which the authority wants to be asked again.

@@ -4,10 +4,16 @@ import Platform
 import Secrets
 
 /// The way from names to a certificate (RFC 8555 §7.4).
+///
+/// The nodes of a cluster share an account, and Let's Encrypt answers all who order the same names
+/// with the same open order. So another node may take any step first. The certificate is for the
+/// key of the node that finalizes the order, and the others order anew.
 struct CertificateOrder {
     /// The authority has five minutes for each step, however often it wants to be asked.
     private static let patienceNs: UInt64 = 300_000_000_000
     private static let pauseMax: Int64 = 15
+    /// Each order that is lost has served another node.
+    private static let ordersMax = 8
 
     private let names: [String]
     private var authority: Authority
@@ -32,6 +38,18 @@ struct CertificateOrder {
 
     /// Orders, proves, and fetches: the chain and the private key, both PEM.
     mutating func run() async throws -> (chain: String, key: String) {
+        for _ in 0..<Self.ordersMax {
+            if let issued = try await order() { return issued }
+            // Nodes that have lost together should not meet again.
+            try await surroundings.wait(1 + Int64(surroundings.random.word() % 4))
+        }
+        throw ACMEError(
+            "the authority says \(Self.ordersMax) times that an order is finalized already: check "
+                + "which other servers order these names with this cluster's key")
+    }
+
+    /// Nil if another node has finalized the order.
+    private mutating func order() async throws -> (chain: String, key: String)? {
         let placed = try await authority.post(
             NewOrder(identifiers: names.map { Identifier(value: $0) }),
             to: authority.directory.newOrder)
@@ -43,11 +61,16 @@ struct CertificateOrder {
             throw ACMEError("the authority wants \(order.authorizations.count) proofs")
         }
         for authorization in order.authorizations { try await prove(authorization) }
-        let ready = try await settle(url) { $0.status == .ready }
+        let ready = try await settle(url) { $0.status != .pending }
+        guard ready.status == .ready else { return nil }
 
         let request = try CertificateRequest(names: names)
-        _ = try await authority.post(
-            Finalization(csr: Base64URL.encode(request.der)), to: ready.finalize)
+        do {
+            _ = try await authority.post(
+                Finalization(csr: Base64URL.encode(request.der)), to: ready.finalize)
+        } catch let error as ACMEError where error.problem?.isOrderNotReady == true {
+            return nil
+        }
         let done = try await settle(url) { $0.status == .valid }
         guard let certificate = done.certificate else {
             throw ACMEError("the authority's order \(url.forPeople) has no certificate")
@@ -65,7 +88,14 @@ struct CertificateOrder {
                 "the authority takes no proof over HTTP for \(authorization.identifier.shown): use "
                     + "another name, or give a certificate as files")
         }
-        _ = try await authority.post(Ready(), to: challenge.url)
+        do {
+            _ = try await authority.post(Ready(), to: challenge.url)
+        } catch let error as ACMEError where error.problem != nil && error.retryAfter == nil {
+            // An authority may refuse a challenge that another node has begun.
+            let now = try await authority.read(url).decoded(as: Authorization.self)
+            let isBegun = now.challenges.contains { $0.status == "processing" }
+            guard isBegun || now.status != .pending else { throw error }
+        }
         try check(try await look(url, as: Authorization.self) { $0.status != .pending })
     }
 

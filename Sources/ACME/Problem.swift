@@ -13,6 +13,7 @@ struct Problem: Decodable {
     var subproblems: [Part]?
 
     var isBadNonce: Bool { type.map(Self.kind) == "badNonce" }
+    var isOrderNotReady: Bool { type.map(Self.kind) == "orderNotReady" }
 
     /// One line: what the authority said, and what to do about it.
     var line: String {

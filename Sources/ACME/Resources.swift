@@ -44,6 +44,7 @@ struct Authorization: Decodable {
 struct Challenge: Decodable {
     var type: String
     var url: String
+    var status: String?
     var token: String?
     var error: Problem?
 }

@@ -224,6 +224,29 @@ import Testing
         }
     }
 
+    @Test(
+        "A node that shares its orders with four others gets its certificate within seconds",
+        arguments: TestAuthority.Rival.allCases)
+    func sharedOrders(rival: TestAuthority.Rival) async throws {
+        try await Self.withServer(days: 1) { server, authority, machine in
+            authority.setRivals(Array(repeating: rival, count: 4))
+            let lines = await server.run(on: machine)
+            #expect(server.certificates().count == 1)
+            #expect(lines.count == 1, "\(lines)")
+            #expect(authority.orderTimes.count == (rival == .proves ? 1 : 5))
+            #expect(authority.orderTimes.allSatisfy { $0 <= 16 })
+        }
+    }
+
+    @Test("A challenge that is refused and that nobody has begun fails with the authority's words")
+    func refusedChallenge() async throws {
+        try await Self.withServer(days: 0) { server, authority, machine in
+            authority.setInstead { $0.hasPrefix("/challenge") ? .problem("malformed", "no") : nil }
+            let lines = await server.run(on: machine)
+            #expect(lines.first?.contains(#"the authority says "no""#) == true)
+        }
+    }
+
     @Test("Nonces that the authority has forgotten are replaced at once, a few times")
     func nonces() async throws {
         try await Self.withServer(days: 1) { server, authority, machine in

@@ -25,7 +25,17 @@ final class TestAuthority: Sendable {
         }
     }
 
+    /// The moment at which another node of the same account is quicker.
+    enum Rival: CaseIterable {
+        /// It begins the challenge, which cannot be begun twice.
+        case proves
+        /// It finalizes the order before this node sees that it is ready, or just after that.
+        case finalizesEarly, finalizesLate
+    }
+
     private struct State {
+        var rivals: [Rival] = []
+        var rival: Rival?
         var nonces: Set<String> = []
         var nonceCount = 0
         var customer: (x: [UInt8], y: [UInt8])?
@@ -69,6 +79,9 @@ final class TestAuthority: Sendable {
 
     /// How long an order stays `processing`. Meanwhile it asks to be looked at every three seconds.
     func setIssuing(seconds: Int64) { state.withLock { $0.issuingSeconds = seconds } }
+
+    /// The next orders are shared with these rivals, one each.
+    func setRivals(_ rivals: [Rival]) { state.withLock { $0.rivals = rivals } }
 
     /// What all names' servers answer to a challenge.
     func setSite(_ site: @escaping @Sendable (_ token: String) -> String?) {
@@ -128,6 +141,7 @@ final class TestAuthority: Sendable {
                 state.names = identifiers.compactMap { $0["value"] }
                 state.proven = []
                 state.certificate = nil
+                state.rival = state.rivals.popLast()
             }
             let headers = ["Location": "\(url)/order/1", "Retry-After": "3"]
             return Reply(status: 201, headers: headers, body: order(state))
@@ -135,7 +149,10 @@ final class TestAuthority: Sendable {
         case "challenge":
             let expected = try Self.token + "." + thumbprint(state)
             if state.site(Self.token) == expected { state.proven.insert(name) }
-            return Reply(body: "{}")
+            if state.rival == .finalizesEarly { state.certificate = "for another key" }
+            return state.rival == .proves ? .problem("malformed", "begun") : Reply(body: "{}")
+        case "finalize" where state.rival == .finalizesLate:
+            return .problem("orderNotReady", "finalized", status: 403)
         case "finalize":
             let request = Base64URL.decode(payload["csr"] as? String ?? "") ?? []
             state.certificate = try TestCrypto.certificate(
