@@ -84,6 +84,28 @@ def test_with_the_client_of_the_protocols_makers(sites: list[Site], size: int) -
     ada.say(ada.group(), "Listen", (upload["blob"], "song.ogg"))
 
 
+def test_a_client_that_can_only_post(site: Site) -> None:
+    """tus-java-client sends its pieces so. The field means nothing on other paths."""
+    ada = Member(site)
+
+    def post(method: str, path: str, body: bytes = b"", offset: int = 0) -> Answer:
+        fields = {**PIECE, "Upload-Offset": str(offset), "X-HTTP-Method-Override": method}
+        return ada.call("POST", path, body, fields)
+
+    path, cancelled = begin(ada, 6), begin(ada, 6)
+    for offset, piece in [(0, b"mag"), (3, b"pie")]:
+        assert post("PATCH", path, piece, offset).status == 204
+        assert post("HEAD", path).headers["Upload-Offset"] == str(offset + 3)
+    assert loaded(ada, path).body == b"magpie"
+    assert [post(method, cancelled).status for method in ("PUT", "a b", "DELETE")] == [
+        405,
+        400,
+        204,
+    ]
+    assert ada.status("HEAD", cancelled) == 404
+    assert post("GET", "/v1/me").status == 405
+
+
 def test_it_outlives_a_broken_line_and_a_crash_and_expires(start_nodes: StartNodes) -> None:
     """What came before the break is kept."""
     nodes = start_nodes(count=1)

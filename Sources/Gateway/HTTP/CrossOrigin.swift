@@ -13,7 +13,8 @@ struct CrossOrigin {
     /// The fields of proxies are not among them, see ``Caller``.
     private static let requestFields = """
         Accept, Authorization, Content-Type, Idempotency-Key, If-None-Match, If-Range, Range, \
-        Tus-Resumable, Upload-Length, Upload-Metadata, Upload-Offset, X-Content-SHA256
+        Tus-Resumable, Upload-Length, Upload-Metadata, Upload-Offset, X-Content-SHA256, \
+        X-HTTP-Method-Override
         """
     private static let answerFields = """
         Accept-Ranges, Allow, Content-Disposition, Content-Range, ETag, Location, Retry-After, \

@@ -89,14 +89,13 @@ struct FrontDesk: HTTPResponder {
     private func answer(
         _ request: Request, _ context: GatewayContext, _ routes: any HTTPResponder<GatewayContext>
     ) async throws -> Response {
-        guard request.method == .head else {
-            return try await routes.respond(to: request, context: context)
-        }
-        // A HEAD is answered like the GET of the same path, without the body.
         var head = request.head
-        head.method = .get
-        return try await routes.respond(
-            to: Request(head: head, body: request.body), context: context
-        ).createHeadResponse()
+        do { head.method = try Tus.method(of: head) } catch { return Problem.response(error) }
+        // A HEAD is answered like the GET of the same path, without the body.
+        if head.method == .head { head.method = .get }
+        let routed =
+            head.method == request.method ? request : Request(head: head, body: request.body)
+        let response = try await routes.respond(to: routed, context: context)
+        return request.method == .head ? response.createHeadResponse() : response
     }
 }

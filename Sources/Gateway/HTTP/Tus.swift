@@ -16,6 +16,7 @@ enum Tus {
     static let offset = name("Upload-Offset")
     static let metadata = name("Upload-Metadata")
     private static let expires = name("Upload-Expires")
+    private static let methodOverride = name("X-HTTP-Method-Override")
 
     /// Under which keys clients name the media type.
     private static let typeKeys: [Substring] = ["filetype", "type", "contentType"]
@@ -23,6 +24,19 @@ enum Tus {
     private static func name(_ text: String) -> HTTPField.Name {
         guard let name = HTTPField.Name(text) else { preconditionFailure("\(text) is a token") }
         return name
+    }
+
+    /// The method that a request stands for. On the paths of tus, a client that cannot send PATCH
+    /// or DELETE names it in a field.
+    static func method(of request: HTTPRequest) throws(ServiceError) -> HTTPRequest.Method {
+        guard let text = request.headerFields[methodOverride],
+            request.path?.prefix(while: { $0 != "?" }).split(separator: "/")
+                .starts(with: ["v1", "media", "uploads"]) == true
+        else { return request.method }
+        guard let method = HTTPRequest.Method(text) else {
+            throw ServiceError(.invalidArgument, "\(methodOverride): must be a method, as PATCH")
+        }
+        return method
     }
 
     /// A field that must be there, and count.
