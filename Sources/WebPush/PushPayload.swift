@@ -54,12 +54,13 @@ struct PushPayload {
         bytes = whole.count <= Self.bytesMax ? whole : json(body, bodyBytesMax: room, data: user)
     }
 
+    /// The standard has `mutable` at the top. Safari 18 reads it only inside `notification`.
     private static func json(
         title: String, body: String, bodyBytesMax: Int = .max, navigate: String, tag: String,
         data: String
     ) -> [UInt8] {
         let text = """
-            {"web_push":8030,"mutable":true,"notification":{\
+            {"web_push":8030,"mutable":true,"notification":{"mutable":true,\
             "title":\(JSONText.quoted(title, bytesMax: titleBytesMax)),\
             "body":\(JSONText.quoted(body, bytesMax: bodyBytesMax)),\
             "navigate":\(JSONText.quoted(navigate)),"tag":"\(tag)","data":{\(data)}}}

@@ -85,6 +85,7 @@ def test_a_message_reaches_every_device_but_the_senders(site: Site, pushes: Push
         "web_push": 8030,
         "mutable": True,
         "notification": {
+            "mutable": True,
             "title": 'Ann "A" Ö',
             "body": text,
             "navigate": f"https://chat.example.org/talk/?a=1#{room}/{seq}",
