@@ -150,8 +150,11 @@ package final class WebPushSender: PushSender {
         if status == 404 || status == 410 { return .gone(detail) }
         // Without the body, which may repeat the endpoint.
         log(answered, endpoint)
-        guard status == 408 || status == 429 || status >= 500 else { return .refused(detail) }
-        let seconds = reply.head.headers.first(name: "Retry-After").flatMap { UInt32($0) }
+        let retryAfter = reply.head.headers.first(name: "Retry-After")
+        // The service of Windows throttles with 406.
+        let isThrottled = status == 429 || status == 406 && retryAfter != nil
+        guard isThrottled || status == 408 || status >= 500 else { return .refused(detail) }
+        let seconds = retryAfter.flatMap { UInt32($0) }
         return .unavailable(detail, retryAfterMs: seconds.map { Milliseconds($0) * 1_000 })
     }
 

@@ -56,3 +56,15 @@ def test_a_push_that_is_too_large_comes_again_in_short(site: Site) -> None:
         assert narrow.pushes[0].notification["tag"] == room
         assert len(closed.requests) == 2
         assert metric(site, 'push_requests_total{outcome="refused"}') == refused + 1
+
+
+@pytest.mark.slow
+def test_a_push_that_windows_throttles_comes_again(site: Site) -> None:
+    with PushService() as service:
+        ann, bob = Member(site), Member(site)
+        throttled, refusing = service.subscribe(bob), service.subscribe(bob.device(site))
+        throttled.replies.append(Reply(406, retry_after=2))
+        refusing.replies.append(Reply(406))
+        ann.say(ann.direct(bob), "hello")
+        assert throttled.next(20).at - throttled.requests[0].at >= 2
+        assert len(refusing.requests) == 1
