@@ -3,14 +3,16 @@ import Bytes
 /// Writes a ZIP archive from front to back, without a file and without seeking. Each call returns
 /// the bytes to send next: `begin`, any number of `add` and `end` for each entry, then `finish`.
 ///
-/// Entries are stored, not compressed. Sizes and checksums follow the data, so that nothing is
-/// held back but the directory: about 60 bytes and the name for each entry.
+/// Sizes and checksums follow the data, so that nothing is held back but the directory: about 60
+/// bytes and the name for each entry. A reader of streams, such as Java's, then finds an entry's
+/// end only in deflate. So entries are deflate streams of stored blocks, which compress nothing.
 package struct ZipStream: Sendable {
     private struct Entry {
         let name: [UInt8]
         let seconds: UInt64
         let offset: UInt64
         var size: UInt64 = 0
+        var packedSize: UInt64 = 0
         var crc = CRC32()
     }
 
@@ -43,19 +45,28 @@ package struct ZipStream: Sendable {
         precondition(current != nil, "no entry of the archive has begun")
         current?.crc.add(bytes)
         current?.size += UInt64(bytes.count)
-        return sent(bytes)
+        var out = ByteWriter()
+        for start in stride(from: 0, to: bytes.count, by: Self.blockBytesMax) {
+            Self.write(block: bytes[start...].prefix(Self.blockBytesMax), isLast: false, to: &out)
+        }
+        current?.packedSize += UInt64(out.count)
+        return sent(out.bytes)
     }
 
     /// Ends the entry.
     package mutating func end() -> [UInt8] {
-        guard let entry = current else { preconditionFailure("no entry of the archive has begun") }
+        guard var entry = current else { preconditionFailure("no entry of the archive has begun") }
         current = nil
-        list(entry)
         var out = ByteWriter()
+        Self.write(block: [], isLast: true, to: &out)
+        entry.packedSize += UInt64(out.count)
+        list(entry)
         out.write(fixed: ZipRecord.dataDescriptor)
         out.write(fixed: entry.crc.value)
-        for size in [entry.size, entry.size] {
-            size >= ZipRecord.overflow ? out.write(fixed: size) : out.write(fixed: UInt32(size))
+        // Both sizes have the same width, and the packed one is the larger.
+        let isLarge = entry.packedSize > ZipRecord.overflow
+        for size in [entry.packedSize, entry.size] {
+            isLarge ? out.write(fixed: size) : out.write(fixed: UInt32(size))
         }
         return sent(out.bytes)
     }
@@ -84,6 +95,15 @@ package struct ZipStream: Sendable {
 
     /// Unix, version 4.5.
     private static let madeBy: UInt16 = 3 << 8 | 45
+    private static let blockBytesMax = 0xFFFF
+
+    /// A stored block of deflate (RFC 1951 §3.2.4).
+    private static func write(block: ArraySlice<UInt8>, isLast: Bool, to out: inout ByteWriter) {
+        out.write(isLast ? 1 : 0)
+        out.write(fixed: UInt16(block.count))
+        out.write(fixed: ~UInt16(block.count))
+        out.write(raw: block)
+    }
 
     private mutating func sent(_ bytes: [UInt8]) -> [UInt8] {
         offset += UInt64(bytes.count)
@@ -91,7 +111,7 @@ package struct ZipStream: Sendable {
     }
 
     private mutating func list(_ entry: Entry) {
-        let large = [entry.size, entry.size, entry.offset].filter { $0 >= ZipRecord.overflow }
+        let large = [entry.size, entry.packedSize, entry.offset].filter { $0 >= ZipRecord.overflow }
         var extra = ByteWriter()
         if !large.isEmpty {
             extra.write(fixed: ZipRecord.zip64Field)
@@ -116,10 +136,10 @@ package struct ZipStream: Sendable {
     ) {
         out.write(fixed: version)
         out.write(fixed: UInt16(0x0808))  // a data descriptor follows; the name is UTF-8
-        out.write(fixed: UInt16(0))  // stored
+        out.write(fixed: UInt16(8))  // deflate
         out.write(fixed: dosTime(entry.seconds))
         out.write(fixed: entry.crc.value)
-        for size in [entry.size, entry.size] { out.write(fixed: UInt32(clamping: size)) }
+        for size in [entry.packedSize, entry.size] { out.write(fixed: UInt32(clamping: size)) }
         out.write(fixed: UInt16(entry.name.count))
         out.write(fixed: UInt16(extraCount))
     }

@@ -80,6 +80,24 @@ import Testing
         #expect(try contents(archive) == files.map(\.bytes))
     }
 
+    @Test("an entry is a deflate stream that ends by itself, followed by its sizes")
+    func blocks() {
+        let bytes = write([("a", [1, 2, 3])])
+        #expect(bytes[6..<10] == [8, 8, 8, 0])
+        #expect(bytes[40..<53] == [0, 3, 0, 0xFC, 0xFF, 1, 2, 3, 1, 0, 0, 0xFF, 0xFF])
+        #expect(bytes[61..<69] == [13, 0, 0, 0, 3, 0, 0, 0])
+    }
+
+    @Test("stored files are read")
+    func stored() throws {
+        var bytes = patched(at: 10, [0])
+        // Without the head of its block, the data is the file itself.
+        bytes.replaceSubrange(40..<48, with: [1, 2, 3, 0, 0, 0, 0, 0])
+        bytes[8] = 0
+        bytes[bytes.count - 22 - 56 + 20] = 3
+        #expect(try contents(open(bytes)) == [[1, 2, 3]])
+    }
+
     @Test("the header has the date and time of the entry")
     func time() {
         // 2024-02-29 13:14:16 and 2023-12-31 23:59:58 in UTC
