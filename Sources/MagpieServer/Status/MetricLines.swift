@@ -17,6 +17,12 @@ struct MetricLines {
         text += "magpie_\(name) \(value)\n"
     }
 
+    /// A time in Prometheus's own unit.
+    mutating func seconds(_ name: String, _ help: String, _ value: Double, kind: String = "gauge") {
+        start(name, help, kind)
+        text += "magpie_\(name) \(value)\n"
+    }
+
     mutating func count(_ name: String, _ help: String, _ value: some BinaryInteger) {
         add(name, help, value, kind: "counter")
     }

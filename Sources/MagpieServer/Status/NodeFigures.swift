@@ -57,13 +57,7 @@ struct NodeFigures {
         lines.count(
             "commands_refused_total", "Commands refused because writes came faster than tables.",
             store.refusals)
-        lines.count(
-            "log_turns_total", "Turns of the log: one write and one sync each.", store.logTurns)
-        lines.count(
-            "log_turn_microseconds_total", "Time that they took.", store.logTurnMicroseconds)
-        lines.add(
-            "log_turn_microseconds_max", "The longest since the start.",
-            store.logTurnMicrosecondsMax)
+        addLogTurns(to: &lines)
         lines.count("page_hits_total", "Newest pages served from memory.", pages.hits)
         lines.count("page_misses_total", "Newest pages looked up in the rows.", pages.misses)
         lines.count("page_shared_total", "Readers that shared another one's look-up.", pages.shared)
@@ -85,6 +79,18 @@ struct NodeFigures {
             hasBackupFailed ? 1 : 0)
         lines.add("ready", "1 when the node serves.", isReady ? 1 : 0)
         return lines.text
+    }
+
+    /// The names in microseconds were released, so they stay beside those in seconds.
+    private func addLogTurns(to lines: inout MetricLines) {
+        let (total, longest) = (store.logTurnMicroseconds, store.logTurnMicrosecondsMax)
+        lines.count(
+            "log_turns_total", "Turns of the log: one write and one sync each.", store.logTurns)
+        lines.seconds(
+            "log_turn_seconds_total", "Time that they took.", Double(total) / 1e6, kind: "counter")
+        lines.seconds("log_turn_max_seconds", "The longest since the start.", Double(longest) / 1e6)
+        lines.count("log_turn_microseconds_total", "Older form of log_turn_seconds_total.", total)
+        lines.add("log_turn_microseconds_max", "Older form of log_turn_max_seconds.", longest)
     }
 
     /// What the limits refused, by what there was too much of.

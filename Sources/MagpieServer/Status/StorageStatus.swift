@@ -95,9 +95,11 @@ enum StorageStatus {
         let scrub = report.scrub
         let last = scrub.lastRound
         lines.add("scrub_rounds", "Rounds of the scrub since the start.", scrub.rounds)
-        lines.add(
-            "scrub_finished_ms", "When the last one ended, in milliseconds since 1970.",
-            last?.finishedMs ?? 0)
+        let finishedMs = last?.finishedMs ?? 0
+        lines.seconds(
+            "scrub_finished_timestamp_seconds", "When the last one ended.", Double(finishedMs) / 1e3
+        )
+        lines.add("scrub_finished_ms", "The same in milliseconds, its older form.", finishedMs)
         lines.add("scrub_bytes", "Bytes checked since the start.", scrub.bytes)
         lines.add("scrub_yields", "Times that it gave way since the start.", scrub.yields)
         lines.add("scrub_unread", "Tables that the last round could not read.", last?.unread ?? 0)
