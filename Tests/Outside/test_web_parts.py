@@ -50,6 +50,7 @@ PIECES = [
     *["a", "bird", "7", "é", "e\u0301", "鳥", "🐦", "\ud83d", "\u202e", "ſ", "\u212a", "İ"],
     *["http://", "https://", "HTTPS://", "httpſ://", "www.", "example.org", "/", "%", "[::1]"],
     *["javascript:", "data:", "file://", "mailto:", "tel:", "@", "ada@example.org", "+41 44 123"],
+    *["[a](http://example.org)", "](mailto:ada@example.org)", "](javascript:a)", "](http://", "]("],
     *["4567", "constructor", "__proto__", *"()[]{}<>.,:;!?'\"’…#&=+-。"],
 ]
 STYLES = {"bold": ["**", "*", "__"], "italic": ["_"], "struck": ["~~", "~"]}
@@ -72,6 +73,15 @@ HOSTILE = [
     ],
     *["www.", "www.a ", "http://", "http://a)", "(", ")", ".", "a.", "a@", "a@a.", "a-", "@", "@a"],
     *["+1", "+1 ", "1 ", "> ", "- a\n", "🐦", "e\u0301"],
+    *["[", "](", "[a](", "[a](http://", "[a](mailto:", "[a](http://a) ", "[a](http://a()"],
+]
+# Each pair is repeated so that the second halves close the first.
+NESTED = [
+    ("[", "]"),
+    ("[", "](http://a)"),
+    ("[a](http://", ")"),
+    ("[a](mailto://[", ")"),
+    ("[ ", "](a)"),
 ]
 
 
@@ -94,6 +104,8 @@ def spellings(part: Any) -> str:
     inner = re.escape(part["text"]) if "text" in part else "".join(map(spellings, part["parts"]))
     if kind in STYLES:
         return f"(?:{'|'.join(re.escape(sign) + inner + re.escape(sign) for sign in STYLES[kind])})"
+    if kind == "labelled":
+        return rf"\[{inner}\]\({re.escape(part['href'])}\)"
     if kind == "item":
         return f" *{re.escape(part['sign'])} {inner}"
     if kind == "pre":
@@ -134,7 +146,10 @@ def check_random_texts(page: Page, dice: random.Random) -> None:
             kinds.add(part["kind"])
             if part["kind"] == "link":
                 assert re.match(r"(?ai)https?://|mailto:|tel:", part["href"]), (text, part)
-    assert kinds == {*STYLES, "line", "quote", "item", "pre", "code", "link", "name"}
+            if part["kind"] == "labelled":
+                assert re.match(r"(?ai)https?://|mailto:", part["href"]), (text, part)
+                assert not any("href" in inner for inner in every(part["parts"])), (text, part)
+    assert kinds == {*STYLES, "line", "quote", "item", "pre", "code", "link", "labelled", "name"}
 
 
 def test_markup_loses_only_its_signs_and_makes_only_harmless_links(page: Page) -> None:
@@ -158,12 +173,14 @@ def test_hostile_markup_costs_work_in_proportion_to_its_length(page: Page) -> No
     The best round counts, since a busy machine only ever adds time.
     """
     dice = chance(20)
-    shapes = [(head, unit) for head in ("", "*www.a/", "`") for unit in HOSTILE]
-    shapes += [("", "".join(dice.choices(PIECES, k=3))) for _ in range(20)]
+    shapes = [(head, unit, "") for head in ("", "*www.a/", "`") for unit in HOSTILE]
+    shapes += [("", "".join(dice.choices(PIECES, k=3)), "") for _ in range(20)]
+    shapes += [("](", opener, closer) for opener, closer in NESTED]
     script = """async (shapes) => {
       const { parse } = await import("./message/markup.js");
-      const cost = ([head, unit], length, times) => {
-        const text = head.padEnd(length, unit), start = performance.now();
+      const cost = ([head, unit, closer], length, times) => {
+        const count = Math.floor(length / (unit + closer).length);
+        const text = head + unit.repeat(count) + closer.repeat(count), start = performance.now();
         for (let i = 0; i < times; i++) parse(text);
         return performance.now() - start;
       };
@@ -206,6 +223,19 @@ EXAMPLES = {
     "ada@example.org.": "<link mailto:ada@example.org>ada@example.org</>.",
     "+41 44 123-4567": "<link tel:+41441234567>+41 44 123-4567</>",
     "javascript:alert(1) file:///a http://": "javascript:alert(1) file:///a http://",
+    "[a](http://b.org), c": "<labelled http://b.org>a</>, c",
+    "[[FIRING:1] Disk](https://b.org/#/c)": "<labelled https://b.org/#/c>[FIRING:1] Disk</>",
+    "[x] [a](mailto:b@c.org)": "[x] <labelled mailto:b@c.org>a</>",
+    "[[a](http://b.org)]": "[<labelled http://b.org>a</>]",
+    "([a](http://b.org/(c:(d))))": "(<labelled http://b.org/(c:(d))>a</>)",
+    "*[a](http://b.org/*)*": "<bold><labelled http://b.org/*>a</></>",
+    "[`a` _b_](http://c.org)": "<labelled http://c.org><code>a</> <italic>b</></>",
+    "[www.a.org](http://b.org)": "<labelled http://b.org>www.a.org</>",
+    "`[a](http://b.org)`": "<code>[a](http://b.org)</>",
+    "[ ](http://b.org)": "[ ](<link http://b.org>http://b.org</>)",
+    "[a](http://b.org c)": "[a](<link http://b.org>http://b.org</> c)",
+    "[a](javascript:b) [a](tel:1) [a](//b)": "[a](javascript:b) [a](tel:1) [a](//b)",
+    "[a](http://%)": "[a](http://%)",
 }
 
 

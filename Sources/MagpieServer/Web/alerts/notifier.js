@@ -45,7 +45,8 @@ export class Notifier {
       const isInFront = isLookedAt() && place().conversation === c.id && $("entries").offsetParent;
       await store.users.learnFrom([entry]);
       if (isInFront || !c.isUnread(entry) || !this.isWanted(entry)) continue;
-      const text = isVouchedFor(store, entry) ? messageLine(store, entry.message) : "🔒";
+      const author = store.user(entry.from);
+      const text = isVouchedFor(store, entry) ? messageLine(store, entry.message, author) : "🔒";
       const hasSounded = this.sound();
       await show(
         store.titleOf(c),

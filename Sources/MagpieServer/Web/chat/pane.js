@@ -43,8 +43,9 @@ export class Pane {
     store.link.addEventListener("ready", () => this.current && this.load(this.current));
     // The log changes whenever it scrolls, so screen readers hear of new messages from here.
     store.addEventListener("news", ({ detail: { conversation, from, message } }) => {
+      const author = store.user(from);
       if (conversation === this.current?.id)
-        $("heard").textContent = `${store.name(from)}: ${messageLine(store, message)}`;
+        $("heard").textContent = `${store.name(from)}: ${messageLine(store, message, author)}`;
     });
     store.addEventListener("people", () => this.watch());
     store.addEventListener("restored", () => {

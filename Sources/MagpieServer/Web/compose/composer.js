@@ -99,8 +99,8 @@ export class Composer {
     const { store, c, editing } = this;
     const { replyTo } = c.draft;
     const entry = editing || (replyTo > 0 && c.history.peek(replyTo));
-    const line = entry?.message ? messageLine(store, entry.message) : "…";
     const author = entry && store.user(entry.from);
+    const line = entry?.message ? messageLine(store, entry.message, author) : "…";
     $("about").hidden = !editing && !replyTo;
     refill($("about"), [Boolean(editing), replyTo, line, author], () => [
       icon(editing ? "edit" : "reply"),

@@ -3,7 +3,7 @@ import { ownActions } from "../chat/mine.js";
 import { prefer } from "../data/preferences.js";
 import { kindOf } from "../message/attachment.js";
 import { messageLine } from "../message/summary.js";
-import { textLine } from "../message/text.js";
+import { wholeLine } from "../message/text.js";
 import { go } from "../parts/address.js";
 import { avatar, handleOf } from "../parts/controls.js";
 import { el, icon, marked, plain } from "../parts/dom.js";
@@ -12,6 +12,8 @@ import { t } from "../parts/words.js";
 import { placesOf, signOutAction } from "../people/own.js";
 
 const EDGE = "\uFFFF"; // of a mark; no character
+const SNIPPET_LEAD = /.{0,40}$/su;
+const SNIPPET_REST = /^.{0,120}/su;
 const OPERATOR = /(^|\s)(-\S|\w+[:\uFF1A]\S)|"/;
 
 function titled(title, note, text = "") {
@@ -65,14 +67,40 @@ function snippetNodes(store, { mentions }, snippet, highlights) {
   const text = marked(snippet.replaceAll(EDGE, " "), highlights)
     .map((part) => (part.textContent ? EDGE + part.textContent + EDGE : part))
     .join("");
-  return textLine(store, { text, mentions }, Infinity)
+  return wholeLine(store, { text, mentions })
     .split(EDGE)
     .map((part, index) => (index % 2 ? el("mark", {}, part) : part));
 }
 
-function foundNodes(store, message, snippet, highlights) {
+// The server's snippet may begin or end in an address that a program's message hides. So this one is
+// cut from the line that the reader sees, around the first of the found words.
+function programSnippetNodes(store, message, author, words) {
+  const line = wholeLine(store, message, author);
+  const at = words.map((word) => line.indexOf(word)).find((index) => index >= 0) ?? 0;
+  const [lead] = line.slice(0, at).match(SNIPPET_LEAD);
+  const [rest] = line.slice(at).match(SNIPPET_REST);
+  const text = [
+    lead.length < at ? `…${lead.replace(/^\S*\s/, "")}` : lead,
+    rest,
+    at + rest.length < line.length ? "…" : "",
+  ].join("");
+  let from = text.lastIndexOf(rest);
+  const spans = words.flatMap((word) => {
+    const start = text.indexOf(word, from);
+    if (start < 0) return [];
+    from = start + word.length;
+    return { start, length: word.length };
+  });
+  return marked(text, spans);
+}
+
+function foundNodes(store, message, author, snippet, highlights) {
   const media = message?.media || [];
   const file = media.find(({ name }) => name === snippet) || (!snippet && media[0]);
+  if (!file && author.bot && message?.text?.includes("](")) {
+    const words = highlights.map(({ start = 0, length }) => snippet.slice(start, start + length));
+    return [el("bdi", {}, ...programSnippetNodes(store, message, author, words))];
+  }
   if (!file)
     return [
       el(
@@ -105,7 +133,11 @@ export function messageHit(store, { key, entry, snippet, highlights }) {
         "span",
         {},
         ...titled(isMine ? t("you") : author.displayName, where),
-        el("span", { class: "found" }, ...foundNodes(store, entry.message, snippet, highlights)),
+        el(
+          "span",
+          { class: "found" },
+          ...foundNodes(store, entry.message, author, snippet, highlights),
+        ),
       ),
       el("time", {}, when),
     ],

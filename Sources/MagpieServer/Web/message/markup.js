@@ -3,7 +3,7 @@
 //
 // A part is a string, or {kind, parts}. Blocks: "line", "quote", "item" (with `sign`) and "pre"
 // (with `text`). Within them: "bold", "italic", "struck", "code" (with `text`), "link" (with `text`
-// and `href`), "name" (with `text`).
+// and `href`), "labelled" (a link with `href`, whose parts are no links), "name" (with `text`).
 
 const STYLES = {
   "**": "bold",
@@ -25,7 +25,7 @@ const TOKEN = new RegExp(
     /(?<![\w.+-])(?<mail>[a-z\d][\w.+-]{0,63}@(?:[a-z\d-]{1,63}\.){1,8}[a-z]{2,24})(?![a-z\d])/,
     /(?<![\w+])(?<phone>\+[1-9](?:[ -]?\d){7,14})(?!\d)/,
     /(?<![\p{L}\p{N}])(?<name>@[\p{L}\p{N}_.-]+)/u,
-    /(?<sign>\*+|_+|~+)/,
+    /(?<sign>\*+|_+|~+|\[)/,
   ]
     .map(({ source }) => source)
     .join("|"),
@@ -69,18 +69,49 @@ function partOf({ code, web, mail, phone, name }, openSigns) {
     : web;
 }
 
+// For each "[" and "(" of a line, the place of the bracket that closes it. Parentheses close only
+// within what can be one address.
+function closersIn(line) {
+  const closers = new Map();
+  const open = { "[": [], "(": [] };
+  for (const { 0: sign, index } of line.matchAll(/[[\]()\s\u202a-\u202e\u2066-\u2069]/g)) {
+    if (sign in open) open[sign].push(index);
+    else if (sign in CLOSERS) closers.set(open[CLOSERS[sign]].pop(), index);
+    else open["("] = [];
+  }
+  return closers;
+}
+
+// The [label](address) that begins at `start`, if there is one. With a broken address all of it is
+// text, so that no stretch is examined twice.
+function labelledAt(line, start, closers) {
+  const middle = closers.get(start);
+  const end = line[middle + 1] === "(" && closers.get(middle + 1);
+  const href = end ? line.slice(middle + 2, end) : "";
+  if (!/^(https?:\/\/|mailto:)./i.test(href)) return null;
+  const label = line.slice(start + 1, middle);
+  if (!label.trim()) return null;
+  return URL.canParse(href)
+    ? { kind: "labelled", href, parts: inline(label, true), length: end + 1 - start }
+    : line.slice(start, end + 1);
+}
+
 // A style begins before a word and ends after one, on the same line: 2*3*4 and snake_case stay as
 // they are.
-function inline(line) {
+function inline(line, isLabel) {
   const parts = [];
   const open = [];
   const tokens = new RegExp(TOKEN);
+  const closers = !isLabel && line.includes("](") && closersIn(line);
   let at = 0;
   for (let match; (match = tokens.exec(line)); tokens.lastIndex = at) {
     const { sign } = match.groups;
     const start = match.index;
     if (start > at) parts.push(line.slice(at, start));
-    const part = sign || partOf(match.groups, open.map((one) => one.sign).join(""));
+    const part =
+      (sign === "[" && closers && labelledAt(line, start, closers)) ||
+      sign ||
+      partOf(match.groups, open.map((one) => one.sign).join(""));
     at = start + (part.length ?? part.text.length);
     const before = line[start - 1] || " ";
     const after = line[at] || " ";
@@ -92,7 +123,7 @@ function inline(line) {
     }
     if (depth < 0 && STYLES[sign] && /\S/.test(after) && !WORD.test(before) && before !== "\\")
       open.push({ sign, index: parts.length });
-    parts.push(part);
+    parts.push(isLabel && part.href ? part.text : part);
   }
   return at < line.length ? [...parts, line.slice(at)] : parts;
 }

@@ -67,6 +67,7 @@ export function messagePart(store, entry, how = {}) {
     contentLook(message),
     author.displayName,
     author.avatarUrl,
+    author.bot,
     rest,
     readers.map((id) => store.user(id)),
     placeholder,
@@ -189,12 +190,18 @@ function fillBubble(
     ...inside,
     (text || placeholder) && {
       key: "text",
-      look: [text, placeholder, store.roomPrefix, message.mentions?.map((id) => store.name(id))],
+      look: [
+        text,
+        placeholder,
+        author.bot,
+        store.roomPrefix,
+        message.mentions?.map((id) => store.name(id)),
+      ],
       make: () =>
         group(
           placeholder
             ? [el("p", { class: "text" }, placeholder)]
-            : textNodes(store, { ...message, text }),
+            : textNodes(store, { ...message, text }, author),
         ),
     },
     { key: "foot", make: () => el("div", { class: "foot" }) },
@@ -235,16 +242,18 @@ function quote(store, { conversation, message: { replyTo } }, original) {
       ),
     );
   }
+  const author = store.user(original.from);
   const picture = Attachment.all(store, original).find(({ kind }) => kind === "picture");
   return el(
     "a",
     { class: "quote", href: addressOf(conversation, replyTo) },
     picture?.load(el("img", { alt: "", loading: "lazy" })),
-    who(store.user(original.from)),
+    who(author),
     el(
       "span",
       { class: "cut", dir: "auto" },
-      (picture && textLine(store, original.message)) || messageLine(store, original.message),
+      (picture && textLine(store, original.message, author)) ||
+        messageLine(store, original.message, author),
     ),
   );
 }

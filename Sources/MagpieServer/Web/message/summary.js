@@ -19,20 +19,19 @@ function filesLine(media, text) {
     : `📎 ${text || first.name || t("file")}`;
 }
 
-export function messageLine(store, message) {
+export function messageLine(store, message, author) {
   if (message.erased) return t("thisMessageWasErased");
   if (message.encrypted && !message.text && !message.media?.length) return t("encryptedMessage");
-  return message.media?.length
-    ? filesLine(message.media, textLine(store, message))
-    : textLine(store, message);
+  const line = textLine(store, message, author);
+  return message.media?.length ? filesLine(message.media, line) : line;
 }
 
 // An edit keeps a message plain or encrypted, so it must be as the conversation is now.
 export const isEditable = (c, message) =>
   c.isEncrypted ? message.state === "open" : !message.encrypted;
 
-export const quoted = (store, { message }) =>
-  el("blockquote", { dir: "auto" }, messageLine(store, message));
+export const quoted = (store, { from, message }) =>
+  el("blockquote", { dir: "auto" }, messageLine(store, message, store.user(from)));
 
 // Who erased a message is known from the entry that did it. Between two people it is the author,
 // unless files expire.
@@ -57,16 +56,17 @@ export function lastLine(store, c) {
   if (!entry)
     return { text: !last ? "" : last.expiry.filesOnly ? t("filesExpired") : t("earlierExpired") };
   const { from, message, reaction, edit } = entry;
+  const author = store.user(from);
   const target = history.find(targetOf(entry));
   if (message?.erased && history.find(message.revision)?.expiry)
     return { from, text: t("filesExpired") };
-  if (message) return { from, text: messageLine(store, message) };
+  if (message) return { from, text: messageLine(store, message, author) };
   if (entry.erase) return { from, text: t("thisMessageWasErased") };
   if (reaction && !reaction.remove)
     return { from, text: t("reactedWith", { emoji: reaction.emoji }) };
   if (reaction) return { from, text: t("tookReactionBack") };
   if (edit && !entry.pin)
-    return { from, text: messageLine(store, target?.message || edit) || t("edited") };
+    return { from, text: messageLine(store, target?.message || edit, author) || t("edited") };
   return { text: eventText(store, entry, c) };
 }
 

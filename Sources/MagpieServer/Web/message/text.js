@@ -6,6 +6,9 @@ import { mentioned } from "./mentions.js";
 
 const TAGS = { bold: "b", italic: "em", struck: "s" };
 const LINE_CHARACTERS = 200;
+// A program's line comes from more of its text, since much of that may be hidden addresses. No
+// address is cut.
+const PROGRAM_BEGINNING = /^.{0,1000}\S*/s;
 
 // A message of up to three emoji and nothing else is shown large.
 export const isEmojiOnly = (text) =>
@@ -17,19 +20,28 @@ export const isEmojiOnly = (text) =>
 const isCall = ({ roomPrefix }, { href }) =>
   roomPrefix && href?.startsWith(roomPrefix) && /^[\w-]+$/.test(href.slice(roomPrefix.length));
 
+// People cannot disguise a link. No program writes an encrypted message, whatever the server says.
+const hidesAddresses = (message, author) => author?.bot && !message.encrypted;
+
+const linkOf = ({ href }) => ({ href, target: "_blank", rel: "noopener noreferrer" });
+
 function linkNode(store, part) {
-  const link = { href: part.href, target: "_blank", rel: "noopener noreferrer" };
+  const link = linkOf(part);
   return isCall(store, part)
     ? el("a", { ...link, class: "btn" }, icon("call"), t("joinTheCall"))
-    : el("a", { ...link, dir: "ltr" }, part.text);
+    : el("a", { ...link, dir: "ltr" }, part.text ?? part.href);
 }
 
-export function textNodes(store, message) {
+export function textNodes(store, message, author) {
   const nodesOf = (parts) =>
     parts.flatMap((part) => {
       if (!part.kind) return part;
       if (part.kind === "code") return el("code", { dir: "ltr" }, part.text);
       if (part.kind === "link") return linkNode(store, part);
+      if (part.kind === "labelled")
+        return hidesAddresses(message, author)
+          ? el("a", { ...linkOf(part), title: part.href }, ...nodesOf(part.parts))
+          : [...nodesOf(part.parts), " (", linkNode(store, part), ")"];
       if (part.kind !== "name") return el(TAGS[part.kind], {}, ...nodesOf(part.parts));
       const person = mentioned(store, message, part.text);
       return person ? [el("bdi", { class: "name-of" }, person.shown), person.rest] : part.text;
@@ -54,17 +66,27 @@ export function textNodes(store, message) {
   return nodes;
 }
 
-// The beginning, without signs.
-export function textLine(store, message, characters = LINE_CHARACTERS) {
+// All of a text in one line, without signs.
+export function wholeLine(store, message, author) {
   const wordsOf = (part) => {
+    if (part.kind === "labelled")
+      return (
+        part.parts.map(wordsOf).join("") +
+        (hidesAddresses(message, author) ? "" : ` (${part.href})`)
+      );
     if (isCall(store, part)) return "";
     const person = part.kind === "name" && mentioned(store, message, part.text);
     return person
       ? person.shown + person.rest
       : (part.parts?.map(wordsOf).join("") ?? part.text ?? part);
   };
-  return parse((message.text || "").slice(0, characters))
-    .map(wordsOf)
-    .join(" ")
-    .trim();
+  return parse(message.text).map(wordsOf).join(" ").trim();
+}
+
+// The beginning of that line.
+export function textLine(store, message, author) {
+  const { text = "" } = message;
+  const beginning = author?.bot ? text.match(PROGRAM_BEGINNING)[0] : text.slice(0, LINE_CHARACTERS);
+  const line = wholeLine(store, { ...message, text: beginning }, author);
+  return author?.bot ? line.slice(0, LINE_CHARACTERS) : line;
 }

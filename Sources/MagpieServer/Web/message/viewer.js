@@ -63,6 +63,7 @@ class Viewer {
     const file = files[at];
     if (!file) return;
     const { store, entry, media } = file;
+    const author = store.user(entry.from);
     const place = t("pictureOf", { number: at + 1, count: files.length });
     const action = (icon, label, run, kind) => iconButton({ icon, label, run }, kind);
     const from = Math.max(0, at - FILM);
@@ -73,7 +74,7 @@ class Viewer {
     });
     $("viewer").ariaLabel = place;
     this.top.replaceChildren(
-      avatar(store.user(entry.from)),
+      avatar(author),
       caption(store.name(entry.from), `${capital(momentOf(entry.atMs))}. ${place}`),
       action("smaller", t("smaller"), () => this.zoomBy(1 / STEP), "zoom"),
       action("bigger", t("larger"), () => this.zoomBy(STEP), "zoom"),
@@ -84,7 +85,7 @@ class Viewer {
       action("x", t("close"), () => $("viewer").close()),
     );
     this.bottom.replaceChildren(
-      el("p", { dir: "auto" }, textLine(store, entry.message) || media.name),
+      el("p", { dir: "auto" }, textLine(store, entry.message, author) || media.name),
       el(
         "div",
         { class: "film" },
