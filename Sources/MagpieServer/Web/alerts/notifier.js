@@ -2,6 +2,7 @@
 // does.
 import { ignoreExpected, markExpected } from "../data/failure.js";
 import { preferences } from "../data/preferences.js";
+import { taggedName } from "../data/users.js";
 import { messageLine } from "../message/summary.js";
 import { go, linkTo, place } from "../parts/address.js";
 import { $, isLookedAt } from "../parts/dom.js";
@@ -49,8 +50,8 @@ export class Notifier {
       const text = isVouchedFor(store, entry) ? messageLine(store, entry.message, author) : "🔒";
       const hasSounded = this.sound();
       await show(
-        store.titleOf(c),
-        c.isGroup ? `${store.name(entry.from)}: ${text}` : text,
+        c.peer ? taggedName(author) : store.titleOf(c),
+        c.isGroup ? `${taggedName(author)}: ${text}` : text,
         entry,
         hasSounded || !preferences.sounds,
       ).catch(ignoreExpected);

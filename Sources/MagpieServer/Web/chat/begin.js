@@ -39,7 +39,7 @@ export function begin(store, name) {
           ? t("makeGroup")
           : t("write");
   };
-  const picker = new Picker(store, [], paint);
+  const picker = new Picker(store, [], { changed: paint });
   title.hidden = !isGroup(0);
   ask(
     isGroup(0) ? t("newGroup") : t("newConversation"),

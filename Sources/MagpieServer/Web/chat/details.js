@@ -92,7 +92,11 @@ async function exportConversation(store, c) {
 // A plain conversation has only the switch, which loads nothing until it is used.
 function encryption(store, c) {
   const mayTurnOn =
-    store.mayEncrypt && !store.me.guest && !store.whyReadOnly(c) && (c.isAdmin || !c.isGroup);
+    store.mayEncrypt &&
+    !store.me.guest &&
+    !store.whyReadOnly(c) &&
+    (c.isAdmin || !c.isGroup) &&
+    !c.members.some(({ user }) => store.user(user).bot);
   const turnOn = async () => {
     await (await loadScreens(store)).askToTurnOn(c);
     return false;

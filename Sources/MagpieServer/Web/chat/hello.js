@@ -1,5 +1,5 @@
 // What stands in a conversation between two people before anybody has written.
-import { avatar, button } from "../parts/controls.js";
+import { avatar, button, handleOf } from "../parts/controls.js";
 import { $, el, refill } from "../parts/dom.js";
 import { listed, t } from "../parts/words.js";
 
@@ -15,9 +15,10 @@ export function paintHello(store, c) {
     )
     .slice(0, GROUPS);
   const about = [
-    user.username && `@${user.username}`,
+    handleOf(user),
     shared.length && t("bothIn", { groups: listed(shared.map((one) => store.titleOf(one))) }),
   ];
+  const smallTalk = user.bot ? [] : [t("howWasYourDay"), t("coffeeThisWeek")];
   refill($("hello"), [user, about], () => [
     avatar(user),
     el("h2", { dir: "auto" }, user.displayName),
@@ -25,7 +26,7 @@ export function paintHello(store, c) {
     el(
       "div",
       { class: "chips" },
-      ...[t("helloName", { name }), t("howWasYourDay"), t("coffeeThisWeek")].map((text) =>
+      ...[t("helloName", { name }), ...smallTalk].map((text) =>
         button({ class: "chip" }, () => store.outbox.add(c, { text }), text),
       ),
     ),

@@ -1,7 +1,7 @@
 // The list of conversations: rows, their previews, moving through them with the keyboard.
 import { lastLine, messageLine } from "../message/summary.js";
 import { go } from "../parts/address.js";
-import { avatar } from "../parts/controls.js";
+import { avatar, botLabel } from "../parts/controls.js";
 import { attempt } from "../parts/dialog.js";
 import { $, arrange, classes, dots, el, icon, say } from "../parts/dom.js";
 import { onHold } from "../parts/hold.js";
@@ -191,13 +191,14 @@ export class List {
         { key: "face", look: [face, state], make: () => avatar(face, state) },
         {
           key: "top",
-          look: [face.displayName, when, isEncrypted],
+          look: [face.displayName, face.bot, when, isEncrypted],
           make: () =>
             el(
               "span",
               {},
               isEncrypted && icon("lock", t("encrypted")),
               el("b", { class: "name cut", dir: "auto" }, store.titleOf(c)),
+              botLabel(face),
               el("time", {}, when),
             ),
         },

@@ -1,5 +1,6 @@
 // The members of a group: their roles, adding and removing them, and how far they have read.
 import { Failure, messageOf } from "../data/failure.js";
+import { isWebhook } from "../data/users.js";
 import { avatar, head, personHead, row, tag } from "../parts/controls.js";
 import { ask, toast, warn } from "../parts/dialog.js";
 import { Listing } from "../parts/listing.js";
@@ -27,7 +28,7 @@ export function memberRow(store, c, { user: id, role }) {
   const remove = () =>
     warn(
       t("removeQuestion", { name: user.displayName }),
-      [t("removeEffect")],
+      [isWebhook(user) ? t("revokeWebhookEffect") : t("removeEffect")],
       async () =>
         c.isEncrypted
           ? (await store.loadEncryption()).removeMember(c, id)
@@ -40,7 +41,8 @@ export function memberRow(store, c, { user: id, role }) {
       user,
       [
         isOwner &&
-          !user.guest && {
+          !user.guest &&
+          !isWebhook(user) && {
             icon: "key",
             label: isPlain ? t("makeAdmin") : t("makeOrdinaryMember"),
             run: () => store.api.putMember(c.id, id, isPlain ? "ADMIN" : "MEMBER"),
@@ -54,7 +56,7 @@ export function memberRow(store, c, { user: id, role }) {
       ],
       c.encryption && store.screens?.safetyParts(c, id),
     );
-  const note = isMe ? t("you") : !user.guest && capital(presenceText(store, id));
+  const note = isMe ? t("you") : !user.guest && !user.bot && capital(presenceText(store, id));
   return row(
     note
       ? head(avatar(user, store.stateOf(id)), user.displayName, note, !isMe && show)
@@ -134,12 +136,15 @@ export function addPeople(store, c) {
   const picker = new Picker(
     store,
     c.members.map((member) => member.user),
+    { hidesBots: Boolean(c.encryption) },
   );
   ask(
     t("addPeople"),
     [c.encryption && t("addToEncrypted"), picker.node],
     async () => {
       const ids = await picker.ids();
+      if (c.encryption && ids.some((id) => store.user(id).bot))
+        throw new Failure(t("noBotsInEncrypted"));
       if (c.encryption) return ids.length && (await store.loadEncryption()).addMembers(c, ids);
       for (const id of ids) {
         // The page knows only the first members, and adding an admin again would demote them.

@@ -1,6 +1,7 @@
 // The open conversation: its head, its log, its composer and the panel beside it.
 import { Composer } from "../compose/composer.js";
 import { ignoreExpected, messageOf } from "../data/failure.js";
+import { taggedName } from "../data/users.js";
 import { listenToMessages } from "../message/gestures.js";
 import { isShown, messageLine } from "../message/summary.js";
 import { goToList } from "../parts/address.js";
@@ -45,7 +46,7 @@ export class Pane {
     store.addEventListener("news", ({ detail: { conversation, from, message } }) => {
       const author = store.user(from);
       if (conversation === this.current?.id)
-        $("heard").textContent = `${store.name(from)}: ${messageLine(store, message, author)}`;
+        $("heard").textContent = `${taggedName(author)}: ${messageLine(store, message, author)}`;
     });
     store.addEventListener("people", () => this.watch());
     store.addEventListener("restored", () => {
@@ -166,7 +167,7 @@ export class Pane {
       : c.isNotes
         ? [t("forYouAlone")]
         : c.peer
-          ? [presenceText(store, c.peer)]
+          ? [face.bot ? t("bot") : presenceText(store, c.peer)]
           : [
               t("members", { count: c.memberCount }),
               c.open ? t("openGroupTag") : c.openHistory && t("openHistoryTag"),
@@ -182,7 +183,7 @@ export class Pane {
     say($("open-title"), store.titleOf(c));
     say($("open-state"), isTyping ? typingText(store, c) : about.filter(Boolean).join(", "));
     $("open-state").classList.toggle("typing", isTyping);
-    $("call").hidden = !store.roomPrefix || c.isNotes || Boolean(store.whyReadOnly(c));
+    $("call").hidden = !store.roomPrefix || c.isNotes || Boolean(face.bot || store.whyReadOnly(c));
     $("pane").classList.toggle("two", !c.isGroup);
   }
 }

@@ -36,9 +36,9 @@ function readersIn(store, c, messages, reachesEnd) {
   return readers;
 }
 
-// What all other members have reached.
+// What all other people have reached. Programs have no marks.
 function tickOf(store, c, { seq }) {
-  const others = c.members.filter(({ user }) => user !== store.me.id);
+  const others = c.members.filter(({ user }) => user !== store.me.id && !store.user(user).bot);
   return others.length &&
     c.memberCount <= c.members.length &&
     others.every(({ user }) => c.marks.get(user)?.delivered >= seq)

@@ -40,7 +40,9 @@ async function people(store, c, typed) {
       (begins(t("everybody")) || begins(EVERYBODY) || begins("all")) && {
         picture: avatar({ symbol: "people" }),
         title: t("everybody"),
-        note: t("callsAll", { count: c.memberCount }),
+        note: t("callsAll", {
+          count: c.members.filter(({ user }) => !store.user(user).bot).length,
+        }),
         text: `@${EVERYBODY} `,
       },
   ].filter(Boolean);

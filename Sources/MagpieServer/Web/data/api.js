@@ -4,6 +4,7 @@ import { capital } from "../parts/times.js";
 import { language, t } from "../parts/words.js";
 import { Failure, ignoreExpected, markExpected } from "./failure.js";
 import { nodes, OTHERS } from "./nodes.js";
+import { isWebhook } from "./users.js";
 
 const PATIENCE_MS = 10_000; // for a cluster that elects a leader
 const SLACK_MS = 5 * 60_000; // A link to a file is renewed so long before its end.
@@ -169,7 +170,8 @@ export class Api {
     return (await this.get("v1/users", { username })).users?.[0];
   }
   async usersLike(query) {
-    return (await this.get("v1/users", { query, limit: 30 })).users || [];
+    const { users = [] } = await this.get("v1/users", { query, limit: 30 });
+    return users.filter((user) => !isWebhook(user));
   }
   invitation(code) {
     return this.get(`v1/invites/${encodeURIComponent(code)}`);

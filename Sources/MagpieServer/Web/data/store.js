@@ -12,8 +12,9 @@
 //   item    A message in the outbox: {id, conversation, epoch, order, body, files, error?, code?,
 //           triedAt?, isCancelled?, cancelledAtMs?}. `body` has the fields of a send, `files` the
 //           ids of uploads, and `triedAt` the conversation's head at the first try.
-//   user    {id, username, displayName, avatar?, avatarUrl?, guest?, deleted?}. `store.user(id)`
-//           answers a placeholder until the server has told.
+//   user    {id, username, displayName, avatar?, avatarUrl?, guest?, bot?, deleted?}.
+//           `store.user(id)` answers a placeholder until the server has told. Programs have `bot`;
+//           among them, webhooks have no user name.
 //
 // The store emits these events:
 //

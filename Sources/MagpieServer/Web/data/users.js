@@ -6,6 +6,13 @@ import { ignoreExpected } from "./failure.js";
 const PICTURES_MS = 50 * 60_000; // their addresses last an hour at least
 const PART = 50;
 
+// The account of a webhook only writes, and only in its group.
+export const isWebhook = (user) => user.bot && !user.username;
+
+// The name for plain text, where no label can stand beside it.
+export const taggedName = ({ displayName, username, bot }) =>
+  (displayName || username) + (bot ? ` (${t("bot")})` : "");
+
 export class Users {
   store;
   known = new Map(); // id → user

@@ -1,6 +1,7 @@
 // The rows of the box.
 import { ownActions } from "../chat/mine.js";
 import { prefer } from "../data/preferences.js";
+import { taggedName } from "../data/users.js";
 import { kindOf } from "../message/attachment.js";
 import { messageLine } from "../message/summary.js";
 import { wholeLine } from "../message/text.js";
@@ -132,7 +133,7 @@ export function messageHit(store, { key, entry, snippet, highlights }) {
       el(
         "span",
         {},
-        ...titled(isMine ? t("you") : author.displayName, where),
+        ...titled(isMine ? t("you") : taggedName(author), where),
         el(
           "span",
           { class: "found" },

@@ -1,5 +1,6 @@
 // What can be done with a message: from its tools, its menu, and with keys. gestures.js loads and
 // calls this.
+import { isWebhook } from "../data/users.js";
 import { linkTo } from "../parts/address.js";
 import { button, iconButton } from "../parts/controls.js";
 import { attempt, copy, warn } from "../parts/dialog.js";
@@ -148,6 +149,7 @@ export class Actions {
       c.isAdmin &&
       !isMine &&
       !author.deleted &&
+      !isWebhook(author) &&
       !c.members.some(({ user }) => user === author.id);
     const barring = mayBar && {
       icon: "leave",

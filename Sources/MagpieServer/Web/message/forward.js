@@ -2,6 +2,7 @@
 import { uuid } from "../data/api.js";
 import { bytesOf } from "../data/draft.js";
 import { Failure, ignoreExpected } from "../data/failure.js";
+import { taggedName } from "../data/users.js";
 import { handleOf } from "../parts/controls.js";
 import { ask, toast } from "../parts/dialog.js";
 import { $, plain } from "../parts/dom.js";
@@ -29,7 +30,7 @@ const asQuote = (text) =>
 // long, after it. The last one takes the files.
 function textsOf(store, { from, message: { text = "" } }) {
   if (from === store.me.id) return [text];
-  const source = t("forwardedFrom", { name: store.name(from) });
+  const source = t("forwardedFrom", { name: taggedName(store.user(from)) });
   const whole = text ? `${source}:\n${asQuote(text)}` : source;
   return bytesOf(whole) <= store.link.limits.textBytes ? [whole] : [source, text];
 }

@@ -1,13 +1,16 @@
 // A text names people as @username; the message lists their ids beside it, and shows their names.
+import { isWebhook } from "../data/users.js";
 import { t } from "../parts/words.js";
 import { parse } from "./markup.js";
 
 export const EVERYBODY = "everybody";
 let table;
 
-// Guests have no user name.
+// Guests have no user name. Nor have webhooks, which cannot be mentioned.
 export const tagOf = (user) =>
-  (user.username || user.displayName.replace(/[^\p{L}\p{N}]/gu, "")).toLowerCase();
+  isWebhook(user)
+    ? null
+    : (user.username || user.displayName.replace(/[^\p{L}\p{N}]/gu, "")).toLowerCase();
 
 // The readings of "@anna.": user names may end in a full stop, and so may sentences.
 function tagsIn(name) {
@@ -20,7 +23,8 @@ const names = (parts) =>
 
 export const mayCallEverybody = (c) => c.isGroup && c.memberCount <= c.members.length;
 
-// The ids of those whom a text names. Of a large group, anybody known may be a member.
+// The ids of those whom a text names. Of a large group, anybody known may be a member. A bot
+// answers when it is mentioned, so @everybody leaves it out.
 export function mentionsIn(store, c, text) {
   const tags = new Set(names(parse(text)).flatMap(tagsIn));
   if (!tags.size) return [];
@@ -30,7 +34,7 @@ export function mentionsIn(store, c, text) {
       ? [...store.users.known.values()]
       : c.members.map(({ user }) => store.user(user));
   return people
-    .filter((user) => isAll || tags.has(tagOf(user)))
+    .filter((user) => (isAll && !user.bot) || tags.has(tagOf(user)))
     .map((user) => user.id)
     .slice(0, 256);
 }

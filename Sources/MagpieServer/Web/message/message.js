@@ -1,7 +1,8 @@
 // How a message looks. Each part of it is made anew only when it has changed, so a video plays on
 // when a reaction comes.
+import { taggedName } from "../data/users.js";
 import { addressOf } from "../parts/address.js";
-import { avatar, button } from "../parts/controls.js";
+import { avatar, botLabel, button } from "../parts/controls.js";
 import { arrange, classes, el, hueOf, icon, refill } from "../parts/dom.js";
 import { midnightOf, MINUTE_MS, timeOf } from "../parts/times.js";
 import { listed, t } from "../parts/words.js";
@@ -31,6 +32,8 @@ export const who = (user) =>
     { class: "who", style: `--h: ${hueOf(user.id)}` },
     el("bdi", {}, user.displayName),
     user.guest && el("small", {}, ` ${t("guestTag")}`),
+    user.bot && " ",
+    botLabel(user),
   );
 
 // An encrypted message gets its content without a new revision.
@@ -110,7 +113,7 @@ function fill(node, store, entry, how) {
     how.isSelected && "chosen",
     node.classList.contains("found") && "found",
   );
-  Object.assign(node, { entry, ariaLabel: `${author.displayName}, ${timeOf(entry.atMs)}` });
+  Object.assign(node, { entry, ariaLabel: `${taggedName(author)}, ${timeOf(entry.atMs)}` });
   if (seq) node.dataset.seq = seq;
   arrange(node, [
     isNamed && { key: "face", look: author, make: () => avatar(author) },

@@ -1,5 +1,6 @@
 // An entry in one line of words.
 import { SERVER, targetOf } from "../data/entry.js";
+import { taggedName } from "../data/users.js";
 import { el } from "../parts/dom.js";
 import { durationOf, lengthOf } from "../parts/times.js";
 import { t } from "../parts/words.js";
@@ -99,7 +100,7 @@ export const isShown = (entry, c) =>
   Boolean(entry.message || entry.settings || entry.pin || (entry.membership && c.isGroup));
 
 export function eventText(store, entry, c) {
-  const by = entry.from === SERVER ? t("operator") : store.name(entry.from);
+  const by = entry.from === SERVER ? t("operator") : taggedName(store.user(entry.from));
   const { settings } = entry;
   if (settings)
     return [
@@ -112,7 +113,7 @@ export function eventText(store, entry, c) {
   if (entry.pin) return entry.pin.remove ? t("eventUnpinned", { by }) : t("eventPinned", { by });
   if (!entry.membership || !c.isGroup) return "";
   const { user, change, role } = entry.membership;
-  const names = { by, whom: store.name(user) };
+  const names = { by, whom: taggedName(store.user(user)) };
   if (change === "LEFT") return t("eventLeft", names);
   if (change === "REMOVED") return t("eventRemoved", names);
   if (change === "JOINED" && entry.seq === 1) return t("eventMade", names);

@@ -1,4 +1,5 @@
 // Pictures over the whole window: zoom, the next one, forward, download.
+import { taggedName } from "../data/users.js";
 import { avatar, caption, iconButton } from "../parts/controls.js";
 import { showModal } from "../parts/dialog.js";
 import { $, el, PIXELS_MAX } from "../parts/dom.js";
@@ -75,7 +76,7 @@ class Viewer {
     $("viewer").ariaLabel = place;
     this.top.replaceChildren(
       avatar(author),
-      caption(store.name(entry.from), `${capital(momentOf(entry.atMs))}. ${place}`),
+      caption(taggedName(author), `${capital(momentOf(entry.atMs))}. ${place}`),
       action("smaller", t("smaller"), () => this.zoomBy(1 / STEP), "zoom"),
       action("bigger", t("larger"), () => this.zoomBy(STEP), "zoom"),
       action("forward", t("forward"), () =>

@@ -85,7 +85,9 @@ export function head(picture, title, note, run) {
   return run ? button({ class: "head" }, run, ...parts) : el("div", { class: "head" }, ...parts);
 }
 
-export const handleOf = (user) => (user.guest ? t("guest") : user.username && `@${user.username}`);
+export const botLabel = (user) => user.bot && el("small", { class: "bot" }, t("bot"));
+export const handleOf = ({ guest, bot, username }) =>
+  guest ? t("guest") : [bot && t("bot"), username && `@${username}`].filter(Boolean).join(" · ");
 export const personHead = (user, run, state) =>
   head(avatar(user, state), user.displayName, handleOf(user), run);
 

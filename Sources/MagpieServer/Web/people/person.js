@@ -1,5 +1,6 @@
 // What the user can do about another person.
 import { ignoreExpected } from "../data/failure.js";
+import { isWebhook } from "../data/users.js";
 import { quoted } from "../message/summary.js";
 import { go } from "../parts/address.js";
 import { actionList, field, handleOf } from "../parts/controls.js";
@@ -21,7 +22,11 @@ const ENDINGS = {
 export const standingOf = ({ relations }, id) =>
   relations.blocked.has(id) ? t("blocked") : STANDINGS[relations.states.get(id)];
 const isReachable = (store, user) =>
-  !store.me.guest && !user.guest && !user.deleted && !store.relations.blocked.has(user.id);
+  !store.me.guest &&
+  !user.guest &&
+  !isWebhook(user) &&
+  !user.deleted &&
+  !store.relations.blocked.has(user.id);
 
 // Opens a conversation that the user has just begun or joined.
 export function enter(store, view) {
@@ -52,6 +57,7 @@ export function personActions(store, user) {
     );
   return [
     !state &&
+      !user.bot &&
       isReachable(store, user) && {
         icon: "add",
         label: t("addAsAFriend"),
@@ -66,6 +72,7 @@ export function personActions(store, user) {
     isBlocked && { icon: "block", label: t("unblock"), run: set("blocks", false) },
     !isBlocked &&
       !store.me.guest &&
+      !isWebhook(user) &&
       !user.deleted && { icon: "block", label: t("block"), isBad: true, run: block },
     !user.deleted && {
       icon: "alert",

@@ -38,8 +38,9 @@ async function listed(store, text) {
 }
 
 export class Picker extends Ticks {
-  // Those who are `present` are not offered.
-  constructor(store, present, changed) {
+  // Those who are `present` are not offered. A hidden bot is still chosen by its whole user name, so
+  // that the caller can say why it will not do.
+  constructor(store, present, { changed, hidesBots }) {
     const offered = (users) =>
       users
         ?.filter(({ id }) => id !== store.me.id && !present.includes(id))
@@ -56,9 +57,9 @@ export class Picker extends Ticks {
     // Whoever has exactly this user name comes first.
     async function find(query) {
       const isMeant = ({ face }) => face.username === query.toLowerCase();
-      return offered(query ? await store.api.usersLike(query) : acquaintances(store)).sort(
-        (a, b) => isMeant(b) - isMeant(a),
-      );
+      return offered(query ? await store.api.usersLike(query) : acquaintances(store))
+        .filter(({ face }) => !(hidesBots && face.bot))
+        .sort((a, b) => isMeant(b) - isMeant(a));
     }
     async function meant(query) {
       const [first] = await find(query);

@@ -69,6 +69,7 @@ export async function showAccount({ api, me }, id, changed) {
   const account = await api.get(`admin/users/${id}`);
   const { user, disabled, operator, provider, guestUntilMs, devices = 0 } = account;
   const path = `admin/users/${user.username || id}`; // the audit log repeats it
+  const hasOwnSignIn = !user.guest && !user.bot;
   const erases = checkbox(t("alsoEraseAllTheirMessages"));
   const named = { name: user.displayName };
   const done = (now) => {
@@ -89,10 +90,11 @@ export async function showAccount({ api, me }, id, changed) {
     run: () => how(question, body, submit, label),
   });
   const actions = [
-    !user.guest &&
+    hasOwnSignIn &&
       !provider &&
       action(ask, "key", t("resetPassword"), t("resetQuestion", named), [t("resetEffect")], reset),
-    devices &&
+    !user.bot &&
+      devices &&
       action(
         ask,
         "out",
@@ -101,7 +103,7 @@ export async function showAccount({ api, me }, id, changed) {
         [user.guest ? t("guestNeedsLink") : t("theyCanSignInAgain")],
         post("sign-out"),
       ),
-    !user.guest &&
+    hasOwnSignIn &&
       !operator &&
       action(
         ask,
@@ -153,7 +155,7 @@ export async function showAccount({ api, me }, id, changed) {
       stateOf(account),
       provider && t("signsInThroughTheOrganisation"),
       guestUntilMs && t("until", { when: momentOf(guestUntilMs) }),
-      t("deviceCount", { count: devices }),
+      !user.bot && t("deviceCount", { count: devices }),
       usageOf(account),
       id === me.id && t("ownAccountElsewhere"),
     ],

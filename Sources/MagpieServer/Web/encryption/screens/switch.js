@@ -26,6 +26,9 @@ function offerToAsk(store, c, users) {
   const guests = users.filter((user) => store.user(user).guest);
   if (guests.length)
     return tell(t("cannotEncryptYet"), t("removeGuestsFirst", namesOf(store, guests)));
+  const programs = users.filter((user) => store.user(user).bot);
+  if (programs.length)
+    return tell(t("cannotEncryptYet"), t("removeProgramsFirst", namesOf(store, programs)));
   // After a restore, the message would wait for the very encryption that it asks for.
   if (store.encryption.stateOf(c) === "undone")
     return tell(t("cannotEncryptYet"), t("encryptionNoIdentity", names));
