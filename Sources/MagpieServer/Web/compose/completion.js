@@ -1,9 +1,12 @@
-// What is offered above the composer after an @ or a colon: people and emoji.
+// What is offered above the composer after an @, a colon or a first slash: people, emoji and the
+// commands of bots.
 import { ignoreExpected } from "../data/failure.js";
+import { taggedName } from "../data/users.js";
 import { EVERYBODY, mayCallEverybody, tagOf } from "../message/mentions.js";
 import { avatar, caption, handleOf } from "../parts/controls.js";
 import { $, el, plain } from "../parts/dom.js";
 import { t } from "../parts/words.js";
+import { commandsIn } from "./slash.js";
 
 const OFFERED = 6;
 
@@ -74,6 +77,7 @@ export class Completion {
 
   // `before` is the text up to the cursor.
   async offer(c, before) {
+    if (!c.edit && /^\/\S*$/.test(before)) return this.offerCommands(c, before.toLowerCase());
     const match = before
       .slice(-80)
       .match(/(?:^|[\s(])(@([\p{L}\p{N}_.-]*)|:([a-z+][\w+-]+)(:?))$/iu);
@@ -92,8 +96,26 @@ export class Completion {
     else this.hide();
   }
 
+  // The server is asked once for each command that is typed, not for each of its letters.
+  async offerCommands(c, typed) {
+    const asked = (this.asked = {});
+    this.commands ??= commandsIn(this.store, c);
+    const offers = (await this.commands)
+      .filter(({ command }) => command.toLowerCase().startsWith(typed))
+      .slice(0, OFFERED)
+      .map(({ command, bot }) => ({
+        picture: avatar(bot),
+        title: command,
+        note: taggedName(bot),
+        text: `${command} `,
+      }));
+    if (asked !== this.asked) return;
+    Object.assign(this, { offers, at: 0, from: 0 });
+    this.paint();
+  }
+
   hide() {
-    Object.assign(this, { offers: [], asked: null });
+    Object.assign(this, { offers: [], asked: null, commands: null });
     this.paint();
   }
 
