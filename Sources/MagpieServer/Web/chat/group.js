@@ -1,4 +1,4 @@
-// The details of a group: the ways in, the owners' switches, its name and picture.
+// The details of a group: the ways in, webhooks, the owners' switches, its name and picture.
 import { actionList, avatar, field, rows, switchRow } from "../parts/controls.js";
 import { ask, copy, warn } from "../parts/dialog.js";
 import { el, refill } from "../parts/dom.js";
@@ -67,6 +67,17 @@ export function groupSections(store, c, made) {
       ]),
       el("p", { class: "note" }, t("whoIsSeenHere")),
     ),
+    hasLinks &&
+      actionList(
+        [
+          {
+            icon: "plug",
+            label: t("webhooks"),
+            run: async () => (await import("../programs/webhooks.js")).showWebhooks(store, c),
+          },
+        ],
+        "group",
+      ),
     section(
       c.role === "OWNER" && isMember ? switches(store, c) : el("p", { class: "note" }, whoReads(c)),
     ),

@@ -73,8 +73,8 @@ function snippetNodes(store, { mentions }, snippet, highlights) {
     .map((part, index) => (index % 2 ? el("mark", {}, part) : part));
 }
 
-// The server's snippet may begin or end in an address that a program's message hides. So this one is
-// cut from the line that the reader sees, around the first of the found words.
+// The server's snippet may begin or end in an address that a program's message hides. So this one
+// is cut from the line that the reader sees, around the first of the found words.
 function programSnippetNodes(store, message, author, words) {
   const line = wholeLine(store, message, author);
   const at = words.map((word) => line.indexOf(word)).find((index) => index >= 0) ?? 0;

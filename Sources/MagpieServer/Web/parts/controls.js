@@ -149,8 +149,8 @@ export function form(parts, okText, submit) {
   return node;
 }
 
-// A link or a password that is to be passed on.
-export function handout(label, text) {
+// A link or a password that is to be passed on. `more` is a further button.
+export function handout(label, text, more) {
   const share = () =>
     navigator.share({ text }).catch((problem) => {
       ignoreExpected(problem, "InvalidStateError", "DataError");
@@ -172,6 +172,7 @@ export function handout(label, text) {
       { class: "chips" },
       textButton(t("copy"), () => copy(text), "go"),
       navigator.share && textButton(t("share"), share),
+      more,
     ),
   ]);
 }

@@ -85,6 +85,9 @@ export function showPages(title, offered) {
   showModal(dialog, box);
 }
 
+// For when what had the focus has left the page.
+export const focusHeading = () => $("pages").querySelector("section h2")?.focus();
+
 export function showPage(label, parts) {
   showPages(label, [{ icon: "info", label, make: () => parts }]);
 }

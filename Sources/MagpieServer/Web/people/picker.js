@@ -38,8 +38,8 @@ async function listed(store, text) {
 }
 
 export class Picker extends Ticks {
-  // Those who are `present` are not offered. A hidden bot is still chosen by its whole user name, so
-  // that the caller can say why it will not do.
+  // Those who are `present` are not offered. A hidden bot is still chosen by its whole user name,
+  // so that the caller can say why it will not do.
   constructor(store, present, { changed, hidesBots }) {
     const offered = (users) =>
       users

@@ -36,16 +36,18 @@ function showPassword({ username, password }) {
   ask(t("passwordFor", { name: username }), [t("passwordOnce"), handout(t("password"), password)]);
 }
 
-function addAccount(api, added) {
-  const shown = field(t("name"), { maxLength: 60 });
-  const { pattern } = $("auth").username;
-  const name = field(t("userName"), {
+export const userNameField = () =>
+  field(t("userName"), {
     required: true,
-    pattern,
+    pattern: $("auth").username.pattern,
     title: t("userNameRule"),
     autocapitalize: "none",
     spellcheck: false,
   });
+
+function addAccount(api, added) {
+  const shown = field(t("name"), { maxLength: 60 });
+  const name = userNameField();
   ask(
     t("addAnAccount"),
     [shown, name],

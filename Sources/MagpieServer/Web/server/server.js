@@ -8,6 +8,8 @@ import { momentOf } from "../parts/times.js";
 import { sizeOf, t } from "../parts/words.js";
 import { groupHead, openGroups } from "../people/groups.js";
 import { invitationsPage } from "../people/invitations.js";
+import { botsPage } from "../programs/bots.js";
+import { allWebhooksPage } from "../programs/webhooks.js";
 import { accountsPage } from "./accounts.js";
 import { loadPlot } from "./load.js";
 import { reportsPage } from "./reports.js";
@@ -25,6 +27,8 @@ export function showServer(store) {
     { icon: "people", label: t("accounts"), make: () => accountsPage(store) },
     { icon: "alert", label: t("reports"), make: () => reportsPage(store) },
     { icon: "add", label: t("newcomers"), make: (again) => newcomers(store, again) },
+    { icon: "bot", label: t("bots"), make: () => botsPage(store) },
+    { icon: "plug", label: t("webhooks"), make: () => allWebhooksPage(store) },
   ]);
 }
 
