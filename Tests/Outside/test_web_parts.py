@@ -401,11 +401,13 @@ def test_the_page_speaks_german_in_a_german_browser(browser: Browser, site: Site
 
 def test_words_that_failed_to_load_are_asked_for_again(browser: Browser, site: Site) -> None:
     """Meanwhile the page says that there is no connection."""
+    ada = Member(site)
+    ada.group()  # Without a conversation, the first screen would ask for those words.
     with browser.new_context(service_workers="block") as context:
         page = context.new_page()
         page.route("**/words/more/*", lambda route: route.abort(), times=1)
         page.goto(site.url)
-        enter(page, Member(site).name)
+        enter(page, ada.name)
         page.click("#me")
         expect(page.locator("#dialog")).to_contain_text("There is no connection at the moment.")
         page.click("#dialog-cancel")

@@ -75,7 +75,7 @@ export class Commands {
     $("choose").hidden = isFirstRun;
     $("first-run").hidden = !isFirstRun;
     if (isFirstRun && $("first-run").offsetParent)
-      this.firstRun ??= import("./people/first.js")
+      this.firstRun ??= withWords(() => import("./people/first.js"))
         .then(({ showFirstRun }) => showFirstRun(this))
         .catch(ignoreExpected);
   }

@@ -3,7 +3,7 @@ import { hasMoved, hasRunOut, here } from "../data/api.js";
 import { ignoreExpected } from "../data/failure.js";
 import { attempt, toast } from "../parts/dialog.js";
 import { classes, el } from "../parts/dom.js";
-import { t } from "../parts/words.js";
+import { t, withWords } from "../parts/words.js";
 import { Attachment, decrypting, fileNode, smallOf } from "./attachment.js";
 
 const TILES = 5;
@@ -45,7 +45,7 @@ export function pictureNode(file, others, fail) {
   const link = el("a", { href: file.href, title: t("showLarger") }, file.load(img, smallOf, fail));
   link.onclick = (event) => {
     event.preventDefault();
-    attempt(async () => (await import("./viewer.js")).showViewer(file, others()));
+    attempt(async () => (await withWords(() => import("./viewer.js"))).showViewer(file, others()));
   };
   if (preview) {
     link.style.background = `url(${previewUrl(preview)}) center / 100% 100%`;
