@@ -1,5 +1,14 @@
 // What operators do with bots.
-import { field, handout, personHead, row, tag, textButton } from "../parts/controls.js";
+import {
+  caption,
+  field,
+  handout,
+  personHead,
+  row,
+  rows,
+  tag,
+  textButton,
+} from "../parts/controls.js";
 import { ask, toast, warn } from "../parts/dialog.js";
 import { el } from "../parts/dom.js";
 import { Listing } from "../parts/listing.js";
@@ -139,7 +148,7 @@ function showBot(store, bot, place) {
   };
   showCard(
     user,
-    [eventsUrl || t("bySocket"), commands.join(" ")],
+    [!eventsUrl && t("bySocket")],
     [
       { icon: "edit", label: t("change"), run: () => changeBot(api, bot, place) },
       eventsUrl && {
@@ -165,5 +174,9 @@ function showBot(store, bot, place) {
         run: () => warn(t("newTokenQuestion", named), [t("newTokenEffect")], renew, t("newToken")),
       },
     ],
+    rows(
+      eventsUrl && row(caption(t("eventsUrl"), eventsUrl)),
+      commands.length > 0 && row(caption(t("commands"), commands.join(" "))),
+    ),
   );
 }
