@@ -6,6 +6,7 @@ import Foundation
 @main
 enum Main {
     static func main() async {
+        StopSignals.prepare()
         do {
             var command = try MagpieCommand.parseAsRoot()
             if var command = command as? any AsyncParsableCommand {

@@ -44,11 +44,11 @@ struct BackUp: AsyncParsableCommand {
         defer { withExtendedLifetime(traps) {} }
         let repository = try place.open(isWriting: true, beside: data, terms: terms) { unlock in
             // A signal that is ignored, as under nohup, stays so.
-            for number in [SIGINT, SIGTERM, SIGHUP] where signal(number, SIG_IGN) == nil {
+            for number in [SIGINT, SIGTERM, SIGHUP] where !StopSignals.isIgnored(number) {
                 traps.append(
                     trap(number) {
                         // So a second signal ends the process at once.
-                        signal(number, SIG_DFL)
+                        StopSignals.endProcess(at: number)
                         unlock()
                         kill(getpid(), number)
                     })
