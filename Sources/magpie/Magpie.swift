@@ -44,7 +44,7 @@ struct MagpieCommand: AsyncParsableCommand {
         version: Release.version,
         subcommands: [
             Serve.self, Setup.self, Config.self, Cluster.self, RelayCommand.self, Admin.self,
-            Certificates.self,
+            Health.self, Certificates.self,
             BackUp.self, Restore.self, Recover.self, RollBack.self, Import.self, ExportCommand.self,
         ])
 }
