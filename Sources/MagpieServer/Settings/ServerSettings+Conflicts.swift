@@ -3,11 +3,11 @@ import ChatNode
 extension ServerSettings {
     private typealias Property = PartialKeyPath<ServerConfiguration>
 
-    /// What was given and works, though it is hardly what somebody wanted.
+    /// What works, though it is hardly what somebody wanted.
     func warnings(machineMegabytes: Int) -> [String] {
         let configuration = resolved
         var warnings = layers.flatMap(\.warnings)
-        if isGiven(\.memoryMegabytes), configuration.memoryMegabytes > machineMegabytes {
+        if configuration.memoryMegabytes > machineMegabytes {
             warnings.append(
                 "\(place(\.memoryMegabytes)) is \(configuration.memoryMegabytes), but this process "
                     + "can have \(machineMegabytes) megabytes; give it half of them")

@@ -4,7 +4,7 @@
 package struct Setting: Sendable {
     /// Its key in a configuration file.
     package let key: String
-    /// Its option on the command line, without the dashes; nil: it stands only in a file.
+    /// Its option on the command line, without the dashes; nil if it has none.
     package let flag: String?
     /// One sentence for people.
     package let help: String

@@ -43,7 +43,8 @@ struct SettingsLayer: Sendable {
                 let place = mistake.mark.map { "\($0)" } ?? "\(line):\(column)"
                 mistakes.append("\(file):\(place): \(name)\(mistake.path) \(mistake.words)")
             } else {
-                mistakes.append("\(name) \(mistake.words)")
+                let path = setting.isList ? "" : mistake.path
+                mistakes.append("\(name)\(path) \(mistake.words)")
             }
         }
     }
@@ -69,13 +70,31 @@ extension SettingsLayer {
     init(environment: [String: String]) {
         for (name, text) in environment.sorted(by: { $0.key < $1.key })
         where name.hasPrefix(Setting.variablePrefix) && !text.isEmpty {
-            if let setting = Setting.all.first(where: { $0.variable == name && $0.flag != nil }) {
-                let items = text.split(separator: ",").map { Node($0.trimmed) }
-                take(setting.isList ? Node(items) : Node(text), for: setting, from: .variable)
+            if let setting = Setting.all.first(where: { $0.variable == name }) {
+                take(variable: text, for: setting)
             } else if !Self.isForOthers(name, text) {
                 // It may be another program's that is called alike.
                 warnings.append("\(name.escaped) \(Self.objection(to: name))")
             }
+        }
+    }
+
+    /// A list is its items with commas between them, and an object is YAML or JSON.
+    private mutating func take(variable text: String, for setting: Setting) {
+        guard case .object = setting.form else {
+            let items = text.split(separator: ",").map { Node($0.trimmed) }
+            return take(setting.isList ? Node(items) : Node(text), for: setting, from: .variable)
+        }
+        // Earlier releases ignored the variable, so a mere name in it must not prevent a start.
+        guard text.contains(":") else {
+            return warnings.append(
+                "\(setting.variable) is ignored; expected \(setting.form.expectation)")
+        }
+        do throws(ConfigurationError) {
+            let members = try SettingsFile.members(in: Array(text.utf8), named: setting.variable)
+            take(.mapping(members), for: setting, from: .variable)
+        } catch {
+            mistakes += error.mistakes
         }
     }
 
@@ -84,12 +103,10 @@ extension SettingsLayer {
         let key = String(variable.dropFirst(Setting.variablePrefix.count))
         let near = Spelling.nearest(to: key, among: Setting.all.map(\.key)).flatMap(Setting.named)
         guard let near else {
-            let known = Setting.all.filter { $0.flag != nil }.map(\.variable)
+            let known = Setting.all.map(\.variable)
             return "is no setting; known are \(known.joined(separator: ", "))"
         }
-        return near.flag == nil
-            ? "is no setting; write \(near.key) in a configuration file"
-            : "is no setting; did you mean \(near.variable)?"
+        return "is no setting; did you mean \(near.variable)?"
     }
 
     /// Whether a variable is for tests and tools, or describes a service called "magpie", as

@@ -66,16 +66,38 @@ import Testing
             try mistakes(of: .init(environment: ["MAGPIE_MEMORY": "x"])) == [
                 "MAGPIE_MEMORY is x; expected a whole number of megabytes, 64 to 1048576"
             ])
-        let unknown = ["MAGPIE_DISKBUDGET": "1", "MAGPIE_CLUSTER": "{}", "MAGPIE_VERSION": "x"]
+        let unknown = ["MAGPIE_DISKBUDGET": "1", "MAGPIE_CLUSTER": "eu", "MAGPIE_VERSION": "x"]
         let settings = try ServerSettings.Source(environment: unknown).read()
         #expect(settings.given.isEmpty && settings.warnings.count == 3)
         #expect(
             settings.warnings.prefix(2) == [
-                "MAGPIE_CLUSTER is no setting; write cluster in a configuration file",
+                "MAGPIE_CLUSTER is ignored; expected an object with name, number, peerListen, "
+                    + "nodes, tls",
                 "MAGPIE_DISKBUDGET is no setting; did you mean MAGPIE_DISK_BUDGET?",
             ])
         #expect(
             settings.warnings[2].hasPrefix("MAGPIE_VERSION is no setting; known are MAGPIE_DATA,"))
+    }
+
+    @Test("A variable holds a cluster as YAML or JSON, and its mistakes name the member")
+    func clusterVariable() throws {
+        func source(_ text: String) -> ServerSettings.Source {
+            ServerSettings.Source(environment: ["MAGPIE_CLUSTER": text])
+        }
+        let nodes = #"[{"number": 1, "peer": "one:9080", "url": "http://a.org"}]"#
+        let expected = ClusterSettings(
+            name: "chat", number: 1,
+            nodes: [.init(number: 1, peer: "one:9080", url: "http://a.org")]
+        )
+        let yaml = "name: chat\nnumber: 1\nnodes: \(nodes)"
+        for text in [yaml, #"{"name": "chat", "number": 1, "nodes": \#(nodes)}"#] {
+            #expect(try source(text).read().resolved.cluster == expected)
+        }
+        #expect(
+            try mistakes(of: source("name: chat\nnodes: \(nodes)")) == [
+                "MAGPIE_CLUSTER.number is missing; expected a whole number, 1 to 65535"
+            ])
+        #expect(try mistakes(of: source("name: [")).first?.hasPrefix("MAGPIE_CLUSTER:1:") == true)
     }
 
     @Test("Mistakes of all sources are told at once, and whether options are among them")
@@ -104,6 +126,10 @@ import Testing
         source.flags["memory"] = nil
         source.machineMegabytes = 256
         #expect(try source.read().configuration().memoryMegabytes == 512)
+        #expect(
+            try source.read().warnings == [
+                "memory is 512, but this process can have 256 megabytes; give it half of them"
+            ])
     }
 
     @Test(

@@ -18,7 +18,7 @@ import Testing
             .appendingPathComponent("../../../docs/CONFIGURATION.md")
         let text = try String(contentsOf: page, encoding: .utf8)
         for setting in Setting.all {
-            let names = setting.flag.map { "`--\($0)` | `\(setting.variable)`" } ?? "|"
+            let names = (setting.flag.map { "`--\($0)` " } ?? "") + "| `\(setting.variable)`"
             #expect(text.contains("| `\(setting.key)` | \(names) |"), "\(setting.key)")
         }
     }
