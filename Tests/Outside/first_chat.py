@@ -24,7 +24,7 @@ TEXT = "good morning from a server of one's own"
 class Server:
     """A server's JSON calls; its certificate has to be one of the authority's."""
 
-    def __init__(self, url: str, authority: str) -> None:
+    def __init__(self, url: str, authority: str | None = None) -> None:
         self.url = url
         self.context = ssl.create_default_context(cafile=authority)
         # An intermediate authority will do.

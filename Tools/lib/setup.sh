@@ -21,8 +21,9 @@ released_packages=(xz-utils)
 outside_packages=(openssl util-linux nginx apache2-bin media-types chromium ffmpeg libheif-examples libimage-exiftool-perl faketime zbar-tools iproute2)
 slow_outside_packages=(testssl.sh firefox-esr webkit2gtk-driver xvfb prometheus)
 command -v java >/dev/null || slow_outside_packages+=(default-jdk-headless)
-packaging_packages=(dpkg-dev xz-utils)
+packaging_packages=(dpkg-dev xz-utils ca-certificates)
 clean_root_packages=(debootstrap pebble openssl iproute2 python3)
+unpacked_image_packages=(umoci skopeo util-linux openssl iproute2 python3 python3-yaml)
 
 install_packages() {
     local missing=() package
