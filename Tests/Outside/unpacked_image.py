@@ -22,6 +22,7 @@ import sys
 import tempfile
 import time
 import uuid
+import zipfile
 from datetime import datetime
 from pathlib import Path
 
@@ -170,6 +171,23 @@ def try_time_zone(engine: Engine, _: Path) -> None:
     stop_cleanly(node)
 
 
+def try_code_pages(engine: Engine, _: Path) -> None:
+    """An import finds a channel whose folder Russian Windows has named."""
+    export, name = engine.folder / "slack.zip", "общий"
+    blank = "#" * len(name)
+    with zipfile.ZipFile(export, "w") as archive:
+        archive.writestr("users.json", '[{"id": "U1", "name": "ann"}]')
+        archive.writestr("channels.json", json.dumps([{"id": "C1", "name": name}]))
+        archive.writestr(f"{blank}/2024-03-15.json", '[{"user": "U1", "ts": "1.1", "text": "da"}]')
+    export.write_bytes(export.read_bytes().replace(blank.encode(), name.encode("cp866")))
+    volumes = ["moscow:/var/lib/magpie", f"{export}:/{export.name}:ro"]
+    node = Container(engine, "moscow", {"volumes": volumes})
+    node.await_health()
+    report = node.magpie("import", f"/{export.name}", "--yes")
+    assert "1 message" in report and "code page" not in report, report
+    stop_cleanly(node)
+
+
 def try_early_stops(engine: Engine, _: Path) -> None:
     """Process 1 obeys SIGTERM throughout its start, and in other commands too."""
     # The start gets no further than a certificate in a pipe that nobody writes to.
@@ -252,6 +270,7 @@ TRIALS = [
     try_one_node,
     try_tls,
     try_time_zone,
+    try_code_pages,
     try_early_stops,
     try_three_nodes,
 ]
