@@ -150,7 +150,12 @@ private struct RandomRun {
             let many = chance(2) ? 260 : 1
             for _ in 0..<many { publish(node.append(number, from: Make.bob, cid: nil).1) }
         case 25..<32: publish(node.moveMark(number))
-        case 32..<40: withSocket { $0.say(Make.send(UInt64(number), $1)) }
+        case 32..<40:
+            // A send right behind auth reaches the node only after the sign-in.
+            if socket != nil, socket?.machine.identity == nil {
+                waitingCIDs.insert(Make.cid(sends))
+            }
+            withSocket { $0.say(Make.send(UInt64(number), $1)) }
         case 40..<44: withSocket { socket, _ in socket.say(.ping) }
         case 44..<47:
             let level = [0, 0, 0, 100 << 10, 300 << 10].randomElement(using: &random) ?? 0
@@ -163,7 +168,7 @@ private struct RandomRun {
             withSocket { socket, _ in socket.pass(150) }
         case 60..<62:
             let query = SearchQuery(text: "hi", limit: Int.random(in: 1...100, using: &random))
-            if socket?.machine.identity != nil { waitingSearches += 1 }
+            if socket != nil { waitingSearches += 1 }
             withSocket { socket, _ in socket.say(.search(query)) }
         case 62..<80: deliverOne()
         default: answerOne()
