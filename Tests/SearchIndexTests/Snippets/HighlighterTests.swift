@@ -119,7 +119,8 @@ struct HighlighterTests {
             let query = maker.query(text)
             let expression = expression(query)
             guard text.count <= Highlighter.charactersMax, TokenBrute(text).matches(expression),
-                expression.asksFor({ _, _ in true })
+                // "x OR -y" finds a text for what it lacks.
+                !TokenBrute("").matches(expression)
             else { continue }
             hits += 1
             let (_, highlights) = Highlighter(expression).snippet(of: text)
