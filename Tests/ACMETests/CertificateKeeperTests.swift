@@ -299,9 +299,9 @@ import Testing
 
     @Test("An authority that is away is named, with what this server needs")
     func away() async throws {
-        try await Self.withServer(days: 0) { server, authority, machine in
-            await authority.stop()
-            let lines = await server.run(on: machine)
+        try await Self.withServer(days: 0) { server, _, machine in
+            // The port of a stopped authority could go to the server of another test.
+            let lines = await server.run(on: machine, directory: "http://127.0.0.1:1/directory")
             #expect(lines.count == 1)
             #expect(lines[0].contains("must reach the authority over HTTPS"))
         }
