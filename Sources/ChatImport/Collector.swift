@@ -254,8 +254,7 @@ final class Collector {
         var whole = conversation
         let listed = Set(conversation.members)
         var members = listed.union(draft.authors.keys)
-        if whole.isDirect, listed.count == 2, members.subtracting(listed).isSubset(of: inactive)
-        {
+        if whole.isDirect, listed.count == 2, members.subtracting(listed).isSubset(of: inactive) {
             members = listed
         } else if whole.isDirect || listed.isEmpty {
             members.formUnion(draft.reactors)
