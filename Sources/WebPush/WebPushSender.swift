@@ -4,7 +4,7 @@ package import Logging
 import NIOCore
 import NIOHTTP1
 import NIOSSL
-import Outbound
+package import Outbound
 package import Platform
 import Secrets
 import Synchronization
@@ -36,7 +36,7 @@ package final class WebPushSender: PushSender {
     private let rule: AddressRule
     private let contact: String?
     private let vapid: VAPID
-    private let connections: PushConnections
+    private let connections: GuardedConnections
     private let links: any MediaLinks
     private let clock: any Clock
     private let logger: Logger
@@ -49,7 +49,7 @@ package final class WebPushSender: PushSender {
         rule = AddressRule(allowed: options.allowedHosts)
         contact = options.contact
         vapid = VAPID(secret: secret)
-        connections = PushConnections(rule: rule, authorities: options.authorities)
+        connections = GuardedConnections(rule: rule, authorities: options.authorities)
         self.links = links
         self.clock = clock
         self.logger = logger
@@ -112,7 +112,7 @@ package final class WebPushSender: PushSender {
                 send(push, .short, to: endpoint, done: done)
             case .success(let reply): done(outcome(of: reply, from: endpoint))
             case .failure(let error):
-                let words = "the push service \(Self.words(error))"
+                let words = "the push service \(GuardedConnections.words(error))"
                 log(words, endpoint)
                 done(.unavailable(words))
             }
@@ -140,7 +140,8 @@ package final class WebPushSender: PushSender {
         return (body, headers)
     }
 
-    private func outcome(of reply: PushConnections.Reply, from endpoint: WebAddress) -> PushOutcome
+    private func outcome(of reply: GuardedConnections.Reply, from endpoint: WebAddress)
+        -> PushOutcome
     {
         let status = reply.head.status.code
         if status / 100 == 2 { return .taken }
@@ -156,17 +157,6 @@ package final class WebPushSender: PushSender {
         guard isThrottled || status == 408 || status >= 500 else { return .refused(detail) }
         let seconds = retryAfter.flatMap { UInt32($0) }
         return .unavailable(detail, retryAfterMs: seconds.map { Milliseconds($0) * 1_000 })
-    }
-
-    private static func words(_ error: any Error) -> String {
-        switch error {
-        case PushConnections.Failure.noPublicAddress: "has no public address"
-        case PushConnections.Failure.timedOut, ChannelError.connectTimeout:
-            "did not answer in time"
-        case NIOSSLError.handshakeFailed, is NIOSSLExtraError:
-            "has no valid certificate, or does not speak TLS"
-        default: "could not be reached"
-        }
     }
 
     private func log(_ words: String, _ endpoint: WebAddress) {

@@ -1,7 +1,7 @@
 import NIOCore
 import Testing
 
-@testable import WebPush
+@testable import Outbound
 
 /// Pure functions: nothing here connects or looks a name up.
 @Suite struct AddressRuleTests {

@@ -1,19 +1,21 @@
-import NIOCore
-import NIOHTTP1
+package import NIOCore
+package import NIOHTTP1
 import NIOPosix
-import NIOSSL
+package import NIOSSL
 import Synchronization
 
-/// Makes requests to push services, each on a connection of its own, and follows no redirect.
+/// Posts to push services and bots, each request on a connection of its own. It follows no redirect
+/// and uses no proxy.
 ///
 /// AsyncHTTPClient resolves names itself, and a name may have another address by then than when it
 /// was checked. Here the addresses that ``AddressRule`` has passed are the ones connected to.
-final class PushConnections: Sendable {
-    /// What a push service said.
-    struct Reply: Sendable {
-        let head: HTTPResponseHead
+package final class GuardedConnections: Sendable {
+    /// What the other side said.
+    package struct Reply: Sendable {
+        /// Its status and header fields.
+        package let head: HTTPResponseHead
         /// The first bytes of its body.
-        var body: [UInt8] = []
+        package var body: [UInt8] = []
     }
 
     /// Why there is no reply.
@@ -34,16 +36,28 @@ final class PushConnections: Sendable {
     private let context = Mutex<NIOSSLContext?>(nil)
 
     /// `authorities` are trusted beside those of the system.
-    init(rule: AddressRule, authorities: [NIOSSLCertificate]) {
-        var tls = TLSConfiguration.makeClientConfiguration()
+    package init(rule: AddressRule, authorities: [NIOSSLCertificate]) {
+        var tls = TLSConfiguration.outbound
         tls.minimumTLSVersion = .tlsv12
         tls.additionalTrustRoots = [.certificates(authorities)]
         self.tls = tls
         self.rule = rule
     }
 
-    func post(
-        _ body: [UInt8], to endpoint: WebAddress, headers: HTTPHeaders
+    /// Why a request failed, as the end of a sentence about the other side.
+    package static func words(_ error: any Error) -> String {
+        switch error {
+        case Failure.noPublicAddress: "has no public address"
+        case Failure.timedOut, ChannelError.connectTimeout: "did not answer in time"
+        case NIOSSLError.handshakeFailed, is NIOSSLExtraError:
+            "has no valid certificate, or does not speak TLS"
+        default: "could not be reached"
+        }
+    }
+
+    /// Tries once. Of the body of a success it reads up to `answerBytesMax`.
+    package func post(
+        _ body: [UInt8], to endpoint: WebAddress, headers: HTTPHeaders, answerBytesMax: Int = 0
     ) -> EventLoopFuture<Reply> {
         // Not a loop of the clients: TLS handshakes must not delay their messages.
         let loop = MultiThreadedEventLoopGroup.singleton.next()
@@ -67,7 +81,7 @@ final class PushConnections: Sendable {
             let pipeline = channel.pipeline.syncOperations
             if endpoint.isSecure { try pipeline.addHandler(try secure(endpoint)) }
             try pipeline.addHTTPClientHandlers()
-            try pipeline.addHandler(ReplyHandler(reply))
+            try pipeline.addHandler(ReplyHandler(reply, successBytesMax: answerBytesMax))
             channel.write(HTTPClientRequestPart.head(head), promise: nil)
             channel.write(
                 HTTPClientRequestPart.body(.byteBuffer(ByteBuffer(bytes: body))), promise: nil)
@@ -117,24 +131,32 @@ private struct KnownAddresses: Resolver, Sendable {
     func cancelQueries() {}
 }
 
-/// Reads a reply. A success is complete with its head; of others, the body may tell why.
+/// Reads a reply, with a bounded part of its body. That of a failure may tell why.
 private final class ReplyHandler: ChannelInboundHandler {
     typealias InboundIn = HTTPClientResponsePart
 
-    private static let bodyBytesMax = 200
+    private static let failureBytesMax = 200
 
-    private let promise: EventLoopPromise<PushConnections.Reply>
-    private var reply: PushConnections.Reply?
+    private let successBytesMax: Int
+    private let promise: EventLoopPromise<GuardedConnections.Reply>
+    private var reply: GuardedConnections.Reply?
 
-    init(_ promise: EventLoopPromise<PushConnections.Reply>) { self.promise = promise }
+    init(_ promise: EventLoopPromise<GuardedConnections.Reply>, successBytesMax: Int) {
+        self.promise = promise
+        self.successBytesMax = successBytesMax
+    }
+
+    private var bodyBytesMax: Int {
+        (reply?.head.status.code ?? 0) / 100 == 2 ? successBytesMax : Self.failureBytesMax
+    }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         switch unwrapInboundIn(data) {
         case .head(let head):
-            reply = PushConnections.Reply(head: head)
-            if head.status.code / 100 == 2 { finish() }
+            reply = GuardedConnections.Reply(head: head)
+            if bodyBytesMax == 0 { finish() }
         case .body(let bytes):
-            let room = Self.bodyBytesMax - (reply?.body.count ?? 0)
+            let room = bodyBytesMax - (reply?.body.count ?? 0)
             reply?.body += bytes.readableBytesView.prefix(room)
             if bytes.readableBytes >= room { finish() }
         case .end: finish()
@@ -145,7 +167,7 @@ private final class ReplyHandler: ChannelInboundHandler {
 
     func channelInactive(context: ChannelHandlerContext) { finish() }
 
-    private func finish(_ error: any Error = PushConnections.Failure.closed) {
+    private func finish(_ error: any Error = GuardedConnections.Failure.closed) {
         if let reply { promise.succeed(reply) } else { promise.fail(error) }
     }
 }

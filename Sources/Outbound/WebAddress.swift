@@ -26,13 +26,13 @@ package struct WebAddress: Equatable, Sendable {
     }
 
     /// The value of `Host`.
-    var authority: String {
+    package var authority: String {
         (host.contains(":") ? "[\(host)]" : host)
             + (port == (isSecure ? 443 : 80) ? "" : ":\(port)")
     }
 
     /// As RFC 6454 writes it. It tells nothing of a subscription's secret.
-    var origin: String { (isSecure ? "https://" : "http://") + authority }
+    package var origin: String { (isSecure ? "https://" : "http://") + authority }
 
     /// Nil when the host is a name.
     var ipAddress: SocketAddress? { try? SocketAddress(ipAddress: host, port: port) }

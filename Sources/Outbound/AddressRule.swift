@@ -1,13 +1,16 @@
 import NIOCore
 
-/// Where pushes may go. Users name the endpoints, so the server must not become their way into its
-/// own network: it speaks HTTPS to public addresses, and to the hosts that the operator allows.
-struct AddressRule: Sendable {
+/// Where pushes and the events of bots may go. Their URLs come from outside, so the server must not
+/// become a way into its own network: it speaks HTTPS to public addresses, and to the hosts that
+/// the operator allows.
+package struct AddressRule: Sendable {
     /// The operator's exceptions; one without a port stands for all ports.
-    let allowed: [HostAndPort]
+    private let allowed: [HostAndPort]
+
+    package init(allowed: [HostAndPort]) { self.allowed = allowed }
 
     /// Why an endpoint is refused, as far as its text tells; nil when it is not.
-    func objection(to endpoint: WebAddress) -> String? {
+    package func objection(to endpoint: WebAddress) -> String? {
         if isAllowed(endpoint) { return nil }
         guard endpoint.isSecure else { return "must be an https URL" }
         return endpoint.ipAddress.map(Self.isPublic) == false ? "is not a public address" : nil
