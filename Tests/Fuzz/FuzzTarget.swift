@@ -74,6 +74,8 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
     case downwardFrame
     /// The body of an incoming webhook.
     case webhook
+    /// A form or a file from a bot.
+    case multipart
 
     /// What became of an input.
     package enum Outcome: Sendable {
@@ -119,6 +121,7 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .upwardFrame: FuzzRelay.upward(input)
         case .downwardFrame: FuzzRelay.downward(input)
         case .webhook: FuzzWebhooks.body(input)
+        case .multipart: FuzzMultipart.body(input)
         }
     }
 
@@ -157,6 +160,7 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .upwardFrame: FuzzRelay.upwardSeeds
         case .downwardFrame: FuzzRelay.downwardSeeds
         case .webhook: FuzzWebhooks.seeds
+        case .multipart: FuzzMultipart.seeds
         }
     }
 

@@ -22,6 +22,23 @@ package enum Samples {
         chatCommands + peopleCommands + mediaCommands + pushCommands
             + [.setGroupProfile(conversation: id(5), by: id(1), profile)] + keepingCommands
             + encryptionCommands + [.setLastSeenBatch([LastSeenRow(user: id(1), atMs: 300)])]
+            + programCommands
+    }
+
+    private static var programCommands: [Command] {
+        let new = NewAccount(
+            user: id(1), name: "bot", displayName: "B", credential: [], device: id(2),
+            deviceName: "")
+        let commands: [ProgramCommand] = [
+            .admitBot(new, BotSettings(eventsURL: "u", commands: ["/a"])),
+            .admitWebhook(new, WebhookOrigin(group: id(5), maker: id(3), atMs: 300)),
+            .changeBot(id(1), BotChange(displayName: "B", addCommand: "/a")),
+            .renewToken(id(1), id(2)), .claimSocket(id(1), id(2), number: 300),
+            .addWebhook(id(5), id(1), by: id(3)), .removeWebhook(id(5), id(1), by: nil),
+            .moveCursor(id(5), id(1), 300),
+        ]
+        let direct = Command.createDirect(conversation: id(5), by: id(3), peer: id(1))
+        return commands.map(Command.program) + [direct.with(bots: [id(1)])]
     }
 
     /// A map with a layout. It is not among ``commands``, since its beginning is a map too.

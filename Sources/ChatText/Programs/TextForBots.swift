@@ -4,13 +4,13 @@ package enum TextForBots {
     /// becomes `<@ID>` if `ids` has the name in lower case. Takes linear time.
     package static func slack(_ text: String, ids: [String: String]) -> String {
         let text = MarkedText(text)
-        let closers = brackets(in: text)
+        let links = LabelledLinks(text)
         var (result, done, at) = ("", 0, 0)
         while at < text.count {
             if text.isCode(at) {
                 at += 1
             } else if let (replacement, end) = mention(at: at, in: text, ids)
-                ?? link(at: at, in: text, closers)
+                ?? link(at: at, in: text, links)
             {
                 result += escape(text.string(done..<at)) + replacement
                 (done, at) = (end, end)
@@ -31,28 +31,12 @@ package enum TextForBots {
         return nil
     }
 
-    private static func link(at: Int, in text: MarkedText, _ closers: [Int: Int])
+    private static func link(at: Int, in text: MarkedText, _ links: LabelledLinks)
         -> (String, end: Int)?
     {
-        guard text[at] == "[", let close = closers[at], close > at + 1, text[close + 1] == "(",
-            let end = text.endOfTarget(at: close + 2), text[end] == ")"
-        else { return nil }
-        let address = escape(text.string((close + 2)..<end)).replacing(signs: "|", with: "%7C")
-        return ("<\(address)|\(escape(text.string((at + 1)..<close)))>", end + 1)
-    }
-
-    /// For each `[`, the `]` on its line that closes it.
-    private static func brackets(in text: MarkedText) -> [Int: Int] {
-        var (closers, open) = ([Int: Int](), [Int]())
-        for at in 0..<text.count {
-            switch text[at] {
-            case "[": open.append(at)
-            case "]": if let start = open.popLast() { closers[start] = at }
-            case "\n": open = []
-            default: break
-            }
-        }
-        return closers
+        guard let link = links.link(at: at) else { return nil }
+        let address = escape(text.string(link.address)).replacing(signs: "|", with: "%7C")
+        return ("<\(address)|\(escape(text.string(link.label)))>", link.address.upperBound + 1)
     }
 
     private static func escape(_ text: String) -> String {

@@ -1,7 +1,9 @@
-/// MIME types for exports that state none.
-enum MediaType {
-    static func of(_ name: String) -> String {
-        types[name.fileExtension] ?? "application/octet-stream"
+/// MIME types for files whose senders state none.
+package enum MediaType {
+    /// By the extension of a file's name.
+    package static func of(_ name: String) -> String {
+        let ending = name.parts(separatedBy: ".").dropFirst().last?.lowercased()
+        return types[ending ?? ""] ?? "application/octet-stream"
     }
 
     private static let office = "application/vnd.openxmlformats-officedocument."
