@@ -34,6 +34,15 @@ package struct Limits: Equatable, Sendable {
     package var sendsPerWindow = 60
     /// The window of ``sendsPerWindow``.
     package let sendWindowMs: Milliseconds = 10_000
+    /// Requests to a webhook in ``webhookWindowMs``. An outage fires many alerts at once, and few
+    /// senders try again.
+    package let webhookBurst = 600
+    /// The window of ``webhookBurst``.
+    package let webhookWindowMs: Milliseconds = 100_000
+    /// Webhooks that a user makes in a day.
+    package let newWebhooksPerDay = 60
+    /// Sockets that a bot opens in a minute.
+    package let botSocketsPerMinute = 10
     /// How often a user may be shown typing in ``sendWindowMs``.
     package let typingsPerWindow = 20
     /// Failed sign-ins per user and network and minute.

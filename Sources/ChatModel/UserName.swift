@@ -41,6 +41,22 @@ package enum UserName {
         return (bytes.count < 3 ? "user" : "") + String(decoding: bytes, as: UTF8.self)
     }
 
+    /// The names that may be meant by the words of a text that begin with `@`. A dot or dash at the
+    /// end of such a word may belong to the sentence.
+    package static func tags(in text: String) -> Set<String> {
+        var tags: Set<String> = []
+        for word in text.lowercased().utf8.split(
+            separator: UInt8(ascii: "@"), omittingEmptySubsequences: false
+        ).dropFirst() {
+            var name = Array(word.prefix(40).prefix(while: isAllowed))
+            tags.insert(String(decoding: name, as: UTF8.self))
+            while let last = name.popLast(), "._-".utf8.contains(last) {
+                tags.insert(String(decoding: name, as: UTF8.self))
+            }
+        }
+        return tags
+    }
+
     private static func isAllowed(_ byte: UInt8) -> Bool {
         switch byte {
         case 0x61...0x7A, 0x30...0x39, 0x5F, 0x2E, 0x2D: true

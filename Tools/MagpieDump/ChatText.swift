@@ -55,7 +55,7 @@ final class ChatText {
 
     private func describe(_ command: Command) -> String {
         switch command {
-        case .held(_, let command): describe(command)
+        case .held(_, let command), .withBots(_, let command): describe(command)
         case .message(let conversation, _, let author, let change):
             named("\(Self.name(ofCase: change)) in \(conversation) by \(author.user)")
                 + (change.content.map { ": " + Self.words($0) } ?? "")

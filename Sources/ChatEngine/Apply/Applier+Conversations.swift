@@ -42,10 +42,11 @@ extension Applier {
         for one in members {
             var member = MemberRow(role: .member, joinedSeq: 1, floor: 1, joinedM: 0)
             member.hasTakenPart = one == user || level < .discreet
-            rows.put(member, of: one, in: conversation)
+            seat(member, of: one, in: conversation, .direct)
             if !member.hasTakenPart { list(conversation, in: .unanswered, of: one, with: user) }
         }
-        audiences.set(conversation, Audience(ascending: members.sorted()))
+        audiences.set(
+            conversation, Audience(ascending: members.sorted(), bots: bots(among: members)))
         return head
     }
 
@@ -68,12 +69,13 @@ extension Applier {
         try checkUsersOfCall(group.members)
         let others = unique(group.members).filter { $0 != group.creator }
         try checkMembers(0, adding: others.count + 1)
+        try checkPrograms(among: others, as: .member, in: nil)
         var head = HeadRow(
             kind: .group, createdBy: group.creator, lastAtMs: stampMs, title: group.title)
         head.eras = EntryEras(falls: clockFalls)
         head.hasOnlyShortDedup = level >= .discreet
         let everyone = [group.creator] + others
-        let audience = Audience(ascending: everyone.sorted())
+        let audience = Audience(ascending: everyone.sorted(), bots: bots(among: others))
         audiences.set(conversation, audience)
         for user in everyone {
             let role: Role = user == group.creator ? .owner : .member
@@ -82,7 +84,7 @@ extension Applier {
                 to: conversation, &head, hears: audience)
             var row = MemberRow(role: role, joinedSeq: entry.seq, floor: 1, joinedM: 0)
             row.hasTakenPart = user == group.creator || level < .discreet
-            rows.put(row, of: user, in: conversation)
+            seat(row, of: user, in: conversation, .group)
         }
         head.memberCount = UInt64(everyone.count)
         head.ownerCount = 1
@@ -187,7 +189,7 @@ extension Applier {
                 isAtHead ? head.m : try rows.messageNumber(conversation, at: after.read)
             after.own = try ownMessages(of: user, in: conversation, head, before, upTo: after.read)
         }
-        let isShared = head.isSmall(limits)
+        let isShared = head.isSmall(limits) && member.program == nil
         let audience = isShared ? try audience(conversation) : nil
         if !isShared { after.turn = takeTurn(for: conversation) }
         rows.put(after, of: user, in: conversation)

@@ -5,7 +5,8 @@ import LSMTree
 ///
 /// Admins and owners add, and give roles up to their own; only an owner touches another admin or
 /// an owner. Anyone leaves, and may give up rights. A group that has members has an owner: one who
-/// leaves as the last owner hands over to an heir, and cannot step down.
+/// leaves as the last owner hands over to an heir, and cannot step down. Programs never own a
+/// group, so they go with its last person.
 extension Applier {
     mutating func changeMembers(
         _ conversation: ConversationID, by actor: UserID, users: [UserID], role: Role?
@@ -63,6 +64,9 @@ extension Applier {
                 continue
             }
             if row.role == role { continue }
+            if row.program == .webhook || row.program == .bot && role == .owner {
+                throw row.program == .bot ? ServiceError.programAsOwner : .webhookOnlyWrites
+            }
             let isOwnStepDown = user == actor && role < row.role
             let isBelow = row.role < actorRole && role <= actorRole && actorRole >= .admin
             guard isOwnStepDown || isBelow || actorRole == .owner else {
@@ -76,6 +80,7 @@ extension Applier {
         guard joining.isEmpty || (actorRole >= .admin && role <= actorRole) else {
             throw ServiceError(.permissionDenied, "only an admin adds members, up to their role")
         }
+        try checkPrograms(among: joining, as: role, in: conversation)
         try head.checkEncrypted(adding: joining.count, haveIdentities: haveIdentities)
         try checkMembers(head.memberCount, adding: joining.count)
         if role == .owner { head.ownerCount += UInt64(joining.count) }
@@ -88,7 +93,8 @@ extension Applier {
             try areGuests || level >= .careful && rows.anyMember(conversation, $0)?.isGuest == true
         }
         let audience = try audience(conversation).adding(
-            zip(joining, earlier).map { ($0, Audience.Reach(first: floor, earlier: $1)) })
+            zip(joining, earlier).map { ($0, Audience.Reach(first: floor, earlier: $1)) },
+            bots: bots(among: joining))
         audiences.set(conversation, audience)
         for (user, earlier) in zip(joining, earlier) {
             let entry = append(
@@ -99,7 +105,7 @@ extension Applier {
             row.hasTakenPart = level < .discreet
             row.earlier = earlier
             row.isGuest = guests.contains(user)
-            rows.put(row, of: user, in: conversation)
+            seat(row, of: user, in: conversation, .group)
         }
         for (user, row) in changing {
             setRole(user, row, role, in: conversation, by: actor, &head, hears: audience)
@@ -158,12 +164,15 @@ extension Applier {
             throw ServiceError(.permissionDenied, "only an owner removes an admin or owner")
         }
         var head = before
+        let heir =
+            row.role == .owner ? try heir(of: user, in: conversation, head, named: heirs) : nil
+        if row.role == .owner, head.ownerCount == 1, heir == nil {
+            try dismissPrograms(of: conversation, by: actor, &head)
+        }
         // The one who goes still hears of the hand-over and of their own going.
         let audience = try audience(conversation)
         if row.role == .owner {
-            if let heir = try heir(of: user, in: conversation, head, named: heirs),
-                heir.row.role != .owner
-            {
+            if let heir, heir.row.role != .owner {
                 setRole(
                     heir.user, heir.row, .owner, in: conversation, by: actor, &head,
                     hears: audience)
@@ -178,6 +187,7 @@ extension Applier {
         row.left = MemberRow.LeftMark(seq: entry.seq, m: entry.m)
         if level >= .discreet { row.left?.memberCount = head.memberCount }
         rows.put(row, of: user, in: conversation)
+        if let program = row.program { unseat(user, program, in: conversation) }
         head.memberCount &-= 1
         head.keyEpoch?.isStale = true
         if head.isOpen, head.memberCount == 0 {

@@ -25,6 +25,8 @@ struct Applier {
     var turned: [RecentTurns.Key] = []
     var audiences: ConversationCache<Audience>
     var events: [Event] = []
+    /// The programs among the users whom the present command names.
+    var programs: [UserID: ProgramKind] = [:]
     /// For bytes that are only hashed.
     var scratch = ByteWriter(capacity: 512)
 
@@ -56,7 +58,7 @@ struct Applier {
         }
     }
 
-    private mutating func perform(_ command: Command) throws -> CommandResult {
+    mutating func perform(_ command: Command) throws -> CommandResult {
         switch command {
         case .createAccount(let account): try createAccount(account)
         case .openDevice(let user, let device, let name):
@@ -92,6 +94,8 @@ struct Applier {
         case .people(let command): try perform(command)
         case .push(let command): try perform(command)
         case .encryption(let command): try perform(command)
+        case .program(let command): try perform(command)
+        case .withBots(let bots, let command): try perform(command, withBots: bots)
         case .retention(let conversation, let change): try perform(change, in: conversation)
         case .imported(let conversation, let change): try perform(change, in: conversation)
         }

@@ -137,6 +137,7 @@ extension RowView {
                 throw ServiceError.tooManyToEncrypt
             }
         }
+        guard try programs(in: conversation).isEmpty else { throw ServiceError.programAndEncrypted }
         let newest = head.keyEpoch ?? .beforeFirst
         guard record.number - 1 == newest.number, record.previousHash == newest.hash else {
             throw ServiceError(.staleKeyEpoch, "record: does not follow the newest key epoch")

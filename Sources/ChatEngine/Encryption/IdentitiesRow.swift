@@ -41,6 +41,7 @@ extension RowView {
         guard !account.isGuest else {
             throw ServiceError(.permissionDenied, "guests cannot set up encryption")
         }
+        guard account.program == nil else { throw ServiceError.programAndEncrypted }
         let kept = try identities(user).items.map(\.identity)
         if kept.contains(identity) { return false }
         let next = UInt64(kept.first?.version ?? 0) + 1

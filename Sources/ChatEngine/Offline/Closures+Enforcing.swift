@@ -93,12 +93,13 @@ extension Closures {
         guard accounts[user]?.isDeleted != true, let shown = try rows.queries.user(user),
             !shown.isDeleted
         else { return nil }
-        return shown.isGuest ? shown.displayName : shown.username
+        return shown.isGuest || shown.username.isEmpty ? shown.displayName : shown.username
     }
 
     private func accountSteps(_ rows: OfflineRows) throws -> [Step] {
         var steps: [Step] = []
-        for user in Set(accounts.keys).union(credentials.keys).union(devices.keys).sorted() {
+        let users = Set(accounts.keys).union(credentials.keys).union(devices.keys)
+        for user in users.union(eventsURLs.keys).sorted() {
             guard let name = try name(of: user, rows) else { continue }
             func add(_ kind: String, _ perform: @escaping (inout Applier) throws -> Void) {
                 steps.append(
@@ -111,6 +112,10 @@ extension Closures {
                 add("new passwords") {
                     $0.rows.put(.accounts, KeySchema.credential(user), credential)
                 }
+            }
+            if let url = eventsURLs[user] {
+                let change = ProgramCommand.changeBot(user, BotChange(eventsURL: url))
+                add("bots with another events URL") { try $0.require(.program(change)) }
             }
             guard let after = accounts[user] else { continue }
             let before = try rows.queries.account(user)

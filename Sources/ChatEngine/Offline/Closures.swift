@@ -21,6 +21,8 @@ package struct Closures {
     private(set) var key: ClusterKey?
     private(set) var accounts: [UserID: Account] = [:]
     private(set) var credentials: [UserID: [UInt8]] = [:]
+    /// Of bots whose events no longer go to the older URL; empty for none.
+    private(set) var eventsURLs: [UserID: String] = [:]
     /// What deleted accounts are shown as.
     private(set) var lastNames: [UserID: String] = [:]
     /// Those that the newer rows have not shown yet.
@@ -131,6 +133,11 @@ package struct Closures {
             accounts[user] = try Account(decoding: value)
         } else if key.elementsEqual(KeySchema.credential(user)) {
             credentials[user] = value
+        } else if key.elementsEqual(KeySchema.botSettings(user)) {
+            let url = try BotSettings(decoding: value).eventsURL
+            if let before = try older.botSettings(user)?.eventsURL, before != url {
+                eventsURLs[user] = url ?? ""
+            }
         } else if key.elementsEqual(KeySchema.profile(user)) {
             let profile = try ProfileRow(decoding: value)
             if profile.name.isEmpty { lastNames[user] = profile.displayName }

@@ -171,7 +171,8 @@ struct ConversationMending {
         let wasEncrypted = isEncrypted || head.keyEpoch != nil
         try change { [id, view, retention] applier in
             for (user, var row) in missing {
-                row.isGuest = try view.account(user).isGuest
+                let account = try view.account(user)
+                (row.isGuest, row.program) = (account.isGuest, account.program)
                 applier.rows.put(row, of: user, in: id)
             }
             (head.memberCount, head.ownerCount) = (0, 0)
@@ -205,9 +206,17 @@ struct ConversationMending {
                 rows.put(.media, KeySchema.shown(id, picture, at: 0), [])
             }
             var unlisted: [UserID] = []
-            try rows.scanMembers(id) { user, _ in
+            var programs: [(user: UserID, kind: ProgramKind)] = []
+            try rows.scanMembers(id) { user, row in
                 if try view.get(.feeds, KeySchema.feed(user, id)) == nil { unlisted.append(user) }
+                if row.left == nil, let kind = row.program { programs.append((user, kind)) }
                 return true
+            }
+            for (user, kind) in programs {
+                let cursor = try rows.cursor(of: user, in: id) ?? head.seq
+                rows.put(.conversations, KeySchema.program(id, user), cursor)
+                let seat = ShardTable.seat(of: user, kind, in: id, head.kind, shard: applier.shard)
+                applier.set(seat, true)
             }
             guard head.kind == .group || head.m > 0 else { return }
             for user in unlisted { rows.put(.work, KeySchema.work(id, .feeds, user), head.change) }

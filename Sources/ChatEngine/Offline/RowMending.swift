@@ -179,7 +179,7 @@ package struct RowMending {
 }
 
 extension Applier {
-    /// Enters an account in the tables that make the server check it, or end it, in time.
+    /// Enters an account in the tables that list it, or make the server check or end it in time.
     fileprivate func listAgain(_ user: UserID) throws {
         if let grant = try rows.grant(user) {
             set(ShardTable.grants.key(at: grant.dueMs, user.bytes, in: shard), true)
@@ -187,6 +187,11 @@ extension Applier {
         let account = try rows.account(user)
         if let untilMs = account.guestUntilMs, !account.isDeleted {
             set(ShardTable.guests.key(at: untilMs, user.bytes, in: shard), true)
+        }
+        if account.program == .bot, !account.isDeleted, let name = try? profile(user).name {
+            let settings = try rows.botSettings(user) ?? BotSettings()
+            rows.put(.accounts, KeySchema.botSettings(user), settings)
+            set(botKey(user, name: name), true)
         }
         if let dueMs = account.choreDueMs {
             set(ShardTable.chores.key(at: dueMs, user.bytes, in: shard), true)

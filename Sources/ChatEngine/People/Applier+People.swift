@@ -75,6 +75,9 @@ extension Applier {
             if isDisabled { try close(user) }
         case .setOperator(let isOperator):
             if account.isGuest { throw ServiceError(.conflict, "a guest cannot be an operator") }
+            if account.program != nil {
+                throw ServiceError(.conflict, "a bot or webhook cannot be an operator")
+            }
             account.isOperator = isOperator
         case .setWriters(let circle):
             account.writers = circle
@@ -95,7 +98,8 @@ extension Applier {
         _ user: UserID, _ account: Account, _ credential: [UInt8], keeping device: DeviceID?
     ) throws {
         guard account.kind == .password else {
-            throw ServiceError(.conflict, "guests and the provider's accounts have no password")
+            let whose = account.program == nil ? "guests and the provider's accounts" : "programs"
+            throw ServiceError(.conflict, "\(whose) have no password")
         }
         // A thief's change must not overtake the reset that threw them out.
         if let device, try rows.get(.accounts, KeySchema.device(user, device)) == nil {
@@ -123,6 +127,7 @@ extension Applier {
     ) throws {
         try close(user)
         relist(user, from: profile, to: nil)
+        if account.program == .bot { forgetBot(user, name: profile.name) }
         var empty = ProfileRow(
             name: "", displayName: name, isLastSeenVisible: false, changedMs: profile.changedMs)
         noteProfile(user, &empty)

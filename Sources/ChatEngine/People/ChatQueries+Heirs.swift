@@ -27,7 +27,7 @@ extension ChatQueries {
 }
 
 extension RowView {
-    /// The other members in the order in which they inherit: guests last, the higher role first if
+    /// The other people in the order in which they inherit: guests last, the higher role first if
     /// `isByRole`, then whoever joined first. The id breaks ties, because all replicas must agree
     /// and a sort need not be stable.
     func succession(
@@ -38,7 +38,7 @@ extension RowView {
         }
         var others: [(user: UserID, row: MemberRow)] = []
         try scanMembers(group) { other, row in
-            if other != user, row.left == nil { others.append((other, row)) }
+            if other != user, row.left == nil, row.program == nil { others.append((other, row)) }
             return true
         }
         return others.sorted {

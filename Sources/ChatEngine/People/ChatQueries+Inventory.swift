@@ -92,6 +92,7 @@ extension ChatQueries {
             case .deleted, .erased: "deleted"
             case .disabled: "disabled"
             case .active where account.isGuest: "guest"
+            case .active where account.program != nil: account.program == .bot ? "bot" : "webhook"
             case .active: try view.isUnclaimed(id) ? "unclaimed" : "active"
             }
         return shown

@@ -67,6 +67,7 @@ extension ChatQueries {
         if user == peer { return }
         if !mayBeGuest { try refuseGuest(peer) }
         let account = try account(peer)
+        if account.program == .webhook { throw ServiceError.webhookOnlyWrites }
         let (isFriend, isBlocked) = try standing(of: user, with: peer, names)
         guard account.status == .active, !isBlocked, circle(account).includes(isFriend: isFriend)
         else { throw ServiceError.unwelcome }

@@ -80,7 +80,9 @@ extension RowView {
         toWriter user: UserID, _ member: MemberRow, in conversation: ConversationID, _ head: HeadRow
     ) throws -> ServiceError? {
         if head.kind == .direct { return try objection(toWriter: user, in: conversation) }
-        guard head.isAdminsOnly, member.role < .admin else { return nil }
+        guard head.isAdminsOnly, member.role < .admin, member.program != .webhook else {
+            return nil
+        }
         return ServiceError(.permissionDenied, "only admins write in this group")
     }
 }

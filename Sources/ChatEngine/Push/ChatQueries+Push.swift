@@ -83,12 +83,13 @@ extension ChatQueries {
             return found == nil
         }
         guard let found else { return nil }
-        let sender = try self.user(found.from).map {
-            $0.displayName.isEmpty ? $0.username : $0.displayName
-        }
+        let author = try self.user(found.from)
+        let sender = author.map { $0.displayName.isEmpty ? $0.username : $0.displayName }
         return Push(
             user: user, subscription: subscription,
-            content: .message(found, sender: sender ?? "", group: head.title))
+            content: .message(
+                found, sender: sender ?? "", group: head.title, isFromProgram: author?.isBot == true
+            ))
     }
 
     /// Looks at up to `limit` conversations of some slots, from `key` on (nil: from the first), for

@@ -68,7 +68,7 @@ extension ChatQueries {
         var marks: [MarkView] = []
         if member.left == nil, head.isSmall(limits) {
             try view.scanMembers(conversation) { user, row in
-                if user != asker, row.left == nil {
+                if user != asker, row.left == nil, row.program == nil {
                     let mark = try view.marks(conversation, user, row)
                     marks.append(
                         MarkView(user: user, delivered: mark.delivered, read: mark.read))
@@ -167,13 +167,16 @@ extension ChatQueries {
         guard head.isSmall(limits) else {
             return ListView(items: [try mark(of: asker, member)], cursor: nil)
         }
-        return try list(conversation, cursor, limit, mark)
+        return try list(conversation, cursor, limit) { user, row in
+            row.program == nil || user == asker ? try mark(of: user, row) : nil
+        }
     }
 
-    /// A page over the present members; the cursor is the first user of the next page.
+    /// A page over the present members that have an item; the cursor is the first user of the next
+    /// page.
     private func list<Item>(
         _ conversation: ConversationID, _ cursor: String?, _ limit: Int?,
-        _ item: (UserID, MemberRow) throws -> Item
+        _ item: (UserID, MemberRow) throws -> Item?
     ) throws -> ListView<Item> {
         var first: UserID?
         if let cursor {
@@ -184,12 +187,12 @@ extension ChatQueries {
         var items: [Item] = []
         var next: UserID?
         try view.scanMembers(conversation, from: first) { user, row in
-            if row.left != nil { return true }
+            guard row.left == nil, let found = try item(user, row) else { return true }
             if items.count == count {
                 next = user
                 return false
             }
-            items.append(try item(user, row))
+            items.append(found)
             return true
         }
         return ListView(items: items, cursor: next?.description)

@@ -49,6 +49,8 @@ package struct ChatQueries<View: RowView> {
             id: user, username: row.name, displayName: row.displayName, avatar: row.avatar)
         let account = try view.account(user)
         (shown.isGuest, shown.isDeleted) = (account.isGuest, account.isDeleted)
+        shown.isBot = account.program != nil
+        if account.program == .bot { shown.commands = try view.botSettings(user)?.commands ?? [] }
         return shown
     }
 

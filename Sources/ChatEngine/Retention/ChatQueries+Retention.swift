@@ -95,7 +95,7 @@ extension ChatQueries {
         return found.map(\.id)
     }
 
-    /// The last seq that all members have read; nil where that ends nothing.
+    /// The last seq that all people have read; nil where that ends nothing.
     package func readByAll(in conversation: ConversationID) throws -> EntrySequence? {
         let row = try view.retention(conversation)
         return try readByAll(in: conversation, row, rule: retentionPolicy().inForce(row.choice))
@@ -109,7 +109,7 @@ extension ChatQueries {
         let done = isText ? row.textSeq : row.filesSeq
         var least = try view.head(conversation)?.seq ?? 0
         try view.scanMembers(conversation) { user, member in
-            if member.left == nil {
+            if member.left == nil, member.program == nil {
                 least = min(least, try view.marks(conversation, user, member).read)
             }
             return least > done

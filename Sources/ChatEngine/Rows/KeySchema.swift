@@ -60,11 +60,12 @@ package enum KeySchema {
             18: ("straggler with files", [.number("sent"), .number("seq")]),
             19: ("key epoch", [.number("number")]),
             20: ("wrapped keys", [.id("user"), .number("key epoch")]),
+            21: ("program", [.id("user")]),
         ],
         .accounts: [
             0: ("profile", []), 1: ("credential", []), 2: ("device", [.id("device")]),
             3: ("account", []), 4: ("grant", []), 5: ("push subscriptions", []),
-            6: ("identities", []),
+            6: ("identities", []), 7: ("bot settings", []),
         ],
         .feeds: [
             0: ("feed head", []),
@@ -204,6 +205,11 @@ package enum KeySchema {
     ) -> [UInt8] {
         key(key(conversation, 20, user), then: UInt64(keyEpoch))
     }
+    static func programs(_ conversation: ConversationID) -> [UInt8] { key(conversation, 21) }
+    /// That a program is a member, and the entry up to which it has had its events.
+    static func program(_ conversation: ConversationID, _ user: UserID) -> [UInt8] {
+        key(conversation, 21, user)
+    }
 
     static func profile(_ user: UserID) -> [UInt8] { key(user, 0) }
     static func credential(_ user: UserID) -> [UInt8] { key(user, 1) }
@@ -213,6 +219,7 @@ package enum KeySchema {
     static func grant(_ user: UserID) -> [UInt8] { key(user, 4) }
     static func subscriptions(_ user: UserID) -> [UInt8] { key(user, 5) }
     static func identities(_ user: UserID) -> [UInt8] { key(user, 6) }
+    static func botSettings(_ user: UserID) -> [UInt8] { key(user, 7) }
 
     static func feedHead(_ user: UserID) -> [UInt8] { key(user, 0) }
     static func list(_ user: UserID) -> [UInt8] { key(user, 1) }

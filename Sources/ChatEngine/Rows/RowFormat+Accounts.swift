@@ -108,6 +108,7 @@ extension ModelRow {
 
 extension Account: ModelRow {}
 extension BlobFate: ModelRow {}
+extension BotSettings: ModelRow {}
 extension ClusterKey: ModelRow {}
 extension ClusterMap: ModelRow {}
 extension Grant: ModelRow {}

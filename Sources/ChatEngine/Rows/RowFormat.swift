@@ -164,6 +164,8 @@ struct MemberRow: StoredRow {
     var isGuest = false
     /// They were removed after they had left, so no entry tells of it.
     var isBarred = false
+    /// Nil for a person.
+    var program: ProgramKind?
 
     struct LeftMark: Equatable {
         var seq: EntrySequence
@@ -199,10 +201,12 @@ struct MemberRow: StoredRow {
     private static let notTakenPart: UInt8 = 0x80
     private static let guest: UInt8 = 0x40
     private static let barred: UInt8 = 0x20
+    private static let programShift: UInt8 = 3
 
     static func read(_ reader: inout ByteReader) throws -> Self {
         let roles = try reader.readByte()
-        guard let role = Role(rawValue: roles & ~(notTakenPart | guest | barred)) else {
+        let program = roles >> programShift & 3
+        guard let role = Role(rawValue: roles & 7), program < 3 else {
             throw DecodeError.invalid(offset: 1, what: "role")
         }
         var row = MemberRow(
@@ -214,6 +218,7 @@ struct MemberRow: StoredRow {
         row.hasTakenPart = roles & Self.notTakenPart == 0
         row.isGuest = roles & guest != 0
         row.isBarred = roles & barred != 0
+        row.program = ProgramKind(rawValue: program)
         let start = reader.offset
         let left = try reader.readByte()
         guard left <= 2 else { throw DecodeError.invalid(offset: start, what: "left") }
@@ -249,7 +254,7 @@ struct MemberRow: StoredRow {
     func write(to writer: inout ByteWriter) {
         writer.write(
             role.rawValue | (hasTakenPart ? 0 : Self.notTakenPart) | (isGuest ? Self.guest : 0)
-                | (isBarred ? Self.barred : 0))
+                | (isBarred ? Self.barred : 0) | (program?.rawValue ?? 0) << Self.programShift)
         writer.write(varint: joinedSeq)
         writer.write(varint: floor)
         writer.write(varint: joinedM)

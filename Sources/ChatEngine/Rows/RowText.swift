@@ -49,12 +49,18 @@ package struct RowText {
         case (.accounts, 3):
             let row = try Account(decoding: value)
             let guest = row.guestUntilMs.map { "guest until \(UTCTime(ms: $0))" }
-            return ["\(row.status)", row.isOperator ? "operator" : nil, guest]
+            let program = row.program.map { "\($0)" }
+            return ["\(row.status)", row.isOperator ? "operator" : nil, guest, program]
         case (.accounts, 6):
             return try IdentitiesRow(decoding: value).items.map {
                 "identity \($0.identity.version) \(Self.start(of: $0.identity.identity)) "
                     + "with a key backup, added \(UTCTime(ms: $0.addedAtMs))"
             }
+        case (.accounts, 7):
+            // The URL may hold a secret.
+            let row = try BotSettings(decoding: value)
+            let way = row.eventsURL == nil ? "socket \(row.socket)" : "events by URL"
+            return [way] + row.commands.map(quote)
         case (.conversations, 0):
             let row = try HeadRow(decoding: value)
             return [
@@ -66,7 +72,8 @@ package struct RowText {
         case (.conversations, 1):
             let row = try MemberRow(decoding: value)
             let left = row.left.map { "left at seq \($0.seq)" }
-            return ["\(row.role)", "joined at seq \(row.joinedSeq)", left]
+            let program = row.program.map { "\($0)" }
+            return ["\(row.role)", program, "joined at seq \(row.joinedSeq)", left]
         case (.conversations, 3): return [quote(try String(decoding: value))]
         case (.conversations, 5):
             return try ReactionsRow(decoding: value).reactions.map {
@@ -86,6 +93,7 @@ package struct RowText {
         case (.conversations, 20):
             let givers = try WrappedKeysRow(decoding: value).shared.map { "shared by \($0.giver)" }
             return ["a wrapped key"] + givers
+        case (.conversations, 21): return ["events up to seq \(try UInt64(decoding: value))"]
         case (.meta, ShardTable.reports.rawValue):
             let row = try Report(decoding: value)
             return ["by \(row.reporter)", "about \(row.user)", quote(row.reason)]

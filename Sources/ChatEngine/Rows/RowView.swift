@@ -170,12 +170,14 @@ extension RowView {
     func audience(_ conversation: ConversationID) throws -> Audience {
         var members: [UserID] = []
         var reaches: [Audience.Reach] = []
+        var bots: [UserID] = []
         try scanMembers(conversation) { user, row in
             guard row.left == nil else { return true }
             members.append(user)
             reaches.append(row.reach)
+            if row.program == .bot { bots.append(user) }
             return true
         }
-        return Audience(ascending: members, reaches: reaches)
+        return Audience(ascending: members, reaches: reaches, bots: bots)
     }
 }

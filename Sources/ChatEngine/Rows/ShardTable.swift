@@ -37,6 +37,12 @@ enum ShardTable: UInt8 {
     case exempt = 25
     /// User, conversation: those that are in the user's list, or on their way there.
     case joined = 28
+    /// Name, 0, bot.
+    case bots = 29
+    /// Bot, kind, conversation: where bots are members.
+    case botSeats = 30
+    /// Group, webhook.
+    case webhooks = 31
 
     // Only in the meta shard:
 

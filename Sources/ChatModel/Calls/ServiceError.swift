@@ -80,6 +80,17 @@ package struct ServiceError: Error, Equatable, Sendable {
     /// For a plain message, draft or import in an encrypted conversation.
     package static let onlyEncrypted = ServiceError(
         .permissionDenied, "this conversation is encrypted and takes no plain text")
+    /// For what a bot asks about passwords, devices, invitations and the like.
+    package static let onlyPeople = ServiceError(
+        .permissionDenied, "a bot may not do this: an operator manages its account")
+    /// For whatever treats a webhook as more than a sender.
+    package static let webhookOnlyWrites = ServiceError(
+        .conflict, "this is a webhook, which only writes to the group that it was made for")
+    /// For a name that is no bot's.
+    package static let noBot = ServiceError(
+        .notFound, "no such bot: 'magpie admin bot list' shows all")
+    /// For an id that is no webhook's, or that of one which is revoked.
+    package static let noWebhook = ServiceError(.notFound, "no such webhook")
     /// For a code that is unknown, expired, used up or revoked.
     package static let invitationOver = ServiceError(
         .notFound, "this invitation is not valid any more: ask for another")

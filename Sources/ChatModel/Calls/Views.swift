@@ -12,6 +12,10 @@ package struct UserView: Equatable, Sendable {
     package var isGuest = false
     /// The account is gone, and so is its user name.
     package var isDeleted = false
+    /// It is a bot, or without a user name a webhook.
+    package var isBot = false
+    /// A bot's slash commands.
+    package var commands: [String] = []
 
     package init(id: UserID, username: String, displayName: String, avatar: String) {
         self.id = id

@@ -61,6 +61,13 @@ package enum Command: Equatable, Sendable {
     case imported(ConversationID, ImportChange)
     /// Identities and key epochs.
     indirect case encryption(EncryptionCommand)
+    /// Webhooks and bots.
+    indirect case program(ProgramCommand)
+    /// A command that may make these bots members. Apply cannot read their accounts.
+    indirect case withBots([UserID], Command)
+
+    /// The command, with the bots that it names if there are any.
+    package func with(bots: [UserID]) -> Command { bots.isEmpty ? self : .withBots(bots, self) }
 
     /// Whether it goes to the meta shard, whatever its slot.
     package var isMeta: Bool {
@@ -87,7 +94,8 @@ package enum Command: Equatable, Sendable {
             conversation.slot
         case .registerBlob(let blob): blob.blob.slot
         case .retireBlob(let blob), .setFate(let blob, _): blob.slot
-        case .held(_, let command): command.slot
+        case .held(_, let command), .withBots(_, let command): command.slot
+        case .program(let command): command.slot
         case .people(let command): command.slot
         case .push(let command): command.slot
         case .encryption(let command): command.slot

@@ -43,6 +43,10 @@ package enum CommandCodec {
         case .held(let untilMs, let command):
             writer.write(varint: untilMs)
             writer.write(raw: encode(command))
+        case .withBots(let bots, let command):
+            writer.write(ids: bots)
+            writer.write(raw: encode(command))
+        case .program(let command): command.write(to: &writer)
         case .setMap(let map): map.write(to: &writer)
         case .people(let command): command.write(to: &writer)
         case .push(let command): command.write(to: &writer)
@@ -110,6 +114,8 @@ package enum CommandCodec {
         case .imported: 29
         case .encryption: 30
         case .setLastSeenBatch: 31
+        case .program: 32
+        case .withBots: 33
         }
     }
 
@@ -160,8 +166,9 @@ package enum CommandCodec {
         }
     }
 
+    /// Commands that wrap another nest only in the order of their kinds, which bounds the depth.
     private static func read(
-        _ reader: inout ByteReader, isHeld: Bool = false
+        _ reader: inout ByteReader, inside wrapper: UInt8 = 0
     ) throws(DecodeError) -> Command {
         let kind = try reader.readByte()
         guard try reader.readByte() == version else {
@@ -195,12 +202,14 @@ package enum CommandCodec {
         case 21: return .retireBlob(try reader.readID())
         case 23: return .people(try PeopleCommand(from: &reader))
         case 24: return .setFate(try reader.readID(), try BlobFate(from: &reader))
-        case 25:
-            guard !isHeld else { throw .invalid(offset: reader.offset - 2, what: "command kind") }
-            return .held(untilMs: try reader.readVarint(), try read(&reader, isHeld: true))
+        case 25 where wrapper >= kind, 33 where wrapper >= kind:
+            throw .invalid(offset: reader.offset - 2, what: "command kind")
+        case 25: return .held(untilMs: try reader.readVarint(), try read(&reader, inside: kind))
         case 26: return .push(try PushCommand(from: &reader))
         case 30: return .encryption(try EncryptionCommand(from: &reader))
         case 31: return .setLastSeenBatch(try [LastSeenRow](reading: &reader))
+        case 32: return .program(try ProgramCommand(from: &reader))
+        case 33: return .withBots(try reader.readIDs(), try read(&reader, inside: kind))
         default: return try readInConversation(kind, &reader)
         }
     }

@@ -32,6 +32,8 @@ package enum Event: Sendable {
     case key(ClusterKey)
     /// The shard's messages are pushed up to here.
     case pushCursor(PushCursor)
+    /// A bot has other settings, another token or a newer socket.
+    case bot(UserID)
 }
 
 /// Who hears of an entry: an immutable list that all its events share by reference.
@@ -59,6 +61,8 @@ package final class Audience: Sendable {
 
     /// Ascending, without repeats.
     package let members: [UserID]
+    /// The bots among the members.
+    package let bots: [UserID]
     /// The first entry that each member may read; empty when all may read from the first one on.
     private let floors: [EntrySequence]
     private let lastFloor: EntrySequence
@@ -69,10 +73,11 @@ package final class Audience: Sendable {
     ///
     /// - Parameter reaches: what each may read; empty: all may read everything.
     /// - Precondition: `members` ascend strictly.
-    package init(ascending members: [UserID], reaches: [Reach] = []) {
+    package init(ascending members: [UserID], reaches: [Reach] = [], bots: [UserID] = []) {
         assert(zip(members, members.dropFirst()).allSatisfy(<), "an audience must ascend")
         assert(reaches.isEmpty || reaches.count == members.count, "each member has a reach")
         self.members = members
+        self.bots = bots
         lastFloor = reaches.lazy.map(\.first).max() ?? 1
         floors = lastFloor > 1 ? reaches.map(\.first) : []
         var earlier: [UserID: Stretches] = [:]
@@ -106,8 +111,10 @@ package final class Audience: Sendable {
         members.sortedIndex(of: user) != nil
     }
 
-    /// The audience with others added.
-    package func adding(_ users: [(user: UserID, reach: Reach)]) -> Audience {
+    /// The audience with others added; `newBots` are the bots among them.
+    package func adding(_ users: [(user: UserID, reach: Reach)], bots newBots: [UserID] = [])
+        -> Audience
+    {
         let sorted = users.sorted { $0.user < $1.user }
         var merged: [UserID] = []
         var reaches: [Reach] = []
@@ -128,7 +135,7 @@ package final class Audience: Sendable {
             reaches.append(reach)
         }
         takeOver { _ in true }
-        return Audience(ascending: merged, reaches: reaches)
+        return Audience(ascending: merged, reaches: reaches, bots: bots + newBots)
     }
 
     /// The audience without `user`.
@@ -137,7 +144,7 @@ package final class Audience: Sendable {
         var (rest, reaches) = (members, members.indices.map(reach))
         rest.remove(at: index)
         reaches.remove(at: index)
-        return Audience(ascending: rest, reaches: reaches)
+        return Audience(ascending: rest, reaches: reaches, bots: bots.filter { $0 != user })
     }
 }
 

@@ -34,6 +34,10 @@ package struct Account: Equatable, Sendable {
         /// By the one token that they got. They see one conversation.
         case guest(ConversationID, untilMs: Milliseconds)
         case provider(SubjectID)
+        /// By its token.
+        case bot
+        /// By the secret in its URL.
+        case webhook(WebhookOrigin)
     }
 
     /// Only active accounts have devices.
@@ -64,6 +68,15 @@ package struct Account: Equatable, Sendable {
     /// Whether it is a guest's.
     package var isGuest: Bool { guestUntilMs != nil }
 
+    /// The kind of program that uses it; nil for a person's.
+    package var program: ProgramKind? {
+        switch kind {
+        case .bot: .bot
+        case .webhook: .webhook
+        case .password, .guest, .provider: nil
+        }
+    }
+
     /// Reads what ``write(to:)`` appended.
     package init(from reader: inout ByteReader) throws(DecodeError) {
         status = try reader.readCase()
@@ -71,6 +84,8 @@ package struct Account: Equatable, Sendable {
         case 1: kind = .password
         case 2: kind = .guest(try reader.readID(), untilMs: try reader.readVarint())
         case 3: kind = .provider(try reader.readID())
+        case 4: kind = .bot
+        case 5: kind = .webhook(try WebhookOrigin(from: &reader))
         default: throw .invalid(offset: reader.offset - 1, what: "account kind")
         }
         isOperator = try reader.readFlag()
@@ -94,6 +109,10 @@ package struct Account: Equatable, Sendable {
         case .provider(let subject):
             writer.write(UInt8(3))
             writer.write(id: subject)
+        case .bot: writer.write(UInt8(4))
+        case .webhook(let origin):
+            writer.write(UInt8(5))
+            origin.write(to: &writer)
         }
         writer.write(flag: isOperator)
         writer.write(writers.rawValue)

@@ -6,7 +6,7 @@ package struct Push: Equatable, Sendable {
     /// What it shows.
     package enum Content: Equatable, Sendable {
         /// `group` is the title; empty in a direct conversation, and for a group without one.
-        case message(Entry, sender: String, group: String)
+        case message(Entry, sender: String, group: String, isFromProgram: Bool = false)
         case test
     }
 

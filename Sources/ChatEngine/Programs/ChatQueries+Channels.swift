@@ -1,0 +1,112 @@
+package import ChatModel
+import LSMTree
+
+/// A bot in a conversation.
+package struct BotSeat: Hashable, Comparable, Sendable {
+    /// The bot's account.
+    package let bot: UserID
+    /// Where it is a member.
+    package let conversation: ConversationID
+
+    package init(_ bot: UserID, in conversation: ConversationID) {
+        (self.bot, self.conversation) = (bot, conversation)
+    }
+
+    /// By bot, then by conversation.
+    package static func < (left: Self, right: Self) -> Bool {
+        (left.bot, left.conversation) < (right.bot, right.conversation)
+    }
+}
+
+/// The conversations of bots, and the people in them.
+extension ChatQueries {
+    /// A name is looked for among so many groups of a bot.
+    private static var namedGroupsMax: Int { 10_000 }
+    /// In a larger group, `@everybody` mentions nobody. The web client has the same limit.
+    private static var everybodyMax: UInt64 { 100 }
+
+    /// A conversation of a bot; nil unless it is a member.
+    package func channel(_ id: ConversationID, of bot: UserID) throws -> BotChannel? {
+        guard try isMember(bot, of: id), let head = try view.head(id) else { return nil }
+        var channel = BotChannel(id: id, title: head.title)
+        (channel.memberCount, channel.isOpen) = (head.memberCount, head.isOpen)
+        if head.kind == .direct {
+            channel.peer = try view.audience(id).members.first { $0 != bot } ?? bot
+        }
+        return channel
+    }
+
+    /// Part of a bot's conversations of one kind, or of both (nil).
+    package func channels(of bot: UserID, kind: ConversationKind?, _ listing: Listing) throws
+        -> ListView<BotChannel>
+    {
+        let prefix = bot.bytes + (kind.map { [$0.rawValue] } ?? [])
+        return try list(.botSeats, in: dataShards, prefix: prefix, listing) {
+            try channel($0.id, of: bot)
+        }
+    }
+
+    /// The one group of a bot that has a name. Throws if there is none, or several.
+    package func group(named name: String, of bot: UserID) throws -> BotChannel {
+        let seats: [TableRow<ConversationKindTag>] = try view.rows(
+            of: .botSeats, in: dataShards, prefix: bot.bytes + [ConversationKind.group.rawValue],
+            limit: Self.namedGroupsMax)
+        let wanted = BotChannel.name(of: name)
+        let found = try seats.filter {
+            try view.head($0.id).map { BotChannel.name(of: $0.title) } == wanted
+        }
+        guard found.count == 1, let channel = try channel(found[0].id, of: bot) else {
+            throw ServiceError(
+                .notFound,
+                found.isEmpty
+                    ? "this is no id of this server, nor the name of a group that the bot is in"
+                    : "the bot is in \(found.count) groups of this name: give the id")
+        }
+        return channel
+    }
+
+    /// The seats with entries above their cursors, among the next rows of the list of one bot or
+    /// of all; and the place after which to go on, if any.
+    package func seatsWithNews(of bot: UserID?, after last: [UInt8]?, limit: Int) throws
+        -> (seats: [BotSeat], last: [UInt8]?)
+    {
+        let rows: [TableRow<ConversationKindTag>] = try view.rows(
+            of: .botSeats, in: dataShards, prefix: bot?.bytes ?? [], after: last, limit: limit)
+        let seats = try rows.compactMap { row -> BotSeat? in
+            guard let bot = UserID(bytes: row.place.prefix(16)),
+                let cursor = try view.cursor(of: bot, in: row.id),
+                try view.head(row.id)?.seq ?? 0 > cursor
+            else { return nil }
+            return BotSeat(bot, in: row.id)
+        }
+        return (seats, rows.count == limit ? rows.last.map { Array($0.place) } : nil)
+    }
+
+    /// The people whom a program's message in a conversation names.
+    package func people(
+        _ wanted: [PersonName], andEverybody: Bool, in conversation: ConversationID, _ names: Names
+    ) throws -> NamedPeople {
+        var named = NamedPeople()
+        var members: Set<UserID> = []
+        for name in wanted {
+            let ids =
+                switch name {
+                case .id(let id): [id]
+                case .username(let text): names.users(text)
+                }
+            let user = try ids.compactMap { try self.user($0) }.first { !$0.username.isEmpty }
+            named.usernames.append(user?.username)
+            if let user, try isMember(user.id, of: conversation) { members.insert(user.id) }
+        }
+        if andEverybody, let head = try view.head(conversation), head.kind == .group,
+            head.memberCount <= Self.everybodyMax
+        {
+            try view.scanMembers(conversation) { user, row in
+                if row.left == nil, row.program == nil { members.insert(user) }
+                return true
+            }
+        }
+        named.mentions = Array(members.sorted().prefix(limits.mentionsPerMessage))
+        return named
+    }
+}

@@ -1,0 +1,79 @@
+package import ChatModel
+import LSMTree
+
+/// The messages that bots ask for.
+extension ChatQueries {
+    /// Part of the messages of a conversation; nil unless the bot is a member.
+    package func history(of conversation: ConversationID, _ request: HistoryRequest, bot: UserID)
+        throws -> HistoryPage?
+    {
+        guard try isMember(bot, of: conversation), let head = try view.head(conversation) else {
+            return nil
+        }
+        var found = HistoryPage()
+        guard let seqs = try range(of: request, in: conversation, head) else { return found }
+        let isForward = request.thread != nil
+        var anchor: PageAnchor =
+            isForward ? .after(seqs.lowerBound - 1) : .before(seqs.upperBound + 1)
+        var (count, looked) = (request.limit + 1, 0)
+        while let page = try page(of: conversation, asker: bot, anchor: anchor, limit: count) {
+            for entry in isForward ? page.entries : page.entries.reversed() {
+                guard seqs.contains(entry.seq) else { return found }
+                let isWanted = entry.isIn(request.thread)
+                guard looked < Self.entriesPerBotQuestion,
+                    !isWanted || found.messages.count < request.limit
+                else {
+                    found.next = entry.seq
+                    return found
+                }
+                if isWanted, let message = try botMessage(entry) { found.messages.append(message) }
+                anchor = isForward ? .after(entry.seq) : .before(entry.seq)
+                looked += 1
+            }
+            if !page.hasMore { break }
+            count = limits.pageMax
+        }
+        return found
+    }
+
+    /// The entries that are left to look at; nil if there are none.
+    private func range(of request: HistoryRequest, in conversation: ConversationID, _ head: HeadRow)
+        throws -> ClosedRange<EntrySequence>?
+    {
+        let times = try times(of: conversation, head)
+        func second(_ seq: EntrySequence) throws -> UInt64 {
+            times.shown(try view.existingEntry(conversation, seq).entry.atMs, of: seq) / 1_000
+        }
+        /// The first entry behind a stamp, or from the stamp on. A time is found by bisection.
+        func first(_ stamp: MessageStamp, isBehind: Bool) throws -> EntrySequence {
+            let wanted = stamp.atMs / 1_000
+            if stamp.seq > 0, stamp.seq <= head.seq, try second(stamp.seq) == wanted {
+                return stamp.seq + (isBehind ? 1 : 0)
+            }
+            var (low, high) = (EntrySequence(1), head.seq + 1)
+            let least = wanted + (stamp == request.latest ? 1 : 0)
+            while low < high {
+                let middle = low + (high - low) / 2
+                if try second(middle) < least { low = middle + 1 } else { high = middle }
+            }
+            return low
+        }
+        var lower = try request.oldest.map { try first($0, isBehind: !request.isInclusive) } ?? 1
+        var upper =
+            try request.latest.map { try first($0, isBehind: request.isInclusive) - 1 } ?? head.seq
+        if let thread = request.thread {
+            lower = max(lower, thread, request.start ?? 0)
+        } else {
+            upper = min(upper, request.start ?? .max)
+        }
+        return lower <= upper ? lower...upper : nil
+    }
+}
+
+extension Entry {
+    /// Whether it is a message that still says something, and belongs to a thread if one is given.
+    fileprivate func isIn(_ thread: EntrySequence?) -> Bool {
+        guard case .message(let message) = body, !message.isErased else { return false }
+        return thread == nil || thread == seq || thread == message.content.replyTo
+    }
+}

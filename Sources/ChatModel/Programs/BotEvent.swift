@@ -1,0 +1,129 @@
+/// Something that happened in a conversation of a bot.
+package struct BotEvent: Equatable, Sendable {
+    /// Orders the events of a conversation. An entry has two at most: a message, and its mention.
+    package struct Position: Comparable, Sendable {
+        /// The entry.
+        package let seq: EntrySequence
+        /// Whether the entry can have no event behind this one.
+        package let isEnd: Bool
+
+        package init(_ seq: EntrySequence, isEnd: Bool = true) {
+            (self.seq, self.isEnd) = (seq, isEnd)
+        }
+
+        /// The last entry of which nothing lies behind this position.
+        package var cursor: EntrySequence { isEnd ? seq : seq &- 1 }
+
+        /// The order of delivery.
+        package static func < (left: Self, right: Self) -> Bool {
+            left.seq != right.seq ? left.seq < right.seq : !left.isEnd && right.isEnd
+        }
+    }
+
+    /// What happened.
+    package enum Body: Equatable, Sendable {
+        case message(BotMessage)
+        case mention(BotMessage)
+        case changed(BotMessage)
+        case erased(MessageStamp)
+        case reaction(String, isRemoved: Bool, on: MessageStamp, of: UserID)
+        case joined(UserID)
+        case left(UserID)
+        case command(name: String, BotMessage)
+    }
+
+    /// An older event is not delivered.
+    package static let lifeMs: Milliseconds = 3_600_000
+    /// An older command is not delivered.
+    package static let commandLifeMs: Milliseconds = 60_000
+
+    /// Where it happened.
+    package let channel: BotChannel
+    /// Its place there.
+    package let position: Position
+    /// When it happened.
+    package let atMs: Milliseconds
+    /// Who caused it.
+    package let from: UserID
+    /// What happened.
+    package let body: Body
+
+    package init(
+        channel: BotChannel, position: Position, atMs: Milliseconds, from: UserID, body: Body
+    ) {
+        (self.channel, self.position, self.atMs) = (channel, position, atMs)
+        (self.from, self.body) = (from, body)
+    }
+
+    /// The message that is a command; nil for other events.
+    package var slashCommand: SlashCommand? {
+        guard case .command = body else { return nil }
+        return SlashCommand(conversation: channel.id, seq: position.seq, user: from)
+    }
+}
+
+/// A message by which a person has called a bot.
+package struct SlashCommand: Equatable, Sendable {
+    /// Where it stands.
+    package let conversation: ConversationID
+    /// Its seq.
+    package let seq: EntrySequence
+    /// Who wrote it.
+    package let user: UserID
+
+    package init(conversation: ConversationID, seq: EntrySequence, user: UserID) {
+        (self.conversation, self.seq, self.user) = (conversation, seq, user)
+    }
+}
+
+/// A conversation, as a bot sees it.
+package struct BotChannel: Equatable, Sendable {
+    /// Which conversation.
+    package let id: ConversationID
+    /// Empty for a direct one.
+    package let title: String
+    /// The other person of a direct conversation; nil for a group.
+    package var peer: UserID?
+    /// Present members.
+    package var memberCount: UInt64 = 0
+    /// Everyone but guests can join it.
+    package var isOpen = false
+
+    package init(id: ConversationID, title: String) { (self.id, self.title) = (id, title) }
+
+    /// The name by which a bot can address a group.
+    package var name: String { Self.name(of: title) }
+
+    /// A title in lower case, with `-` for spaces.
+    package static func name(of title: String) -> String {
+        title.lowercased().split(whereSeparator: \.isWhitespace).joined(separator: "-")
+    }
+}
+
+/// The seq of a message and its time.
+package struct MessageStamp: Equatable, Sendable {
+    /// It alone identifies the message.
+    package let seq: EntrySequence
+    /// When the message was sent.
+    package let atMs: Milliseconds
+
+    package init(seq: EntrySequence, atMs: Milliseconds) { (self.seq, self.atMs) = (seq, atMs) }
+}
+
+/// A message with what a bot is told of its surroundings.
+package struct BotMessage: Equatable, Sendable {
+    /// Which message.
+    package let stamp: MessageStamp
+    /// Who wrote it.
+    package let author: UserView
+    /// What it says now.
+    package var message: Message
+    /// Those whom it mentions by name.
+    package var mentioned: [UserView] = []
+    /// The message that it answers.
+    package var parent: MessageStamp?
+
+    package init(stamp: MessageStamp, author: UserView, message: Message) {
+        (self.stamp, self.author, self.message) = (stamp, author, message)
+    }
+}
