@@ -32,6 +32,8 @@ package final class ChatNode: Sendable {
     package let configuration: NodeConfiguration
     /// What sockets and HTTP routes ask.
     package let ports: NodePorts
+    /// What they ask for webhooks and bots.
+    package let programs: ProgramPorts
     /// What the node counts.
     package let meters = NodeMeters()
     /// How the node and its cluster stand.
@@ -50,6 +52,8 @@ package final class ChatNode: Sendable {
     package let retention: RetentionCalls
     /// Subscriptions to Web Push, and the pushing.
     package let pushes: Pushes
+    /// Delivers events to bots.
+    package let botEvents: BotEvents
     /// Copies files between nodes, and gives their space back.
     package let media: MediaKeeper
 
@@ -92,6 +96,8 @@ package final class ChatNode: Sendable {
         backups = parts.backups
         retention = RetentionCalls(shards: parts.shards)
         pushes = parts.pushes
+        programs = parts.programPorts
+        botEvents = parts.botEvents
         media = parts.media
         shards = parts.shards
         names = parts.names
@@ -116,8 +122,11 @@ package final class ChatNode: Sendable {
     private func events(_ frames: PeerFrames, _ presence: PresenceStore) -> ShardStore.Events {
         var events = ShardStore.Events()
         events.notice = hooks.incident
-        events.led = { [feeds, pushes] _, isLed in
-            if isLed { feeds.noteLeadership() }
+        events.led = { [feeds, pushes, botEvents] _, isLed in
+            if isLed {
+                feeds.noteLeadership()
+                botEvents.noteGap()
+            }
             pushes.noteLeadership()
         }
         events.frame = { node, frame in frames.handle(frame, from: node) }
@@ -191,6 +200,7 @@ package final class ChatNode: Sendable {
         lanes.disk.stop()
         feeds.stop()
         pushes.stop()
+        botEvents.stop()
         lanes.stopPools()
         backups.dropAllPins()
         media.stop()

@@ -95,6 +95,22 @@ final class NodeBuilder {
         shards: shards, store: store, pauseMsMin: configuration.retentionPauseMs,
         graceMs: configuration.receivedGraceMs)
 
+    // MARK: Webhooks and bots
+
+    private lazy var permits = BotPermits(key: signingKey, shards: shards)
+    private lazy var replies = CommandReplies(shards: shards, names: names, changes: changes)
+    lazy var botEvents = BotEvents(
+        shards: shards, names: names, permits: permits, replies: replies, quotas: quotas,
+        scheduler: seams.scheduler)
+    lazy var programPorts = ProgramPorts(
+        accounts: ProgramAccounts(
+            shards: shards, names: names, events: botEvents, quotas: quotas, limits: limits,
+            random: random),
+        webhooks: Webhooks(shards: shards, quotas: quotas),
+        bots: BotCalls(
+            shards: shards, names: names, changes: changes, permits: permits, replies: replies),
+        events: botEvents)
+
     // MARK: End-to-end encryption
 
     private lazy var identities = Identities(
@@ -133,8 +149,8 @@ final class NodeBuilder {
         store: store, rows: shards, tails: tails, touches: storage.touches, innerTimes: innerTimes,
         leases: leases, signingKey: signingKey,
         workers: ChatMachine.Workers(
-            feeds: feeds, media: media, pushes: pushes, participation: participation,
-            lookUps: liveLookUps, loadMeter: loadMeter),
+            feeds: feeds, media: media, pushes: pushes, bots: botEvents,
+            participation: participation, lookUps: liveLookUps, loadMeter: loadMeter),
         configuration: configuration, meters: meters, shares: quotas.work)
     private lazy var live = LiveSessions(
         shards: shards, store: store, machine: machine, lookUps: liveLookUps, quotas: quotas,

@@ -56,6 +56,7 @@ final class Profiles: ProfilePort {
     func updateProfile(
         _ identity: Identity, _ request: ProfileRequest, answer: @escaping Answer<UserView>
     ) {
+        if identity.isProgram, request.password != nil { return shards.refuse(answer, .onlyPeople) }
         if let objection = limits.objection(toDisplayName: request.displayName ?? "")
             ?? request.password.flatMap(Names.objection(toPassword:))
         {

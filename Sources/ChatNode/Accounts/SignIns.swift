@@ -82,6 +82,7 @@ final class SignIns: SignInPort {
 
     /// A new token for the same device.
     func refresh(_ identity: Identity, answer: @escaping Answer<SignedIn>) {
+        if identity.isProgram { return shards.refuse(answer, .onlyPeople) }
         issueToken(identity.user, identity.device, answer: answer)
     }
 
@@ -89,12 +90,14 @@ final class SignIns: SignInPort {
     func signOut(
         _ identity: Identity, device: DeviceID, answer: @escaping Answer<Void>
     ) {
+        if identity.isProgram { return shards.refuse(answer, .onlyPeople) }
         let command = Command.revokeDevice(user: identity.user, device: device)
         shards.propose(command, orRefuse: answer) { _ in answer(.success(())) }
     }
 
     /// The asker's signed-in devices.
     func devices(_ identity: Identity, answer: @escaping Answer<[DeviceView]>) {
+        if identity.isProgram { return shards.refuse(answer, .onlyPeople) }
         shards.read(
             shards.fresh(identity.user, for: identity), for: .device(identity.device), answer
         ) {
@@ -119,7 +122,8 @@ final class SignIns: SignInPort {
         let nowMs = shards.wallMs
         let identity =
             switch proof {
-            case .token(let token): tokens.identity(of: token, nowMs: nowMs)
+            case .token(let token):
+                tokens.identity(of: token, nowMs: nowMs) ?? claimedBot(token, nowMs: nowMs)
             case .ticket(let ticket): tickets.use(ticket, nowMs: shards.monotonicMs)
             }
         guard let identity, identity.key == signingKey.number else {
@@ -134,8 +138,12 @@ final class SignIns: SignInPort {
             case .slots(let slots): shards.fresh(.slots(slots + [identity.user.slot]))
             case .all: .all
             }
-        shards.read(freshness, for: .device(identity.device), answer) { [self] queries in
+        let asker = identity.isProgram ? Asker.unproven : .device(identity.device)
+        shards.read(freshness, for: asker, answer) { [self] queries in
             let isNews = try queries.isUseNews(identity.user, identity.device, nowMs: nowMs)
+            if identity.isProgram, try isNews == nil || queries.botSettings(identity.user) == nil {
+                throw ServiceError(.unauthenticated, "this is no bot's token, or it was replaced")
+            }
             guard let isNews else {
                 // A socket has a close code for it.
                 if scope == nil, try !queries.isActive(identity.user) {
@@ -148,6 +156,14 @@ final class SignIns: SignInPort {
             identity.confirmed = scope
             return identity
         }
+    }
+
+    /// Whom a bot's token claims to stand for. Only the rows can tell whether it does.
+    private func claimedBot(_ token: String, nowMs: Milliseconds) -> Identity? {
+        guard let secret = ProgramSecret(token: token) else { return nil }
+        var identity = Identity(program: secret.user, device: secret.device, nowMs: nowMs)
+        identity.key = signingKey.number
+        return identity
     }
 
     /// Notes that a device is in use, so that a user with too many devices loses the one that was

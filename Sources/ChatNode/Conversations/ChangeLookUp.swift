@@ -22,6 +22,8 @@ final class ChangeLookUp: Sendable {
         var heirs: [UserID] = []
         /// Whoever is to be added may enter an encrypted group.
         var hasIdentity = false
+        /// The bots among those whom the command may make members.
+        var bots: [UserID] = []
     }
 
     private let names: Names
@@ -45,7 +47,7 @@ final class ChangeLookUp: Sendable {
         case .message(let message):
             return try find(message, user, queries, at: level, isFresh: isFresh)
         case .createDirect(let peer):
-            return Found(pair: try pair(user, peer, queries, isFresh: true))
+            return try pair(user, peer, queries, isFresh: true)
         case .createGroup(let members, _, let cid):
             // A retry gets the group that exists, whatever its members have decided since.
             if let cid, try queries.change(of: Names.group(user, cid)) != nil { break }
@@ -55,19 +57,28 @@ final class ChangeLookUp: Sendable {
                     "members: at most \(limits.membersPerCall) a call")
             }
             try queries.refuseGuest(user)
+            try queries.refuseProgram(user)
             for member in members { try requireWelcome(user, adding: member, queries) }
+            return Found(bots: try queries.bots(among: members))
         case .changeMember(let conversation, let member, let role?):
             guard try queries.isMember(user, of: conversation) else {
                 throw ServiceError.noConversation
             }
             if try queries.isMember(member, of: conversation) {
                 try queries.refuseGuest(member)
+                // They may have left by the time that the command is applied.
+                if try queries.account(member).program == .webhook {
+                    throw ServiceError.webhookOnlyWrites
+                }
+                return Found(bots: try queries.bots(among: [member]))
             } else {
                 let isReturn =
                     try level.takesGuestsBack && role == .member
                     && queries.formerGroup(ofGuest: member) == conversation
                 try requireWelcome(user, adding: member, mayBeGuest: isReturn, queries)
-                return Found(hasIdentity: try queries.identity(of: member) != nil)
+                return Found(
+                    hasIdentity: try queries.identity(of: member) != nil,
+                    bots: try queries.bots(among: [member]))
             }
         case .changeMember(let group, user, nil) where level.namesHeirs:
             return Found(heirs: try queries.heirs(of: user, in: group))
@@ -90,7 +101,7 @@ final class ChangeLookUp: Sendable {
         var found = Found()
         switch message.target {
         case .user(let peer):
-            found.pair = try pair(user, peer, queries, isFresh: isFresh)
+            found = try pair(user, peer, queries, isFresh: isFresh)
         case .conversation(let conversation):
             if case .erase(let target) = message.change {
                 guard try level.letsFormerMembersErase || queries.isMember(user, of: conversation)
@@ -110,12 +121,12 @@ final class ChangeLookUp: Sendable {
     /// one depends on the peer's account, and so on fresh rows.
     private func pair(
         _ user: UserID, _ peer: UserID, _ queries: Queries, isFresh: Bool
-    ) throws -> ConversationID {
+    ) throws -> Found {
         let pair = try queries.pair(user, peer, names)
-        if try queries.change(of: pair) != nil { return pair }
+        if try queries.change(of: pair) != nil { return Found(pair: pair) }
         guard isFresh else { throw ServiceError.noConversation }
         try queries.requireWelcome(user, at: peer, names, \.writers)
-        return pair
+        return Found(pair: pair, bots: try queries.bots(among: [user, peer]))
     }
 
     /// A call may add many people, so the refusal says who it is.
@@ -131,9 +142,11 @@ final class ChangeLookUp: Sendable {
     }
 
     /// The command for a change, with what was found for it.
-    func command(
-        _ request: ChangeRequest, _ user: UserID, _ found: Found
-    ) -> Command {
+    func command(_ request: ChangeRequest, _ user: UserID, _ found: Found) -> Command {
+        bareCommand(request, user, found).with(bots: found.bots)
+    }
+
+    private func bareCommand(_ request: ChangeRequest, _ user: UserID, _ found: Found) -> Command {
         switch request {
         case .message(let message):
             let by = Author(user: user, cid: message.cid)

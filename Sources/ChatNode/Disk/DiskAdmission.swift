@@ -78,14 +78,16 @@ extension Command {
     fileprivate var isAddition: Bool {
         switch self {
         case .createAccount, .createGroup, .createDirect, .registerBlob, .push(.subscribe),
-            .imported, .encryption(.beginKeyEpoch), .encryption(.shareKeys):
+            .imported, .encryption(.beginKeyEpoch), .encryption(.shareKeys),
+            .program(.admitBot), .program(.admitWebhook):
             true
         case .people(let command): command.isAddition
         case .message(_, _, _, let change): change.isAddition
-        case .held(_, let command): command.isAddition
+        case .held(_, let command), .withBots(_, let command): command.isAddition
         case .openDevice, .useDevice, .revokeDevice, .updateProfile, .touchFeed, .setLastSeen,
             .retireBlob, .changeMembers, .setTitle, .setGroupProfile, .setRule, .mark, .clearWork,
-            .setLastSeenBatch, .setMap, .setKey, .setFate, .push, .retention, .encryption:
+            .setLastSeenBatch, .setMap, .setKey, .setFate, .push, .retention, .encryption,
+            .program:
             false
         }
     }
@@ -94,7 +96,8 @@ extension Command {
     fileprivate var needsRoom: Bool {
         switch self {
         case .message(_, _, _, .erase), .retireBlob, .revokeDevice, .clearWork, .setMap, .setKey,
-            .setFate, .push(.unsubscribe), .retention:
+            .setFate, .push(.unsubscribe), .retention, .program(.removeWebhook),
+            .program(.renewToken):
             false
         case .people(let command): command.isAddition
         default: true

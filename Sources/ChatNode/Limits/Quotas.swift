@@ -11,6 +11,11 @@ final class Quotas: Sendable {
     private let typing: RateLimiter<UserID>
     private let reports: RateLimiter<UserID>
     private let testPushes: RateLimiter<UserID>
+    private let webhooks: RateLimiter<UserID>
+    /// Each leaves a former member in its group for good.
+    private let newWebhooks: RateLimiter<UserID>
+    /// Two processes of one bot would replace each other's sockets as fast as they can.
+    private let botSockets: RateLimiter<UserID>
     let work: WorkShares
     let uploads: UploadSeats
     let media: MediaQuota
@@ -31,6 +36,15 @@ final class Quotas: Sendable {
             burst: limits.reportsPerHour, windowMs: 3_600_000, keysMax: NodeLimits.senderBucketsMax)
         testPushes = RateLimiter(
             burst: PushLimits.testsPerMinute * limits.rateFactor, windowMs: 60_000,
+            keysMax: NodeLimits.senderBucketsMax)
+        webhooks = RateLimiter(
+            burst: limits.webhookBurst * limits.rateFactor, windowMs: limits.webhookWindowMs,
+            keysMax: NodeLimits.senderBucketsMax)
+        newWebhooks = RateLimiter(
+            burst: limits.newWebhooksPerDay * limits.rateFactor, windowMs: 86_400_000,
+            keysMax: NodeLimits.senderBucketsMax)
+        botSockets = RateLimiter(
+            burst: limits.botSocketsPerMinute * limits.rateFactor, windowMs: 60_000,
             keysMax: NodeLimits.senderBucketsMax)
         work = WorkShares(limits, clock: clock)
         uploads = UploadSeats(count: configuration.openFiles.uploads)
@@ -55,6 +69,21 @@ final class Quotas: Sendable {
         refusal(testPushes, user, "too many test pushes; wait a little")
     }
 
+    /// Counts a request to a webhook, or returns the refusal.
+    func webhookRefusal(_ webhook: UserID) -> ServiceError? {
+        refusal(webhooks, webhook, "too many messages; slow down")
+    }
+
+    /// Counts a webhook that a user makes, or returns the refusal.
+    func newWebhookRefusal(_ user: UserID) -> ServiceError? {
+        refusal(newWebhooks, user, "too many new webhooks; wait, or ask an operator")
+    }
+
+    /// Counts a bot's new socket, or returns the refusal.
+    func socketRefusal(_ bot: UserID) -> ServiceError? {
+        refusal(botSockets, bot, "too many new sockets; run one process for each bot")
+    }
+
     /// Counts a notice of typing; false if the user has sent too many.
     func admitsTyping(_ user: UserID) -> Bool { waitMs(typing, user) == nil }
 
@@ -74,7 +103,8 @@ final class Quotas: Sendable {
             ("messages", messages.refusals), ("typing", typing.refusals), ("work", work.refusals),
             ("uploads", uploads.refusals), ("accounts", signIns.accountRefusals),
             ("passwords", signIns.passwordRefusals), ("reports", reports.refusals),
-            ("test_pushes", testPushes.refusals),
+            ("test_pushes", testPushes.refusals), ("webhooks", webhooks.refusals),
+            ("new_webhooks", newWebhooks.refusals), ("bot_sockets", botSockets.refusals),
         ]
     }
 }

@@ -42,6 +42,7 @@ extension ChatMachine {
 
     private func tellHead(_ event: Event) {
         guard case .entry(let entry, let audience) = event else { return }
+        if !audience.bots.isEmpty { workers.bots.note(entry, bots: audience.bots) }
         hub.publish(
             SharedEvent(.frame(.gap(entry.conversation, head: entry.seq))), to: audience.members)
     }
@@ -65,6 +66,7 @@ extension ChatMachine {
     private func tell(_ event: Event) {
         switch event {
         case .entry(let entry, let audience):
+            if !audience.bots.isEmpty { workers.bots.note(entry, bots: audience.bots) }
             if entry.body.withoutContent != nil, let target = entry.body.target {
                 let (readers, newcomers) = audience.split(at: target)
                 hub.publish(SharedEvent(.frame(.entry(entry))), to: readers)
@@ -95,6 +97,8 @@ extension ChatMachine {
         case .unlisted(let conversation): workers.feeds.note(conversation)
         case .deviceRevoked(let user, let device):
             hub.publish(SharedEvent(.deviceRevoked(device)), to: user)
+            workers.bots.note(account: user)
+        case .bot(let bot): workers.bots.note(account: bot)
         case .accountClosed(let user): hub.publish(SharedEvent(.accountDisabled(user)), to: user)
         case .relation(let user, let relation):
             relationChanges.add(1, ordering: .releasing)

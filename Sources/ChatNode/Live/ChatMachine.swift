@@ -21,6 +21,7 @@ final class ChatMachine: StateMachine, PresenceAudience, @unchecked Sendable {
         let feeds: FeedWorker
         let media: MediaKeeper
         let pushes: Pushes
+        let bots: BotEvents
         let participation: Participation
         let lookUps: LiveLookUps
         let loadMeter: LoadMeter
@@ -125,6 +126,7 @@ final class ChatMachine: StateMachine, PresenceAudience, @unchecked Sendable {
         if let level = try? ChatQueries(tree.snapshot()).level(of: UInt16(shard)) { note(level) }
         touches.noteInstalled(shard, upTo: index)
         workers.pushes.noteInstalled(shard, upTo: index)
+        workers.bots.noteGap()
         workers.media.compare()
         // Nor did any tell of sign-outs and blocks.
         let online = hub.onlineUsers()

@@ -93,7 +93,7 @@ struct Invitations: Sendable {
             try queries.check(admission, of: user)
             commands = first + [.join(user, admission, isGuest: false)]
         }
-        return .change(commands) { queries in
+        return .change(commands, bots: try queries.bots(among: [user])) { queries in
             guard let view = try queries.conversation(admission.conversation, asker: user) else {
                 throw ServiceError(.notFound, "no such group")
             }

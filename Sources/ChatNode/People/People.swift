@@ -30,6 +30,7 @@ final class People: PeoplePort {
     func people(
         _ request: PeopleRequest, by identity: Identity, answer: @escaping Answer<PeopleAnswer>
     ) {
+        if identity.isProgram, request.isForPeople { return shards.refuse(answer, .onlyPeople) }
         if let refusal = rateRefusal(request, identity.user) {
             return shards.refuse(answer, refusal)
         }
@@ -123,5 +124,15 @@ final class People: PeoplePort {
         }
         let id = ReportID(high: shards.wallMs, low: random.word())
         return .change([.server(.report(id, report))])
+    }
+}
+
+extension PeopleRequest {
+    /// Whether a bot is refused it.
+    fileprivate var isForPeople: Bool {
+        switch self {
+        case .deleteAccount, .invite, .invitations, .revoke, .accept: true
+        default: false
+        }
     }
 }

@@ -5,8 +5,11 @@ import Session
 /// What a request about people comes to, as decided over fresh rows.
 enum Plan: Sendable {
     case answer(PeopleAnswer)
-    /// Commands in turn, then an answer from the rows as they are after them.
-    case change([PeopleCommand], @Sendable (Queries) throws -> PeopleAnswer = { _ in .done })
+    /// Commands in turn, then an answer from the rows as they are after them. `bots` are those
+    /// that the commands may make members.
+    case change(
+        [PeopleCommand], bots: [UserID] = [],
+        @Sendable (Queries) throws -> PeopleAnswer = { _ in .done })
     /// Steps of its own, which end with the answer.
     case run(@Sendable (@escaping Answer<PeopleAnswer>) -> Void)
 }
@@ -32,9 +35,10 @@ struct PlanRunner: Sendable {
             switch plan {
             case .answer(let found): answer(.success(found))
             case .run(let steps): steps(answer)
-            case .change(let commands, let show):
+            case .change(let commands, let bots, let show):
                 work.charge(asker, WorkShares.change * commands.count)
-                shards.propose(inTurn: commands.map(Command.people), orRefuse: answer) { [self] in
+                let whole = commands.map { Command.people($0).with(bots: bots) }
+                shards.propose(inTurn: whole, orRefuse: answer) { [self] in
                     // The change is made, so its answer must not meet a rate limit.
                     shards.read(.any, for: .node, answer, show)
                 }

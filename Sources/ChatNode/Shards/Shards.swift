@@ -219,6 +219,7 @@ final class Shards: Sendable {
         switch command {
         case .people, .push, .retention, .imported:
             if !level.hasPeopleCommands { return refuse(answer, .olderNodes) }
+        case .program: if !level.hasPrograms { return refuse(answer, .olderNodes) }
         default: break
         }
         if let refusal = outsiderRefusal ?? disk.refusal(of: command) {

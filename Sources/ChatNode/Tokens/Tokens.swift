@@ -8,6 +8,9 @@ enum TokenPurpose: UInt8 {
     case session = 1
     case ticket = 2
     case media = 3
+    case botSocket = 4
+    case botUpload = 5
+    case botCommand = 6
 }
 
 /// Makes and checks session tokens: `{user 16, device 16, expiry u64}` under the node's key.

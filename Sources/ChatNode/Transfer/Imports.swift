@@ -81,6 +81,9 @@ final class Imports: ImportPort {
                 return (bound, bound == nil ? try freeName(like: wish, queries) : "")
             }
             let named = try queries.user(named: account, names)
+            guard !named.isBot else {
+                throw ServiceError(.conflict, "\(account) is a bot: name a person's account")
+            }
             guard bound == nil || bound?.id == named.id else {
                 throw ServiceError(
                     .conflict, "\(limits.shownName(name)) was imported as another account")

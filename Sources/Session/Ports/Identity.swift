@@ -13,6 +13,8 @@ package struct Identity: Equatable, Sendable {
     /// The rows that are known to be up to date for this one HTTP request, beside the user's own.
     /// Nil on a socket, where each question needs its own read barrier.
     package var confirmed: ReadScope?
+    /// It is a bot or a webhook.
+    package var isProgram = false
 
     package init(user: UserID, device: DeviceID, expiresAtMs: Milliseconds) {
         self.user = user
