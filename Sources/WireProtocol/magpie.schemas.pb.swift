@@ -117,6 +117,13 @@ package enum WireSchema: String, Sendable {
     case retentionPolicy = "RetentionPolicy"
     case retentionDelay = "RetentionDelay"
     case serverSettingsPatch = "ServerSettingsPatch"
+    case webhook = "Webhook"
+    case webhooks = "Webhooks"
+    case newWebhook = "NewWebhook"
+    case bot = "Bot"
+    case bots = "Bots"
+    case newBot = "NewBot"
+    case botPatch = "BotPatch"
 
     /// The JSON Schema of the message. It refers to others as an OpenAPI document does.
     package var json: String {
@@ -291,7 +298,9 @@ package enum WireSchema: String, Sendable {
             "avatarUrl":{"type":"string","description":"Lets its holder load the picture for an hour at least, as long as it is this user's."},\#
             "guest":{"type":"boolean"},\#
             "deleted":{"type":"boolean"},\#
-            "signedOutDevices":{"type":"integer","minimum":0,"maximum":4294967295,"description":"Only in the answer to a new password."}\#
+            "signedOutDevices":{"type":"integer","minimum":0,"maximum":4294967295,"description":"Only in the answer to a new password."},\#
+            "bot":{"type":"boolean","description":"The account of a program. Without a user name it is a webhook."},\#
+            "commands":{"type":"array","items":{"type":"string"},"description":"A bot's slash commands."}\#
             }}
             """#
         case .device:
@@ -1139,6 +1148,69 @@ package enum WireSchema: String, Sendable {
             "removeGroup":{"type":"string"}\#
             }}
             """#
+        case .webhook:
+            #"""
+            {"type":"object","description":"An incoming webhook. `id` and `name` are those of its account.","properties":{\#
+            "id":{"type":"string"},\#
+            "name":{"type":"string"},\#
+            "conversation":{"type":"string"},\#
+            "by":{"$ref":"#/components/schemas/User","description":"Absent if an operator made it."},\#
+            "createdAtMs":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$"},\#
+            "url":{"type":"string","description":"Only in the answer that makes it."},\#
+            "title":{"type":"string","description":"The title of its group."}\#
+            }}
+            """#
+        case .webhooks:
+            #"""
+            {"type":"object","required":["webhooks"],"properties":{\#
+            "webhooks":{"type":"array","items":{"$ref":"#/components/schemas/Webhook"}},\#
+            "cursor":{"type":"string"}\#
+            }}
+            """#
+        case .newWebhook:
+            #"""
+            {"type":"object","properties":{\#
+            "name":{"type":"string"},\#
+            "conversation":{"type":"string","description":"Only under /admin."}\#
+            }}
+            """#
+        case .bot:
+            #"""
+            {"type":"object","properties":{\#
+            "user":{"$ref":"#/components/schemas/User"},\#
+            "eventsUrl":{"type":"string","description":"Absent if the bot takes its events by Socket Mode."},\#
+            "commands":{"type":"array","items":{"type":"string"}},\#
+            "token":{"type":"string","description":"The three secrets are only in the answer that makes them."},\#
+            "appToken":{"type":"string"},\#
+            "signingSecret":{"type":"string"},\#
+            "signedOut":{"type":"boolean","description":"Its account was disabled or signed out, so it needs a new token."}\#
+            }}
+            """#
+        case .bots:
+            #"""
+            {"type":"object","required":["bots"],"properties":{\#
+            "bots":{"type":"array","items":{"$ref":"#/components/schemas/Bot"}},\#
+            "cursor":{"type":"string"}\#
+            }}
+            """#
+        case .newBot:
+            #"""
+            {"type":"object","properties":{\#
+            "username":{"type":"string"},\#
+            "displayName":{"type":"string"},\#
+            "eventsUrl":{"type":"string"},\#
+            "commands":{"type":"array","items":{"type":"string"}}\#
+            }}
+            """#
+        case .botPatch:
+            #"""
+            {"type":"object","description":"Absent keeps.","properties":{\#
+            "displayName":{"type":"string"},\#
+            "eventsUrl":{"type":"string","description":"Empty removes it."},\#
+            "addCommand":{"type":"string"},\#
+            "removeCommand":{"type":"string"}\#
+            }}
+            """#
         }
     }
 }
@@ -1209,4 +1281,12 @@ extension WireGroups: WireList {
 
 extension WireReports: WireList {
     var omittedList: String? { reports.isEmpty ? "reports" : nil }
+}
+
+extension WireWebhooks: WireList {
+    var omittedList: String? { webhooks.isEmpty ? "webhooks" : nil }
+}
+
+extension WireBots: WireList {
+    var omittedList: String? { bots.isEmpty ? "bots" : nil }
 }

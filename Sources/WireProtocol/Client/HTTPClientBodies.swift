@@ -138,6 +138,19 @@ package enum HTTPAnswerDecoder {
             websocketURL: wire.websocketURL, nodes: wire.nodes.map(WireViews.node))
     }
 
+    /// The same, as the session of a token that does not expire.
+    package static func session(
+        me bytes: [UInt8], _ encoding: WireEncoding, token: String
+    ) throws(ServiceError) -> SignedInAnswer {
+        let wire = try FieldReader.parse(WireMe.self, bytes, encoding, what: "answer")
+        return SignedInAnswer(
+            session: SignedIn(
+                user: try WireViews.user(wire.user),
+                device: try FieldReader.identifier(wire.device, "device"), token: token,
+                expiresAtMs: .max),
+            websocketURL: wire.websocketURL, nodes: wire.nodes.map(WireViews.node))
+    }
+
     /// One conversation.
     package static func conversation(
         _ bytes: [UInt8], _ encoding: WireEncoding

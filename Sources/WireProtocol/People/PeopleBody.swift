@@ -14,8 +14,7 @@ package struct PeopleBody: Sendable {
         self.limits = limits
     }
 
-    private func parse<Body: SwiftProtobuf.Message>(_ type: Body.Type) throws(ServiceError) -> Body
-    {
+    func parse<Body: SwiftProtobuf.Message>(_ type: Body.Type) throws(ServiceError) -> Body {
         bytes.isEmpty ? Body() : try FieldReader.parse(type, bytes, encoding, what: "body")
     }
 

@@ -123,6 +123,8 @@ struct WireWriter {
         wire.avatar = view.avatar
         wire.guest = view.isGuest
         wire.deleted = view.isDeleted
+        wire.bot = view.isBot
+        wire.commands = view.commands
         if let picture = BlobID(view.avatar) {
             wire.avatarURL = links.url(for: picture, in: .profile(view.id))
         }
