@@ -142,7 +142,7 @@ let package = Package(
         library("RecordLog", ["Bytes", "Platform"]),
         library("SortedTable", ["Bytes", "Platform"]),
         library("BlobStore", ["Bytes", "Platform"]),
-        library("Outbound", ["Bytes", asyncHTTPClient, nioCore, nioHTTP1, nioSSL]),
+        library("Outbound", ["Bytes", asyncHTTPClient, nioCore, nioHTTP1, nioPosix, nioSSL]),
         // Rank 2
         library("LSMTree", ["Bytes", "Platform", "RecordLog", "SortedTable"]),
         library("Replication", ["Bytes", "Platform", "RecordLog", "RaftCore"]),
@@ -163,8 +163,9 @@ let package = Package(
         library(
             "WebPush",
             [
-                "Bytes", "Platform", "ChatModel", "Secrets", "Outbound", "WireProtocol", nioCore,
-                nioHTTP1, nioPosix, nioSSL, logging,
+                "Bytes", "Platform", "ChatModel", "ChatText", "Secrets", "Outbound", "WireProtocol",
+                nioCore,
+                nioHTTP1, nioSSL, logging,
             ]),
         // Rank 4
         library("Backup", ["Bytes", "Platform", "ChatModel", "Secrets", "LSMTree", "ChatEngine"]),
@@ -189,12 +190,19 @@ let package = Package(
                 "Bytes", "Platform", "Secrets", "Outbound", asyncHTTPClient, nioCore, nioHTTP1,
                 logging,
             ], settings: unoptimized),
+        library(
+            "SlackAPI",
+            [
+                "Bytes", "Platform", "ChatModel", "ChatText", "Secrets", "Outbound",
+                "WebSocketCodec", "Session", nioCore, nioHTTP1, logging,
+            ], settings: unoptimizedInTests),
         // Rank 5
         library(
             "Gateway",
             [
                 "Bytes", "Platform", "ChatModel", "WireProtocol", "WebSocketCodec", "Session",
-                "FanOut", "RelayLink", httpTypes, nioCore, nioPosix, nioHTTP1, nioHTTPTypes,
+                "FanOut", "RelayLink", "ChatText", "SlackAPI", httpTypes, nioCore, nioPosix,
+                nioHTTP1, nioHTTPTypes,
                 nioHTTPTypesHTTP1,
                 nioSSL, hummingbird, hummingbirdCore, logging, lifecycle,
             ]),
@@ -229,7 +237,7 @@ let package = Package(
             [
                 "Bytes", "Platform", "ChatModel", "RecordLog", "LSMTree", "Replication",
                 "ShardStore", "ChatSearch", "ChatMedia", "ChatNode", "Session", "Secrets",
-                "Gateway", "WebPush", "Backup", "Relay", "RelayCache", "RelayLink",
+                "Gateway", "WebPush", "SlackAPI", "Backup", "Relay", "RelayCache", "RelayLink",
                 "PeerLink", "ACME", "Outbound", "CZlib", asyncHTTPClient, yams,
                 logging, lifecycle, nioCore, nioHTTP1, nioPosix, nioSSL, signals,
             ],
@@ -309,7 +317,7 @@ let package = Package(
         tests("MediaPrivacy", ["Bytes", "Fuzz"]),
         tests("Archive", ["Bytes", "Platform"]),
         tests("Secrets", ["Bytes"]),
-        tests("Outbound", [asyncHTTPClient]),
+        tests("Outbound", [asyncHTTPClient, nioCore]),
         tests("RecordLog", ["Bytes", "Platform", "Simulation", "TestSupport"], copies: ["Golden"]),
         tests("SortedTable", ["Bytes", "Platform", "TestSupport", "Fuzz"], copies: ["Golden"]),
         tests("BlobStore", ["Bytes", "Platform", "Simulation", "TestSupport"], copies: ["Golden"]),
@@ -342,7 +350,6 @@ let package = Package(
         tests("FanOut", ["Bytes", "ChatModel"]),
         tests("WireProtocol", ["Bytes", "ChatModel", "FanOut", "RelayLink", protobuf]),
         tests("WebSocketCodec", ["Bytes", nioCore]),
-        tests("WebPush", [nioCore]),
         tests(
             "ShardStore",
             [

@@ -28,7 +28,11 @@ enum House {
         "ChatText": room(1),
         "MediaPrivacy": room(1),
         "Outbound": room(
-            1, [], ["AsyncHTTPClient", "FoundationEssentials", "NIOCore", "NIOHTTP1", "NIOSSL"]),
+            1, [],
+            [
+                "AsyncHTTPClient", "FoundationEssentials", "Glibc", "NIOCore", "NIOHTTP1",
+                "NIOPosix", "NIOSSL",
+            ]),
         "RecordLog": room(1, ["Platform"]),
         "Secrets": room(1, [], ["CCrypto"]),
         "SortedTable": room(1, ["Platform"]),
@@ -47,8 +51,8 @@ enum House {
         "ShardStore": room(
             3, ["Platform", "RaftCore", "ChatModel", "RecordLog", "LSMTree", "Replication"]),
         "WebPush": room(
-            3, ["Platform", "ChatModel", "Outbound", "Secrets", "WireProtocol"],
-            ["Glibc", "Logging", "NIOCore", "NIOHTTP1", "NIOPosix", "NIOSSL"]),
+            3, ["Platform", "ChatModel", "ChatText", "Outbound", "Secrets", "WireProtocol"],
+            ["Logging", "NIOCore", "NIOHTTP1", "NIOSSL"]),
         "ACME": room(
             4, ["Platform", "Secrets", "Outbound"],
             ["AsyncHTTPClient", "Foundation", "Logging", "NIOCore", "NIOHTTP1"]),
@@ -66,11 +70,18 @@ enum House {
                 "ChatEngine", "ShardStore",
             ]),
         "RelayLink": room(4, ["ChatModel", "FanOut", "WireProtocol", "Session"]),
+        "SlackAPI": room(
+            4,
+            [
+                "Platform", "ChatModel", "ChatText", "Secrets", "Outbound", "WebSocketCodec",
+                "Session",
+            ],
+            ["FoundationEssentials", "Logging", "NIOCore", "NIOHTTP1"]),
         "Gateway": room(
             5,
             [
                 "RelayLink", "Platform", "ChatModel", "FanOut", "WebSocketCodec", "WireProtocol",
-                "Session",
+                "Session", "ChatText", "SlackAPI",
             ],
             [
                 "FoundationEssentials", "HTTPTypes", "Hummingbird", "HummingbirdCore", "Logging",
@@ -107,7 +118,7 @@ enum House {
             [
                 "Platform", "ChatModel", "RecordLog", "Secrets", "LSMTree", "Session", "ShardStore",
                 "Outbound", "ACME", "ChatSearch", "ChatMedia", "Gateway", "PeerLink", "ChatNode",
-                "WebPush", "Backup", "Relay", "RelayCache", "RelayLink",
+                "WebPush", "Backup", "Relay", "RelayCache", "RelayLink", "SlackAPI",
             ],
             [
                 "AsyncHTTPClient", "CZlib", "Foundation", "Logging", "NIOCore",

@@ -1,0 +1,71 @@
+import ChatModel
+import ChatText
+import Platform
+import Session
+
+/// Makes the content of a message of what a program has sent.
+struct Composer: Sendable {
+    let sockets: any SocketPort
+    let bots: any BotPort
+    let clock: any Clock
+
+    /// Runs a conversion, which takes time out of the program's share of work.
+    func converting<Value>(for program: Identity, _ convert: () throws -> Value) rethrows -> Value {
+        let start = clock.monotonicNanoseconds()
+        defer {
+            let spent = (clock.monotonicNanoseconds() &- start) / 1_000
+            _ = sockets.charge(program.user, microseconds: Int(clamping: spent))
+        }
+        return try convert()
+    }
+
+    /// The text with the user names of the people that it names, and the members among them.
+    func content(of message: ProgramMessage, in conversation: ConversationID, by program: Identity)
+        async throws -> MessageContent
+    {
+        let (keys, isForAll) = (message.people, message.mentionsEverybody)
+        var named = NamedPeople()
+        if !keys.isEmpty || isForAll {
+            let wanted = keys.map { SlackID.user(in: $0).map(PersonName.id) ?? .username($0) }
+            named = try await answer {
+                bots.people(
+                    wanted, andEverybody: isForAll, in: conversation, for: program, answer: $0)
+            }
+        }
+        var names: [String: String] = [:]
+        for (key, name) in zip(keys, named.usernames) { names[key] = name }
+        let text = message.text(names: names, bytesMax: sockets.facts.limits.textBytes)
+        return MessageContent(text: text, mentions: named.mentions)
+    }
+
+    /// Posts a bot's answer to a command. False when the body has nothing to show.
+    func reply(
+        _ body: JSON, isAcknowledgement: Bool, to command: SlashCommand, by bot: Identity
+    ) async throws -> Bool {
+        let message = converting(for: bot) { ProgramMessage(slack: body) }
+        if message.isEmpty { return false }
+        let reply = CommandReply(
+            try await content(of: message, in: command.conversation, by: bot),
+            isPublic: body["response_type"].text == "in_channel",
+            isAcknowledgement: isAcknowledgement)
+        try await answer { bots.reply(reply, to: command, by: bot, answer: $0) }
+        return true
+    }
+
+    /// Posts the answer that came with a command's acknowledgement. Nobody waits for the outcome.
+    func acknowledge(_ permit: String, with body: JSON) {
+        guard body.isObject else { return }
+        Task {
+            let (bot, command) = try await answer { bots.redeemCommand(permit, answer: $0) }
+            _ = try await reply(body, isAcknowledgement: true, to: command, by: bot)
+        }
+    }
+}
+
+extension JSON {
+    /// A bot's answer to a command, which is a message in JSON or plain text.
+    init(answer bytes: [UInt8]) {
+        let text = String(decoding: bytes, as: UTF8.self).trimmed
+        self = text.hasPrefix("{") ? JSON(bytes) : JSON(object: ["text": JSON(text: text)])
+    }
+}

@@ -1,0 +1,75 @@
+import ChatModel
+import ChatText
+
+/// The arguments of a method. In a form, and often in JSON too, lists and objects come as text.
+struct Arguments: Sendable {
+    private static let limitMax = 200
+
+    private let sources: [JSON]
+
+    /// The first source that has an argument wins.
+    init(_ sources: [JSON]) { self.sources = sources }
+
+    private func value(_ name: String) -> JSON {
+        sources.lazy.map { $0[name] }.first(where: \.exists) ?? JSON(object: [:])[name]
+    }
+
+    subscript(name: String) -> String? { value(name).text }
+
+    func isTrue(_ name: String) -> Bool { value(name).isTrue }
+
+    func required(_ name: String) throws(SlackError) -> String {
+        guard let text = self[name] else { throw Self.invalid(name, "is missing") }
+        return text
+    }
+
+    /// A list or an object.
+    func structure(_ name: String) throws(SlackError) -> JSON {
+        guard let text = self[name] else { return value(name) }
+        let read = JSON(Array(text.utf8))
+        guard read.exists || read.isNull else { throw Self.invalid(name, "is not JSON") }
+        return read
+    }
+
+    /// Nil when the argument is absent.
+    func stamp(_ name: String) throws(SlackError) -> MessageStamp? {
+        guard let text = self[name] else { return nil }
+        guard let stamp = SlackID.stamp(in: text) else { throw Self.invalid(name, "is no ts") }
+        return stamp
+    }
+
+    /// The seq of the message that an argument names.
+    func seq(_ name: String) throws(SlackError) -> EntrySequence {
+        guard let seq = SlackID.stamp(in: try required(name))?.seq, seq > 0 else {
+            throw SlackError("message_not_found", "\(name): is not the ts of a message")
+        }
+        return seq
+    }
+
+    func user(_ name: String) throws(SlackError) -> UserID {
+        guard let user = SlackID.user(in: try required(name)) else {
+            throw SlackError("user_not_found", "\(name): is not the id of one user")
+        }
+        return user
+    }
+
+    /// `cursor` and `limit`. A higher limit gets a shorter page, as at Slack.
+    var listing: Listing {
+        let limit = value("limit").integer ?? 0
+        return Listing(cursor: self["cursor"], limit: limit > 0 ? min(limit, Self.limitMax) : 100)
+    }
+
+    /// The parts of a message, with the text under some name.
+    func message(text name: String = "text") throws(SlackError) -> ProgramMessage {
+        ProgramMessage(
+            slack: JSON(object: [
+                "text": value(name), "markdown_text": value("markdown_text"),
+                "mrkdwn": value("mrkdwn"), "blocks": try structure("blocks"),
+                "attachments": try structure("attachments"),
+            ]))
+    }
+
+    static func invalid(_ name: String, _ words: String) -> SlackError {
+        SlackError("invalid_arguments", "\(name): \(words)")
+    }
+}

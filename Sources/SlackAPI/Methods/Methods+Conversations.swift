@@ -1,0 +1,61 @@
+import ChatModel
+import Session
+
+/// `conversations.*`. A bot sees only those that it is a member of.
+extension Methods {
+    func listConversations() async throws -> Fields {
+        let types = (arguments["types"] ?? "public_channel").split { $0 == "," || $0 == " " }
+        let (hasGroups, hasDirect) = (types.contains { $0 != "im" }, types.contains("im"))
+        let kind: ConversationKind? = !hasDirect ? .group : hasGroups ? nil : .direct
+        let list = try await answer { bots.channels(kind, arguments.listing, for: bot, answer: $0) }
+        return continuation(list.cursor).with(["channels": list.items.map(objects.channel)])
+    }
+
+    func showConversation() async throws -> Fields { shown(try await channel()) }
+
+    func listMembers() async throws -> Fields {
+        let (id, listing) = (try await channel().id, arguments.listing)
+        let list = try await answer {
+            node.conversations.members(
+                of: id, for: bot, cursor: listing.cursor, limit: listing.limit, answer: $0)
+        }
+        return continuation(list.cursor).with(["members": list.items.map { SlackID.user($0.user) }])
+    }
+
+    func readHistory(ofThread: Bool) async throws -> Fields {
+        let id = try await channel().id
+        var request = HistoryRequest()
+        request.oldest = try arguments.stamp("oldest")
+        request.latest = try arguments.stamp("latest").flatMap { $0.atMs > 0 ? $0 : nil }
+        request.isInclusive = arguments.isTrue("inclusive")
+        request.limit = arguments.listing.limit
+        if ofThread { request.thread = try arguments.seq("ts") }
+        if let cursor = arguments["cursor"] {
+            guard let seq = UInt64(cursor) else { throw Arguments.invalid("cursor", "is not ours") }
+            request.start = seq
+        }
+        let page = try await answer { bots.history(of: id, request, for: bot, answer: $0) }
+        return continuation(page.next.map { String($0) }).with([
+            "messages": page.messages.map { objects.message($0, in: id) },
+            "has_more": page.next != nil,
+        ])
+    }
+
+    func openDirect() async throws -> Fields {
+        guard arguments["users"] != nil else { return try await showConversation() }
+        let user = try arguments.user("users")
+        return try await SlackError.naming([.notFound: "user_not_found"]) {
+            shown(try await channel(.user(user)))
+        }
+    }
+
+    func joinGroup() async throws -> Fields {
+        let name = SlackID.channel(in: try arguments.required("channel"))
+        if case .conversation(let id) = name {
+            _ = try await answer { node.people.people(.join(id), by: bot, answer: $0) }
+        }
+        return shown(try await channel(name))
+    }
+
+    private func shown(_ channel: BotChannel) -> Fields { ["channel": objects.channel(channel)] }
+}
