@@ -43,6 +43,18 @@ extension Audit {
         }
     }
 
+    static func words(for request: ProgramRequest) -> String? {
+        switch request {
+        case .addWebhook(let group, _): "add a webhook to group \(group)"
+        case .revokeWebhook(let id, _): "revoke webhook \(id)"
+        case .addBot(let name, _, _): "add bot \(account(name))"
+        case .changeBot(let name, _): "change bot \(account(name))"
+        case .renewToken(let name): "replace the token of bot \(account(name))"
+        case .testBot(let name): "test bot \(account(name))"
+        case .webhooks, .webhook, .bots, .bot: nil
+        }
+    }
+
     static func words(for retention: Retention) -> String {
         zip(["text", "files"], [retention.text, retention.files]).map { name, lifetime in
             guard let lifetime else { return "\(name) unset" }

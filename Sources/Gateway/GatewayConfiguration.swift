@@ -1,5 +1,6 @@
 package import ChatModel
 package import NIOCore
+package import SlackAPI
 
 /// What the front end is told at start, and every bound of its own in one place.
 package struct GatewayConfiguration: Sendable {
@@ -24,6 +25,8 @@ package struct GatewayConfiguration: Sendable {
     package var provider: @Sendable () -> (any SignInProvider)? = { nil }
     /// Web Push, unless it is off; asked only once the node is open.
     package var push: @Sendable () -> (any PushPort)? = { nil }
+    /// Webhooks and bots; asked only once the node is open.
+    package var slack: @Sendable () -> SlackService? = { nil }
 
     /// By how many times the limits of one network are higher than usual; nil: it has none.
     package var rateFactor: Int? = 1

@@ -54,12 +54,11 @@ package struct MagpieServer: Sendable {
         }
         let certificate = try TLSCertificates(configuration, opener.seams, logger)
         let provider = try ProviderService(configuration, opener.seams, group, logger)
-        let push = try PushWiring(configuration)
-        let gateway = Gateway(
-            try gatewayConfiguration(opener, certificate, provider, push), group: group,
-            logger: logger,
-            opening: { opener.progress })
+        let (push, bots) = (try PushWiring(configuration), BotWiring(configuration))
+        let front = try gatewayConfiguration(opener, certificate, provider, push, bots)
+        let gateway = Gateway(front, group: group, logger: logger, opening: { opener.progress })
         let announcement = Announcement { url in
+            bots.noteServing(at: url)
             manager.ready("serves \(url)")
             onReady(url)
         }
@@ -78,12 +77,13 @@ package struct MagpieServer: Sendable {
         var iterator = events.makeAsyncIterator()
         switch await iterator.next() {
         case .opened(.success(let node)):
-            let host = host(of: node, opener.seams, gateway, certificate, provider)
+            let host = host(of: node, opener.seams, gateway, certificate, provider, bots)
             OperatorToken(secrets: node.secrets).keep(in: configuration.data, logger)
             let checking = provider.start(for: node.providerAccounts, secrets: node.secrets)
             push.start(
                 node.pushes, links: node.ports.sockets.links, clock: opener.seams.clock,
                 logger: logger)
+            bots.start(node, opener.seams, logger: logger)
             gateway.open(node.ports, host) { [reports = node.reports] in reports.clusterMap.urls }
             announcement.isOpen()
             let seed = node.secrets.secret(for: "certificates")
@@ -112,14 +112,14 @@ package struct MagpieServer: Sendable {
     /// Makes the gateway's host, and starts the nightly backups that it reports on.
     private func host(
         of node: ChatNode, _ seams: NodeSeams, _ gateway: Gateway, _ certificate: TLSCertificates?,
-        _ provider: ProviderService
+        _ provider: ProviderService, _ bots: BotWiring
     ) -> NodeHost {
         let nightly = NightlyBackup(
             node.backups, of: node.configuration, meters: node.meters, configuration.backup, seams,
             logger)
         return NodeHost(
             node: node, seams: seams, gateway: gateway, certificate: certificate,
-            outsideURL: configuration.outsideURL, nightly: nightly,
+            outsideURL: configuration.outsideURL, nightly: nightly, bots: bots,
             providerWarning: { provider.trouble.warning })
     }
 
@@ -130,7 +130,7 @@ package struct MagpieServer: Sendable {
 
     private func gatewayConfiguration(
         _ opener: NodeOpener, _ certificate: TLSCertificates?, _ provider: ProviderService,
-        _ push: PushWiring
+        _ push: PushWiring, _ bots: BotWiring
     ) throws(ConfigurationError) -> GatewayConfiguration {
         var gateway = try listener.gatewayConfiguration(certificate)
         gateway.connectionsMax = min(gateway.connectionsMax, opener.connectionsMax)
@@ -140,6 +140,7 @@ package struct MagpieServer: Sendable {
         gateway.jitsiURL = configuration.jitsiURL
         gateway.provider = { provider.flow }
         gateway.push = { push.port }
+        gateway.slack = { bots.service }
         return gateway
     }
 }

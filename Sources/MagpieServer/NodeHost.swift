@@ -16,16 +16,18 @@ final class NodeHost: GatewayHost {
     /// from elsewhere, when that is known.
     init(
         node: ChatNode, seams: NodeSeams, gateway: Gateway, certificate: TLSCertificates? = nil,
-        outsideURL: String? = nil, nightly: NightlyBackup? = nil,
+        outsideURL: String? = nil, nightly: NightlyBackup? = nil, bots: BotWiring? = nil,
         providerWarning: @escaping @Sendable () -> String? = { nil }
     ) {
         source = StatusSource(
             reports: node.reports, meters: node.meters, facts: node.ports.sockets.facts,
-            pushes: node.pushes, gateway: gateway, certificate: certificate, nightly: nightly,
+            pushes: node.pushes, botEvents: node.botEvents, bots: bots, gateway: gateway,
+            certificate: certificate, nightly: nightly,
             providerWarning: providerWarning, directory: node.configuration.directory,
             outsideURL: outsideURL, clock: seams.clock, startedMs: seams.clock.wallMilliseconds())
         admin = AdminCalls(
-            operators: node.ports.operators, registrations: node.ports.registrations,
+            operators: node.ports.operators, programs: node.programs.accounts,
+            registrations: node.ports.registrations,
             signIns: node.ports.signIns, membership: node.membership, placements: node.placements,
             secrets: node.secrets,
             retention: node.retention, store: node.store, media: node.media, status: source)

@@ -3,6 +3,7 @@ package import ChatModel
 import ChatNode
 package import Gateway
 package import Logging
+import Outbound
 import Secrets
 
 /// What the server is told. ``Setting/all`` declares what each property means and its default, and
@@ -42,6 +43,8 @@ package struct ServerConfiguration: Sendable, Equatable {
     var provider = ProviderSettings()
     /// Web Push.
     var push = PushSettings()
+    /// Bots that need not be public, nor speak HTTPS.
+    var botHosts: [HostAndPort] = []
     /// Nightly backups.
     var backup = BackupSettings()
     /// The certificate for clients with its chain, a PEM file; nil: they speak plain HTTP, or the

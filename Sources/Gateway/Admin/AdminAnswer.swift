@@ -5,6 +5,8 @@ import FoundationEssentials
 package enum AdminAnswer: Sendable {
     /// A message of the schema, in the encoding that the client accepts.
     case people(PeopleAnswer)
+    /// The same about webhooks and bots.
+    case programs(ProgramAnswer)
     /// An object that exists only in JSON. `MagpieServer` declares these types, and the `magpie`
     /// command decodes the same ones.
     case json(any Encodable & Sendable)

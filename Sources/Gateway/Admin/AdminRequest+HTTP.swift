@@ -2,7 +2,7 @@ import Bytes
 import ChatModel
 import WireProtocol
 
-/// A request in HTTP. `Routes+Cluster.swift` and `Routes+AdminUsers.swift` read it back.
+/// A request in HTTP. The routes below `/admin` read it back.
 extension AdminRequest {
     /// A method, a path with its query, and perhaps a body.
     package typealias Call = (method: String, path: String, body: [UInt8]?)
@@ -44,6 +44,7 @@ extension AdminRequest {
         case .addUser(let name, let displayName):
             Self.call("POST", "users", ["name": name, "displayName": displayName])
         case .people(let request): Self.call(for: request)
+        case .programs(let request): Self.call(for: request)
         }
     }
 
@@ -114,6 +115,23 @@ extension AdminRequest {
             call("PUT", "retention", body: HTTPBodyEncoder.retentionPolicy(policy))
         case .exempt(let conversation, let isOn):
             call(isOn ? "PUT" : "DELETE", "retention/exempt/\(conversation)")
+        }
+    }
+
+    private static func call(for request: ProgramRequest) -> Call {
+        func bot(_ name: String) -> String { "bots/" + PercentEncoding.encode(name, keeping: "") }
+        let body = HTTPBodyEncoder.programs(request)
+        return switch request {
+        case .addWebhook: call("POST", "webhooks", body: body)
+        case .webhooks(_, let listing): list("webhooks", listing)
+        case .webhook(let id): call("GET", "webhooks/\(id)")
+        case .revokeWebhook(let id, _): call("DELETE", "webhooks/\(id)")
+        case .addBot: call("POST", "bots", body: body)
+        case .bots(let listing): list("bots", listing)
+        case .bot(let name): call("GET", bot(name))
+        case .changeBot(let name, _): call("PATCH", bot(name), body: body)
+        case .renewToken(let name): call("POST", bot(name) + "/new-token")
+        case .testBot(let name): call("POST", bot(name) + "/test")
         }
     }
 

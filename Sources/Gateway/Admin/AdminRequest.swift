@@ -48,6 +48,8 @@ package enum AdminRequest: Equatable, Sendable {
     case addUser(name: String, displayName: String?)
     /// Read or change accounts, invitations, reports, settings or retention.
     case people(OperatorRequest)
+    /// Read or change webhooks and bots.
+    case programs(ProgramRequest)
     /// List conversations and their members, or count what an account has in them.
     case inventory(InventoryRequest)
 
@@ -65,9 +67,9 @@ package enum AdminRequest: Equatable, Sendable {
         switch self {
         // Accounts neither see who talks to whom, nor take over a group.
         case .inventory(.conversations), .inventory(.conversation), .inventory(.members),
-            .inventory(.deletion), .people(.nameOwner), .hot:
+            .inventory(.deletion), .people(.nameOwner), .hot, .programs(.addWebhook):
             .token
-        case .people(.report), .people(.eraseReported), .people(.invitation), .load:
+        case .people(.report), .people(.eraseReported), .people(.invitation), .load, .programs:
             .account
         case .nodes, .shards, .media, .verifyMedia, .transfer, .addNode, .replaceNode, .removeNode,
             .labelNode, .placement, .plan, .relays, .newKey, .searchFiles, .purge,
@@ -106,6 +108,7 @@ package enum AdminRequest: Equatable, Sendable {
             case .purge: "purge what was erased"
             case .addUser(let name, _): "add user \(name)"
             case .people(let request): Audit.words(for: request)
+            case .programs(let request): Audit.words(for: request)
             }
         return words.map { "operator: \($0)" }
     }

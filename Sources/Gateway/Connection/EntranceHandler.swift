@@ -11,7 +11,8 @@ import WebSocketCodec
 ///                ┌─ the node is not open, or there is no room ─▶ answered here, connection closed
 /// request's head ┼─ /v1/ws, good ─▶ 101, HTTP handlers out, SocketHandler in
 ///                ├─ /relay, good ─▶ the same with a LinkHandler
-///                ├─ either, bad ──▶ an error, connection closed
+///                ├─ /api/socket ──▶ the same with a bot's handler, or a relay's tunnel
+///                ├─ these, bad ───▶ an error, connection closed
 ///                └─ anything else ▶ to the HTTP handlers, which the first such request brings
 /// ```
 ///
@@ -151,9 +152,7 @@ final class EntranceHandler: ChannelDuplexHandler, RemovableChannelHandler {
         request = head
         if isFull { return refuse(context, Reception.full) }
         guard let house = reception.house else { return answerUnopened(context, head) }
-        guard head.uri.hasPrefix(UpgradeRules.path) || head.uri == RelayFields.path else {
-            return pass(context, head)
-        }
+        guard UpgradeRules.mayUpgrade(head.uri) else { return pass(context, head) }
         let caller = Caller(
             peer: context.channel.peer, isSecure: isSecure,
             host: head.headers.first(name: "host"), trusted: reception.policy.trustedProxies,
@@ -179,6 +178,10 @@ final class EntranceHandler: ChannelDuplexHandler, RemovableChannelHandler {
                         .conflict, "this is a relay: give --upstream the URL of a node")
                 }
                 return try desk.accept(head, from: caller.address, on: context.channel, reception)
+            }
+        case .bot(let acceptKey):
+            accept(context, key: acceptKey, nil) { () throws(ServiceError) in
+                try reception.botSocket(for: head.uri, from: caller, on: context.channel, house)
             }
         case .refuse(let error):
             refuse(context, error)

@@ -3,6 +3,7 @@ import Hummingbird
 import Logging
 import NIOCore
 import Session
+import SlackAPI
 import Synchronization
 
 /// What every connection asks first: whether the node is open yet, whether there is room, and what
@@ -93,6 +94,24 @@ final class Reception: Sendable {
 
     /// What a certificate authority wants to hear, see ``EdgeHost/answer(toChallenge:)``.
     func answer(toChallenge token: String) -> String? { house?.host.answer(toChallenge: token) }
+
+    /// The handler for a bot's WebSocket, whose upgrade is well formed.
+    func botSocket(for target: String, from caller: Caller, on channel: any Channel, _ house: House)
+        throws(ServiceError) -> any ChannelHandler
+    {
+        if case .relay(let forwarder) = house.back {
+            return try forwarder.tunnel(to: target, for: caller.network, on: channel)
+        }
+        let query = FormQuery(String(target.drop { $0 != "?" }.dropFirst()))
+        guard
+            let handler = configuration.slack()?.makeSocket(
+                ticket: query["ticket"] ?? "", on: channel)
+        else {
+            throw ServiceError(
+                .unauthenticated, "this URL is not or no longer good: call apps.connections.open")
+        }
+        return handler
+    }
 
     // MARK: The operator's word
 

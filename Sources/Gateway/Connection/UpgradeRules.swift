@@ -1,16 +1,19 @@
 import ChatModel
 import NIOHTTP1
+import SlackAPI
 import WebSocketCodec
 import WireProtocol
 
 /// What to do with a request, from its head alone.
 enum UpgradeDecision: Equatable {
-    /// Not for `/v1/ws`: an ordinary request.
+    /// Not for a WebSocket: an ordinary request.
     case plain
     /// Answer 101 with these fields; then frames in this encoding.
     case accept(WireEncoding, acceptKey: String, subprotocol: String?)
     /// Answer 101 if the relay has a token; then the frames of its link.
     case link(acceptKey: String)
+    /// Answer 101 if the query has a bot's ticket; then Socket Mode.
+    case bot(acceptKey: String)
     /// Answer this error.
     case refuse(ServiceError)
     /// Answer that pages of this origin may not do it.
@@ -34,7 +37,10 @@ struct UpgradeRules: Sendable {
     /// `host` is what the client asked for, see ``Caller/host``.
     func decide(_ head: HTTPRequestHead, host: String?) -> UpgradeDecision {
         let path = Self.pathPart(head.uri)
-        guard path == Self.path || path == RelayFields.path else { return .plain }
+        guard path == Self.path || path == RelayFields.path || path == SlackService.socketPath
+        else {
+            return .plain
+        }
         guard head.method == .GET || head.method == .HEAD else {
             return .refuse(ServiceError(.methodNotAllowed, "a WebSocket opens with GET"))
         }
@@ -59,6 +65,9 @@ struct UpgradeRules: Sendable {
                 ? .link(acceptKey: WebSocketHandshake.accept(forKey: key))
                 : .refuse(
                     ServiceError(.invalidArgument, "run the same release on relay and server"))
+        }
+        if path == SlackService.socketPath {
+            return .bot(acceptKey: WebSocketHandshake.accept(forKey: key))
         }
         let origins = head.headers["origin"]
         guard isAllowed(origins: origins, host: host) else {
@@ -90,6 +99,11 @@ struct UpgradeRules: Sendable {
         return ["http://", "https://"].contains {
             Origins.origin($0 + host) == Origins.origin(text)
         }
+    }
+
+    /// A quick test that lets most requests pass ``decide(_:host:)`` by.
+    static func mayUpgrade(_ uri: String) -> Bool {
+        uri.hasPrefix(path) || uri == RelayFields.path || uri.hasPrefix(SlackService.socketPath)
     }
 
     /// A request target without its query.

@@ -3,13 +3,15 @@ import ChatModel
 /// The query of a URL as forms write it: `name=value&…`, a space as `+` or `%20`. Everything can be
 /// read: a `%` without two digits stands for itself, and what is no UTF-8 is replaced.
 struct FormQuery {
-    private let fields: [(name: String, value: String)]
+    /// In their order.
+    let fields: [(name: String, value: String)]
 
-    /// Reads what stands behind the `?`.
-    init(_ text: String?) {
+    /// Reads what stands behind the `?`. Fields beyond `fieldsMax` are left out.
+    init(_ text: String?, fieldsMax: Int = .max) {
         var text = text ?? ""
         fields = text.withUTF8 { bytes in
-            bytes.split(separator: UInt8(ascii: "&")).map { field in
+            bytes.split(separator: UInt8(ascii: "&"), maxSplits: fieldsMax).prefix(fieldsMax).map {
+                field in
                 let name = field.prefix { $0 != UInt8(ascii: "=") }
                 return (Self.decoded(name), Self.decoded(field.dropFirst(name.count + 1)))
             }

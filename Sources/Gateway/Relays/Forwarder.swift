@@ -1,9 +1,14 @@
+package import ChatModel
 package import HummingbirdCore
+package import NIOCore
 
 /// What answers a relay's HTTP requests in the place of a node's routes.
 package protocol Forwarder: Sendable {
     /// A thrown ``ServiceError`` becomes its problem document.
     func respond(to request: Request, from client: RelayClient) async throws -> Response
+    /// The handler that carries a bot's WebSocket to the node, for a client of some network.
+    func tunnel(to target: String, for network: String, on channel: any Channel)
+        throws(ServiceError) -> any ChannelHandler
 }
 
 /// Who asks a relay.

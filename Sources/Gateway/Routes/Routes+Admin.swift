@@ -25,6 +25,9 @@ extension Routes {
             }
             switch answer {
             case .people(let found): return reply(found, to: request, context, by: asker)
+            case .programs(let found):
+                guard case .programs(let change) = asked else { return Self.noContent }
+                return reply(found, to: change, request, context)
             case .json(let object): return try Self.json(object)
             }
         }

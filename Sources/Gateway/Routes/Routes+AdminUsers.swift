@@ -191,7 +191,7 @@ extension Routes {
 
 extension GatewayContext {
     /// The account in the path, with its escapes undone.
-    fileprivate var name: String {
+    var name: String {
         FormQuery.decoded(Substring(parameters.get("name") ?? "").utf8)
     }
 }

@@ -24,10 +24,11 @@ struct Routes: Sendable {
     func router() -> Router<GatewayContext> {
         let router = Router(context: GatewayContext.self)
         router.add(middleware: ProblemMiddleware())
-        let table =
-            accountCalls + userCalls + conversationCalls + searchCalls + mediaCalls
-            + resumableCalls + peopleCalls + providerCalls + pushCalls + adminUserCalls
-            + healthCalls + clusterCalls + transferCalls + encryptionCalls
+        let table = [
+            accountCalls, userCalls, conversationCalls, searchCalls, mediaCalls, resumableCalls,
+            peopleCalls, providerCalls, pushCalls, adminUserCalls, healthCalls, clusterCalls,
+            transferCalls, encryptionCalls, programCalls, slackCalls,
+        ].flatMap(\.self)
         var methods: [(path: RouterPath, methods: [HTTPRequest.Method])] = []
         for call in table + [documentCall(table)] {
             router.on(call.path, method: call.method, use: call.handler)
@@ -100,15 +101,18 @@ struct Routes: Sendable {
     }
 
     /// The whole body, within the limit.
-    func body(_ request: Request) async throws -> [UInt8] {
-        if let announced = request.headers[.contentLength].flatMap(UInt64.init),
-            announced > UInt64(configuration.bodyBytesMax)
-        {
-            throw ServiceError(
-                .tooLarge, "the body is above \(configuration.bodyBytesMax) bytes")
+    func body(_ request: Request, bytesMax: Int? = nil) async throws -> [UInt8] {
+        let bytesMax = bytesMax ?? configuration.bodyBytesMax
+        var tooLarge: ServiceError {
+            ServiceError(.tooLarge, "the body is above \(bytesMax) bytes")
         }
+        if request.headers[.contentLength].flatMap(UInt64.init) ?? 0 > bytesMax { throw tooLarge }
         return try await Self.receiving {
-            [UInt8](buffer: try await request.body.collect(upTo: configuration.bodyBytesMax))
+            do {
+                return [UInt8](buffer: try await request.body.collect(upTo: bytesMax))
+            } catch is NIOTooManyBytesError {
+                throw tooLarge
+            }
         }
     }
 

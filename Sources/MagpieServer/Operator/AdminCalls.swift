@@ -9,6 +9,7 @@ import ShardStore
 /// Hands each call of an operator to the part of the node that answers it.
 struct AdminCalls: Sendable {
     let operators: any OperatorPort
+    let programs: any ProgramAccountPort
     let registrations: any RegistrationPort
     let signIns: any SignInPort
     let membership: Membership
@@ -25,6 +26,8 @@ struct AdminCalls: Sendable {
             return .json(try await answer { operators.inventory(request, answer: $0) })
         case .people(let request):
             return .people(try await answer { operators.operate(request, by: asker, answer: $0) })
+        case .programs(let request):
+            return .programs(try await answer { programs.operate(request, by: asker, answer: $0) })
         case .server: return .json(ServerSummary(await status.overview()))
         case .nodes: return .json(NodeList(status.reports.nodes()))
         case .shards: return .json(ShardList(status.reports.shards()))

@@ -1,4 +1,4 @@
-import WebPush
+import Outbound
 
 /// The settings that begin with `push`; ``Setting/all`` says what each means.
 struct PushSettings: Equatable, Sendable {

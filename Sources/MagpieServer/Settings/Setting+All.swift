@@ -5,7 +5,7 @@ import Logging
 extension Setting {
     /// All settings, in the order in which people see them.
     package static let all: [Setting] = [
-        clients, provider, push, certificates, resources, files, backups, logs, [cluster],
+        clients, provider, push, bots, certificates, resources, files, backups, logs, [cluster],
     ].flatMap(\.self)
 
     /// Those that a relay has too.
@@ -121,6 +121,12 @@ extension Setting {
             "pushAuthority", flag: "push-authority", .path, \.push.authorityFile,
             sample: "/etc/magpie/authority.pem",
             "Whom else to trust for the HTTPS of push services, a PEM file."),
+    ]
+
+    private static let bots = [
+        Setting(
+            "botHosts", flag: "bot-host", .list(.host), \.botHosts, default: [],
+            "Hosts of bots that may be in a private network, or speak plain HTTP.")
     ]
 
     private static let certificates = [

@@ -1,7 +1,7 @@
 import Foundation
 import Gateway
+import Outbound
 import Secrets
-import WebPush
 import Yams
 
 extension SettingForm {

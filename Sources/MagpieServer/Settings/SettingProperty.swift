@@ -1,7 +1,7 @@
 import ChatModel
 import Gateway
 import Logging
-import WebPush
+import Outbound
 
 /// The type of a property of ``ServerConfiguration`` that a ``Setting`` writes.
 protocol SettingProperty: Equatable, Sendable {

@@ -31,6 +31,7 @@ struct NodeFigures {
     var load = LoadReport()
     var presenceRecords = 0
     var relays: [RelayList.Relay] = []
+    var bots = BotStatus()
 
     /// `/metrics`, in the Prometheus text format.
     var metrics: String {
@@ -48,6 +49,7 @@ struct NodeFigures {
         lines.text += SearchStatus.metrics(search)
         lines.text += media.metrics
         lines.text += PushStatus.metrics(push)
+        lines.text += bots.metrics
         lines.count("frames_received_total", "WebSocket frames in.", gateway.framesReceived)
         lines.count("frames_refused_total", "Those refused by a limit.", gateway.framesRefused)
         lines.count("frames_sent_total", "WebSocket frames out.", gateway.framesSent)

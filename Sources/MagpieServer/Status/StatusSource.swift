@@ -5,6 +5,7 @@ import Gateway
 import Platform
 import Session
 import ShardStore
+import SlackAPI
 import Synchronization
 
 /// Gathers what the parts of a server report, for `/status`, `/metrics` and the Server page.
@@ -13,6 +14,8 @@ struct StatusSource: Sendable {
     let meters: NodeMeters
     let facts: NodeFacts
     let pushes: Pushes
+    let botEvents: BotEvents
+    let bots: BotWiring?
     let gateway: Gateway
     let certificate: TLSCertificates?
     let nightly: NightlyBackup?
@@ -37,7 +40,9 @@ struct StatusSource: Sendable {
             pages: reports.pageCounts, refusals: reports.refusals, gateway: gateway.figures,
             hasBackupFailed: nightly?.status.map { $0.failure != nil || $0.isLacking } ?? false,
             load: reports.load(), presenceRecords: meters.presenceRecords.load(ordering: .relaxed),
-            relays: gateway.relays.relays)
+            relays: gateway.relays.relays,
+            bots: BotStatus(
+                report: botEvents.report, requests: bots?.service?.requests ?? ([:], [:])))
     }
 
     func overview() async -> ServerOverview {
