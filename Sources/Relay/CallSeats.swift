@@ -15,8 +15,8 @@ final class CallSeats: Sendable {
 
     /// An empty `network` stands for the unknown clients of a proxy. A streamed body lasts as long
     /// as its client likes, so such requests leave half of the seats to others.
-    func take(for network: String, isStreamed: Bool) throws -> Seat {
-        try taken.withLock { taken in
+    func take(for network: String, isStreamed: Bool) throws(ServiceError) -> Seat {
+        try taken.withLock { (taken) throws(ServiceError) in
             guard taken.all < RelayProxy.callsMax / (isStreamed ? 2 : 1) else {
                 throw ServiceError(
                     .unavailable, "this relay is full; try again", retryAfterMs: 2_000)

@@ -5,8 +5,8 @@ import NIOHTTP1
 import WebSocketCodec
 import WireProtocol
 
-/// Turns a relay's new connection into a link, or finds out why the node refuses. NIO's upgrade
-/// handler asks it for the fields, and passes any other answer on to it.
+/// Turns a relay's new connection into a link or a tunnel, or finds out why the node refuses. NIO's
+/// upgrade handler asks it for the fields, and passes any other answer on to it.
 // Confined to its channel's event loop.
 final class LinkUpgrade: @unchecked Sendable, NIOHTTPClientProtocolUpgrader, ChannelInboundHandler,
     RemovableChannelHandler
@@ -19,26 +19,37 @@ final class LinkUpgrade: @unchecked Sendable, NIOHTTPClientProtocolUpgrader, Cha
 
     private let request: HTTPRequestHead
     private let key: String
-    private let makeLink: (any Channel) -> LinkHandler
+    private let subprotocol: String?
+    private let makeHandler: (any Channel) -> any ChannelHandler
     private let failed: (String) -> Void
     private var hasFailed = false
     private var status: UInt = 0
     private var body: [UInt8] = []
 
     init(
-        _ request: HTTPRequestHead, key: String, makeLink: @escaping (any Channel) -> LinkHandler,
+        _ request: HTTPRequestHead, key: String, subprotocol: String?,
+        makeHandler: @escaping (any Channel) -> any ChannelHandler,
         failed: @escaping (String) -> Void
     ) {
         self.request = request
         self.key = key
-        self.makeLink = makeLink
+        self.subprotocol = subprotocol
+        self.makeHandler = makeHandler
         self.failed = failed
+    }
+
+    func add(to channel: any Channel) throws {
+        let pipeline = channel.pipeline.syncOperations
+        try pipeline.addHTTPClientHandlers(
+            leftOverBytesStrategy: .forwardBytes,
+            withClientUpgrade: (upgraders: [self], completionHandler: { _ in }))
+        try pipeline.addHandler(self)
     }
 
     func addCustom(upgradeRequestHeaders fields: inout HTTPHeaders) {
         fields.add(name: "Sec-WebSocket-Version", value: WebSocketHandshake.version)
         fields.add(name: "Sec-WebSocket-Key", value: key)
-        fields.add(name: "Sec-WebSocket-Protocol", value: RelayFields.subprotocol)
+        if let subprotocol { fields.add(name: "Sec-WebSocket-Protocol", value: subprotocol) }
     }
 
     func shouldAllowUpgrade(upgradeResponse: HTTPResponseHead) -> Bool {
@@ -53,7 +64,7 @@ final class LinkUpgrade: @unchecked Sendable, NIOHTTPClientProtocolUpgrader, Cha
     {
         context.eventLoop.makeCompletedFuture {
             context.pipeline.syncOperations.removeHandler(self, promise: nil)
-            try context.pipeline.syncOperations.addHandler(makeLink(context.channel))
+            try context.pipeline.syncOperations.addHandler(makeHandler(context.channel))
         }
     }
 

@@ -1,9 +1,9 @@
 import AsyncHTTPClient
-import ChatModel
+package import ChatModel
 package import Gateway
 import HTTPTypes
 package import HummingbirdCore
-import NIOCore
+package import NIOCore
 import NIOHTTP1
 package import RelayCache
 
@@ -35,11 +35,7 @@ package struct RelayProxy: Forwarder {
         let path = request.uri.path
         if path == "/healthz" { return Self.text("ok\n", for: request) }
         if path == "/metrics", client.isLocal { return Self.text(metrics(), for: request) }
-        guard let node = uplink.client else {
-            throw ServiceError(
-                .unavailable, "this relay has no link to its server; its log says why",
-                retryAfterMs: 1_000)
-        }
+        let node = try linkedNode()
         // A node that is not ready ends its links.
         if request.head.path == "/readyz" { return Self.text("ready\n", for: request) }
         var call = try UpstreamCall(request.head, from: client, to: node, token: uplink.token)
@@ -64,6 +60,24 @@ package struct RelayProxy: Forwarder {
             try await body.write(writer)
         }
         return response
+    }
+
+    /// The node checks the bot's ticket, and the tunnel closes if it refuses.
+    package func tunnel(to target: String, for network: String, on channel: any Channel)
+        throws(ServiceError) -> any ChannelHandler
+    {
+        Tunnel.make(
+            to: target, at: try linkedNode(), key: uplink.newKey(),
+            seat: try seats.take(for: network, isStreamed: true), on: channel)
+    }
+
+    private func linkedNode() throws(ServiceError) -> UpstreamClient {
+        guard let node = uplink.client else {
+            throw ServiceError(
+                .unavailable, "this relay has no link to its server; its log says why",
+                retryAfterMs: 1_000)
+        }
+        return node
     }
 
     private func forward(_ request: Request, _ call: UpstreamCall) async throws -> Response {

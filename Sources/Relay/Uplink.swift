@@ -120,19 +120,18 @@ package final class Uplink: Sendable {
         _ channel: any Channel, _ upstream: Upstream, _ url: String,
         _ end: EventLoopPromise<String>, _ linked: @escaping @Sendable () -> Void
     ) throws {
-        let pipeline = channel.pipeline.syncOperations
         let request = HTTPRequestHead(
             version: .http1_1, method: .GET, uri: upstream.prefix + RelayFields.path,
             headers: ["Host": upstream.authority, RelayFields.token: token, RelayFields.url: url])
-        let upgrade = LinkUpgrade(
-            request, key: WebSocketHandshake.makeKey(random.word(), random.word()),
-            makeLink: { [self] in makeLink(on: $0, upstream, end, linked) },
-            failed: { end.succeed($0) })
-        try pipeline.addHTTPClientHandlers(
-            leftOverBytesStrategy: .forwardBytes,
-            withClientUpgrade: (upgraders: [upgrade], completionHandler: { _ in }))
-        try pipeline.addHandler(upgrade)
+        try LinkUpgrade(
+            request, key: newKey(), subprotocol: RelayFields.subprotocol,
+            makeHandler: { [self] in makeLink(on: $0, upstream, end, linked) },
+            failed: { end.succeed($0) }
+        ).add(to: channel)
     }
+
+    /// A `Sec-WebSocket-Key`.
+    func newKey() -> String { WebSocketHandshake.makeKey(random.word(), random.word()) }
 
     private func makeLink(
         on channel: any Channel, _ upstream: Upstream, _ end: EventLoopPromise<String>,
