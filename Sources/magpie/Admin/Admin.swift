@@ -23,7 +23,7 @@ struct Admin: AsyncParsableCommand {
               magpie admin transfer --shard 1 --node 2 --url http://127.0.0.1:8081
             """,
         subcommands: [
-            Server.self, User.self, Conversation.self,
+            Server.self, User.self, Conversation.self, Webhook.self, Bot.self,
             Invite.self, Report.self, Settings.self, Status.self, Hot.self,
             Nodes.self, Shards.self, Transfer.self, AddNode.self, RemoveNode.self, ReplaceNode.self,
             LabelNode.self, Placement.self, Plan.self, Relays.self,

@@ -14,7 +14,8 @@ extension Admin {
                 The server signs with a new key from now on. Everybody signs in again, guests \
                 need a new link, and invitations and links to files stop working. A node that is \
                 away takes the new key when it comes back. Copy the file operator-token anew to \
-                where copies of it are used.
+                where copies of it are used, and run "magpie admin bot new-token" for each bot \
+                that has an events URL.
 
                 Example:
                   magpie admin new-key

@@ -123,9 +123,11 @@ extension Admin.User {
             let found = try AccountAnswer(body: await server.ask(.people(.account(account.name))))
             let isLockedOut = found.guestUntilMs != nil && found.devices == 0
             let result =
-                isLockedOut
-                ? "is enabled, but a guest has no password: they need a new link"
-                : found.guestUntilMs == nil ? "can sign in" : "is enabled"
+                found.user.isBot && found.devices == 0
+                ? "is enabled, but its token has ended: see 'magpie admin bot new-token'"
+                : isLockedOut
+                    ? "is enabled, but a guest has no password: they need a new link"
+                    : found.guestUntilMs == nil ? "can sign in" : "is enabled"
             try await account.change(.setDisabled(false), saying: result)
         }
     }
@@ -164,7 +166,7 @@ extension Admin.User {
 
 extension AccountAnswer: ShownAnswer {
     fileprivate var role: String {
-        isOperator ? "operator" : guestUntilMs == nil ? "member" : "guest"
+        isOperator ? "operator" : user.isBot ? "bot" : guestUntilMs == nil ? "member" : "guest"
     }
 
     fileprivate var state: String {

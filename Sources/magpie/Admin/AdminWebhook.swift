@@ -1,0 +1,98 @@
+import ArgumentParser
+import ChatModel
+import Gateway
+import WireProtocol
+
+extension Admin {
+    /// `magpie admin webhook`: URLs at which programs post to a group.
+    struct Webhook: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Create, list and revoke incoming webhooks.",
+            discussion: """
+                A webhook is a secret URL that takes messages in Slack's format and posts them to \
+                one group. docs/INTEGRATIONS.md has recipes.
+
+                Examples:
+                  magpie admin webhook create --conversation ID --name Alerts
+                  magpie admin webhook list
+                """,
+            subcommands: [Create.self, List.self, Revoke.self])
+    }
+}
+
+extension Admin.Webhook {
+    struct Create: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Print a new URL that posts to a group.",
+            discussion: """
+                The URL is shown only this once. "magpie admin conversation list" shows the groups.
+
+                Example:
+                  magpie admin webhook create --conversation ID --name Alerts
+                """)
+        @Option(
+            help: "The group: its id, or its address in the web client.",
+            transform: ConversationID.typed)
+        var conversation: ConversationID
+        @Option(help: "The name above its messages.") var name: String
+        @OptionGroup var target: Admin.Target
+
+        func run() async throws {
+            try await target.show(
+                WebhookAnswer.self, .programs(.addWebhook(conversation, name: name)))
+        }
+    }
+
+    struct List: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "List the webhooks of all groups.",
+            discussion: """
+                Example:
+                  magpie admin webhook list --json
+                """)
+        @OptionGroup var target: Admin.Target
+
+        func run() async throws {
+            try await target.list(
+                WebhookAnswer.self, { .programs(.webhooks(nil, $0)) }, key: "webhooks")
+        }
+    }
+
+    struct Revoke: DestroyingCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "End a webhook.",
+            discussion: """
+                Its URL stops working, and its messages stay.
+
+                Example:
+                  magpie admin webhook revoke ID
+                """)
+        @Argument(help: "Its id, as the list shows it.", transform: UserID.typed) var id: UserID
+        @OptionGroup var target: Admin.Target
+        @OptionGroup var consent: Consent
+
+        func survey() async throws -> Destruction {
+            let found = try WebhookAnswer(
+                body: await target.access.find().ask(.programs(.webhook(id))))
+            return Destruction(
+                losses: ["1 webhook will be revoked."] + found.lines, question: "Revoke it?",
+                keepsOutputClean: true,
+                perform: {
+                    try await target.change(
+                        .programs(.revokeWebhook(id, in: nil)), saying: "the webhook is revoked")
+                })
+        }
+    }
+}
+
+extension WebhookAnswer: ShownAnswer {
+    var lines: [String] {
+        let group = webhook.title.nonEmpty ?? webhook.conversation.description
+        let facts: [String?] = [
+            "\(webhook.name) posts to \(group)",
+            "made \(shownTime(webhook.createdAtMs))", webhook.maker.map { "by \($0.handle)" },
+        ]
+        let line = "\(webhook.id)  " + facts.compactMap(\.self).joined(separator: ", ")
+        return [line] + (url.map { ["Its URL, shown this once:", "", $0] } ?? [])
+    }
+}
