@@ -107,7 +107,8 @@ public final class ChatClient: Sendable {
             given: entrance.addresses, user: user, token: currentToken, router: router,
             connection: connection, on: entrance.loop, seed: random.word())
         await scout.start(answer, news: entrance.news.stream)
-        // A token lasts a day at least, so several attempts may fail.
+        if answer.session.user.isBot { return }
+        // A person's token lasts a day at least, so several attempts may fail.
         entrance.loop.scheduleRepeatedTask(initialDelay: .hours(4), delay: .hours(4)) {
             [weak self] timer in
             guard let self else { return timer.cancel() }
@@ -172,6 +173,16 @@ public final class ChatClient: Sendable {
         try await enter(urls: urls, authority: authority, outbox: outbox) { api in
             try await api.signIn(
                 SignInRequest(username: username, password: password, deviceName: ""))
+        }
+    }
+
+    /// Connects as a bot, with the token that `magpie admin bot add` has printed. The other
+    /// arguments are as for signing in.
+    public static func connect(
+        urls: [String], botToken: String, authority: String? = nil, outbox: (any OutboxStore)? = nil
+    ) async throws(ChatError) -> ChatClient {
+        try await enter(urls: urls, authority: authority, outbox: outbox) { api in
+            try await api.session(ofBot: botToken)
         }
     }
 

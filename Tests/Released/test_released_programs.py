@@ -4,16 +4,20 @@ They are built in a package of their own, which depends on a clone of this repos
 sees only what is committed.
 """
 
+import os
 import subprocess
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from bots import example
 from keyholders import Keyholder
 from people import PASSWORD, Site
 from released_processes import serve
 from released_versions import HERE, ROOT, VERSIONS
+from rooms import Caller, Member
+from servers import wait_until
 
 pytestmark = pytest.mark.slow
 
@@ -43,12 +47,16 @@ await client.close()
 
 
 @pytest.fixture(scope="module")
-def url() -> Iterator[str]:
+def data() -> Iterator[Path]:
+    """The server's data directory."""
+    with tempfile.TemporaryDirectory(prefix="magpie-released-") as folder:
+        yield Path(folder, "data")
+
+
+@pytest.fixture(scope="module")
+def url(data: Path) -> Iterator[str]:
     """The address of one server for all programs."""
-    with (
-        tempfile.TemporaryDirectory(prefix="magpie-released-") as folder,
-        serve(Path(folder, "data"), "--memory", "64") as server,
-    ):
+    with serve(data, "--memory", "64") as server:
         server.await_ready()
         yield server.url
 
@@ -58,6 +66,7 @@ def package(url: str) -> Iterator[Path]:
     """One package with all programs, so that the library compiles once."""
     programs = {f"v{one}": (HERE / one / "program.swift.txt").read_text() for one in VERSIONS}
     programs["reader"] = READER
+    programs["bot"] = example("swift")
     with tempfile.TemporaryDirectory(prefix="magpie-released-") as folder:
         clone, package = Path(folder, "magpie"), Path(folder, "programs")
         subprocess.run(["git", "clone", "--quiet", ROOT, clone], check=True)
@@ -97,3 +106,26 @@ def test_a_program_without_encryption_sees_locks(url: str, package: Path) -> Non
 def test_a_released_program_builds_and_chats(version: str, package: Path) -> None:
     """It reads back the message that it sent."""
     assert "a magpie!" in run(package, f"v{version}")
+
+
+def test_the_bot_of_the_manual_answers(url: str, data: Path, package: Path) -> None:
+    """It runs as the manual prints it, with a bot's token."""
+    operator = Caller(Site(url), (data / "operator-token").read_text().strip())
+    bot, ada = operator.change("POST", "/admin/bots", {"username": "robin"}), Member(Site(url))
+    body = {"kind": "DIRECT", "members": [bot["user"]["id"]]}
+    room = ada.change("POST", "/v1/conversations", body)["id"]
+    build = ["swift", "build", "-debug-info-format", "none", "--product", "bot"]
+    subprocess.run(build, cwd=package, check=True, timeout=1_800)
+    variables = os.environ | {"MAGPIE_URL": url, "SLACK_BOT_TOKEN": bot["token"]}
+
+    def has_answered() -> bool:
+        """Messages from before its start are not its business, so Ada keeps asking."""
+        ada.call("POST", f"/v1/conversations/{room}/entries", {"text": "echo hello"})
+        entries = ada.get(f"/v1/conversations/{room}/entries")["entries"]
+        return any(entry["message"]["text"] == "hello" for entry in entries)
+
+    with subprocess.Popen([package / ".build/debug/bot"], env=variables) as process:
+        try:
+            wait_until(has_answered, "the bot's answer")
+        finally:
+            process.kill()

@@ -35,6 +35,12 @@ package struct APIClient: Sendable {
         return try HTTPAnswerDecoder.signedIn(bytes, encoding)
     }
 
+    /// The session that a bot's token stands for.
+    package func session(ofBot token: String) async throws -> SignedInAnswer {
+        let bytes = try await call("GET", "/v1/me", token: token)
+        return try HTTPAnswerDecoder.session(me: bytes, encoding, token: token)
+    }
+
     /// Who the caller is, and which nodes there are.
     package func me(token: String) async throws -> MeAnswer {
         try HTTPAnswerDecoder.me(try await call("GET", "/v1/me", token: token), encoding)
