@@ -1,5 +1,6 @@
 import Bytes
 import ChatModel
+import ChatText
 import WireProtocol
 
 /// The plaintext of a push: a declarative notification, which Safari shows by itself and other
@@ -28,7 +29,8 @@ struct PushPayload {
     init(_ push: Push, _ form: Form, links: any MediaLinks) {
         let page = push.subscription.page
         let user = #""user":"\#(push.user)""#
-        guard case .message(let entry, let sender, let group) = push.content else {
+        guard case .message(let entry, let sender, let group, let isFromProgram) = push.content
+        else {
             bytes = Self.json(
                 title: "Magpie", body: "✓", navigate: page, tag: "test",
                 data: user + #","test":true"#)
@@ -36,7 +38,10 @@ struct PushPayload {
         }
         // A notification replaces the one with the same tag.
         let tag = entry.conversation.description
-        let body = (group.isEmpty ? "" : "\(sender): ") + Self.summary(entry)
+        let summary = Self.summary(entry)
+        let body =
+            (group.isEmpty ? "" : "\(sender): ")
+            + (isFromProgram ? LabelledLinks.labelsOnly(summary) : summary)
         func json(_ body: String, bodyBytesMax: Int = .max, data: String) -> [UInt8] {
             Self.json(
                 title: group.isEmpty ? sender : group, body: body, bodyBytesMax: bodyBytesMax,

@@ -126,6 +126,17 @@ def test_what_a_notification_shows_of_groups_files_and_long_texts(
     assert {room for room, one in got.items() if "entry" not in one["data"]} == {middling, long}
 
 
+def test_only_a_programs_links_show_their_labels_alone(site: Site, pushes: PushService) -> None:
+    ann, bob = Member(site, site.register(displayName="Ann")), Member(site)
+    inbox = pushes.subscribe(bob)
+    alerts, talk = ann.group(bob, title="Alerts"), ann.group(bob, title="Talk")
+    url = ann.change("POST", f"/v1/conversations/{alerts}/webhooks", {"name": "CI"})["url"]
+    Site(url).call("POST", "", {"text": "Build <https://ci.example.org/7|[7]> passed"})
+    ann.say(talk, "[Bank](https://example.org)")
+    bodies = {inbox.next().notification["body"] for _ in range(2)}
+    assert bodies == {"CI: Build [7] passed", "Ann: [Bank](https://example.org)"}
+
+
 def test_who_is_passed_over(site: Site, pushes: PushService) -> None:
     ann = Member(site)
     names = ("plain", "reader", "muted", "mentioned", "unmuted", "left", "unsubscribed")

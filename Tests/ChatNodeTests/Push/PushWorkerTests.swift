@@ -10,7 +10,7 @@ import Testing
         let texts = Box<[String]>([])
 
         func send(_ push: Push, done: @escaping @Sendable (PushOutcome) -> Void) {
-            if case .message(let entry, _, _) = push.content, let text = entry.text {
+            if case .message(let entry, _, _, _) = push.content, let text = entry.text {
                 texts.change { $0.append(text) }
             }
             done(.taken)
