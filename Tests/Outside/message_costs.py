@@ -4,10 +4,11 @@
 The two programs take turns, each time on new data. 100 connected users write to 40 groups of five
 at a fixed rate. The time is that of all nodes, from before the users sign up until two seconds
 after the last message, so it includes indexing. Build both programs with Tools/build.
+With --bots, this build also has so many connected bots, each in a group of its own.
 Exit code 1: a ratio of the medians is above 1.05.
 
     .venv-outside/bin/python Tests/Outside/message_costs.py ../earlier/.build/release/magpie
-    .venv-outside/bin/python Tests/Outside/message_costs.py ../earlier/magpie --nodes 1 --runs 9
+    .venv-outside/bin/python Tests/Outside/message_costs.py ../earlier/magpie --nodes 1 --runs 9 --bots 50
 """
 
 import argparse
@@ -17,18 +18,34 @@ import subprocess
 import sys
 import tempfile
 import time
-from contextlib import closing
+from contextlib import ExitStack, closing
 from pathlib import Path
 
+from bots import Bot
+from rooms import Caller, Member
 from servers import BINARIES, processor_seconds
-from zones import Zones
+from zones import ZoneNode, Zones
 
 RATIO_MAX = 1.05
 
 
+def connect_bots(count: int, nodes: list[ZoneNode], stack: ExitStack) -> None:
+    """Deals bots out to the nodes, where each has had its first event."""
+    token = (nodes[0].data / "operator-token").read_text().strip()
+    owner = Member(nodes[0].site)
+    for number in range(count):
+        bot = Bot(Caller(nodes[number % len(nodes)].site, token))
+        owner.say(owner.group(bot), "hello")
+        stack.enter_context(bot.listen()).await_text("hello")
+
+
 def microseconds(program: Path, count: int, plan: argparse.Namespace) -> float:
     """What a message costs `count` new nodes of a program."""
-    with tempfile.TemporaryDirectory() as folder, closing(Zones(Path(folder))) as zones:
+    with (
+        tempfile.TemporaryDirectory() as folder,
+        closing(Zones(Path(folder))) as zones,
+        ExitStack() as sockets,
+    ):
         nodes = [zones.enlist(number + 1) for number in range(count)]
         for node in nodes:
             node.program = program
@@ -36,6 +53,8 @@ def microseconds(program: Path, count: int, plan: argparse.Namespace) -> float:
             if count == 1:
                 del node.settings["cluster"]
         zones.start()
+        if plan.bots and program != plan.other:
+            connect_bots(plan.bots, nodes, sockets)
 
         def spent() -> float:
             return sum(processor_seconds(node.process) for node in nodes if node.process)
@@ -75,6 +94,7 @@ def main() -> int:
     parser.add_argument("--runs", type=int, default=5, help="of each program at each size")
     parser.add_argument("--rate", type=int, default=2_000, help="messages a second")
     parser.add_argument("--seconds", type=int, default=10, help="of load in each run")
+    parser.add_argument("--bots", type=int, default=0, help="in other conversations")
     plan = parser.parse_args()
     if min(*plan.nodes, plan.runs, plan.rate, plan.seconds) < 1:
         parser.error("all numbers must be at least 1")
