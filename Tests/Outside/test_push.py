@@ -226,6 +226,7 @@ def test_a_subscription_is_replaced_and_a_repeat_writes_nothing(
     bob.change("POST", TEST)
     assert old.requests == []
     assert new.pushes[0].notification == {
+        "mutable": True,
         "title": "Magpie",
         "body": "✓",
         "navigate": f"{site.url}/",
