@@ -77,7 +77,7 @@ extension OpenAPI {
             }
             var codes: [ErrorCode] = [.invalidArgument]
             if access != .anybody { codes += [.unauthenticated, .permissionDenied] }
-            if path.contains("{") { codes.append(.notFound) }
+            if path.contains("{") || !input.parameters.isEmpty { codes.append(.notFound) }
             if method != .get, method != .options { codes += [.notFound, .conflict, .readOnly] }
             if input.body != nil { codes += [.tooLarge, .unsupportedMediaType] }
             return codes
