@@ -155,8 +155,9 @@ extension Closures {
 
     private func conversationSteps(_ rows: OfflineRows, isErasing: Bool) throws -> [Step] {
         // Rows of earlier levels know no deletion. There, a group loses its members instead.
-        let deleted = try isErasing && rows.level() >= .careful ? deletions : []
-        var steps = try (isErasing ? deletions : []).sorted().map { id in
+        let doomed = isErasing ? deletions : []
+        let deleted = try rows.level() >= .careful ? doomed : []
+        var steps = try doomed.sorted().map { id in
             Step(
                 kind: "deleted conversations", subject: try rows.title(of: id),
                 shard: rows.shard(of: id), isOfDeletion: true
@@ -166,7 +167,8 @@ extension Closures {
             let title = try rows.title(of: group)
             steps.append(
                 Step(
-                    kind: "groups with stricter rules", subject: title, shard: rows.shard(of: group)
+                    kind: "groups with stricter rules", subject: title,
+                    shard: rows.shard(of: group), isOfDeletion: doomed.contains(group)
                 ) {
                     let owner = try $0.anyOwner(of: group)
                     for rule in rules { _ = try $0.setRule(group, by: owner, rule) }
@@ -182,7 +184,8 @@ extension Closures {
                 Step(
                     kind: after.left == nil ? "lowered roles" : "members who left or were removed",
                     subject: "\(name) in \(try rows.title(of: seat.conversation))",
-                    shard: rows.shard(of: seat.conversation)
+                    shard: rows.shard(of: seat.conversation),
+                    isOfDeletion: doomed.contains(seat.conversation)
                 ) { try $0.follow(after, at: seat, by: actor) })
         }
         for (seat, peer) in blocks.sorted(by: { $0.key < $1.key }) {
