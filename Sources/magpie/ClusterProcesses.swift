@@ -74,8 +74,9 @@ final class ClusterProcesses: @unchecked Sendable {
                 "serve", "--config", layout.config(number), "--log-level", "notice",
             ]
             // The nodes' settings stand in their files; a variable would win over all of them.
+            // The files do not name the hashing, which tests make cheap.
             process.environment = ProcessInfo.processInfo.environment.filter {
-                !$0.key.hasPrefix("MAGPIE_")
+                !$0.key.hasPrefix("MAGPIE_") || $0.key == "MAGPIE_PASSWORD_HASHING"
             }
             process.standardOutput = log
             process.standardError = log
