@@ -1,9 +1,12 @@
 """A cluster whose nodes can be killed, wiped and given another time, each by itself."""
 
+import atexit
+import functools
 import json
 import os
 import shutil
 import subprocess
+import tempfile
 from pathlib import Path
 from typing import Any
 
@@ -12,6 +15,27 @@ from rooms import Caller
 from servers import BINARIES, free_port, listens, wait_until
 
 FAKETIME = next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
+REAL_TIMERS = """
+#include <sys/syscall.h>
+#include <unistd.h>
+int timerfd_settime(int timer, int flags, const void *value, void *before) {
+    return syscall(SYS_timerfd_settime, timer, flags, value, before);
+}
+"""
+
+
+@functools.cache
+def real_timers() -> Path:
+    """A library that keeps faketime away from timers.
+
+    faketime shifts even the deadlines of monotonic timers. With a clock that is ahead they fire at
+    once, and libdispatch fills a core by setting them again.
+    """
+    library = Path(tempfile.mkdtemp(prefix="magpie-timers-"), "timers.so")
+    atexit.register(shutil.rmtree, library.parent)
+    command = ["cc", "-shared", "-fPIC", "-xc", "-", "-o", str(library)]
+    subprocess.run(command, input=REAL_TIMERS, text=True, check=True)
+    return library
 
 
 class Node:
@@ -34,7 +58,7 @@ class Node:
         """The environment that gives a process this node's clock."""
         assert FAKETIME, "install Debian's faketime"
         return {
-            "LD_PRELOAD": str(FAKETIME),
+            "LD_PRELOAD": f"{real_timers()} {FAKETIME}",
             "FAKETIME_TIMESTAMP_FILE": str(self.clock),
             "FAKETIME_CACHE_DURATION": "1",
             "FAKETIME_DONT_FAKE_MONOTONIC": "1",
