@@ -11,6 +11,7 @@ from keeping import download
 from pairs import Pair, has_loaded
 from people import Site
 from playwright.sync_api import FilePayload, expect
+from screens import Screens
 from tabs import Tabs, reload
 from test_locations import make
 from test_web_faults import Talk, picture
@@ -26,7 +27,7 @@ TAKES_HEIC_SOURCES = """{
 
 
 def test_a_photo_goes_as_a_jpeg_or_the_sender_is_told_why_not(
-    site: Site, tabs: Tabs, own_folder: Path
+    site: Site, tabs: Tabs, own_folder: Path, screens: Screens
 ) -> None:
     """Also where the system knows no type for it."""
     talk = Talk(site, tabs)
@@ -45,6 +46,7 @@ def test_a_photo_goes_as_a_jpeg_or_the_sender_is_told_why_not(
     note = page.locator("#tray-note")
     expect(note).to_contain_text("cannot read HEIC photos, so one.heic and TWO.HEIC go as files")
     expect(note).to_contain_text("save them as JPEG")
+    screens.look(page, "note")
     page.click("#send")
     expect(note).to_be_hidden()
     media = talk.received(1)[0]["media"]

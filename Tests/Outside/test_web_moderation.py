@@ -63,7 +63,7 @@ def follow(page: Page, room: str, seq: int) -> None:
 # ---- erasing and reports ----
 
 
-def test_an_admin_erases_the_message_of_another(site: Site, tabs: Tabs) -> None:
+def test_an_admin_erases_the_message_of_another(site: Site, tabs: Tabs, screens: Screens) -> None:
     """A plain member is not offered that."""
     olga, ada, tom = Member(site), Member(site), named(site, "Tom")
     room = olga.group(ada, tom, title="Hut")
@@ -77,6 +77,7 @@ def test_an_admin_erases_the_message_of_another(site: Site, tabs: Tabs) -> None:
     sees(page, "Change name, picture and description")
     expect(menu_of(page, "Spam").filter(has_text="Erase")).to_have_count(1)
     press(page, "Erase for everyone")
+    screens.look(page, "erase")
     agree(page, "Erase this message of Tom for everyone?")
     sees(page, "You erased a message")
     assert tom.entry(room, seq)["message"]["erased"]
@@ -257,7 +258,9 @@ def test_a_closed_page_drops_what_was_deleted(site: Site, tabs: Tabs) -> None:
     expect(page.locator("#list-left")).to_be_hidden()
 
 
-def test_a_conversation_with_a_deleted_account_is_deleted(site: Site, tabs: Tabs) -> None:
+def test_a_conversation_with_a_deleted_account_is_deleted(
+    site: Site, tabs: Tabs, screens: Screens
+) -> None:
     """Not before the account is."""
     ada, ben = Member(site), named(site, "Ben")
     room = ada.direct(ben)
@@ -269,6 +272,7 @@ def test_a_conversation_with_a_deleted_account_is_deleted(site: Site, tabs: Tabs
     expect(page.get_by_role("button", name="Delete this conversation")).to_have_count(0)
     ben.change("DELETE", "/v1/me", {"password": PASSWORD})
     press(page, "Delete this conversation")
+    screens.look(page, "delete-direct")
     agree(page, "yours and theirs")
     sees(page, "Conversations appear here.")
     assert ada.get(f"/v1/conversations/{room}")["deleted"]
