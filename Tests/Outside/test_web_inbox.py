@@ -534,7 +534,7 @@ def absence(site: Site) -> Absence:
 def test_the_list_is_usable_within_a_second(
     absence: Absence, tabs: Tabs, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """From the start of the navigation until the server's list is painted; the median of five."""
+    """From opening the only tab until the server's list is painted; the median of five."""
     page = tabs.sign_in(absence.ann)
     has_its_files(page)
     page.context.add_init_script("""
@@ -544,7 +544,9 @@ def test_the_list_is_usable_within_a_second(
       }).observe(document, { subtree: true, attributeFilter: ["aria-busy"] }));""")
     times = []
     for _ in range(5):
-        reload(page)
+        page.close()
+        page = page.context.new_page()
+        page.goto(absence.ann.site.url)
         times.append(page.evaluate("listed"))
         expect(page).to_have_title(absence.title)
     with capsys.disabled():
