@@ -8,6 +8,7 @@ from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
+from chromium import launch
 from nodes import Nodes
 from people import Site
 from playwright.sync_api import Browser, expect, sync_playwright
@@ -151,9 +152,7 @@ def browser() -> Iterator[Browser]:
     """Debian's Chromium, without a window. Its module's tests can't run an asyncio loop."""
     expect.set_options(timeout=30_000)
     with sync_playwright() as playwright:
-        browser = playwright.chromium.launch(
-            executable_path="/usr/bin/chromium", args=["--no-sandbox"]
-        )
+        browser = launch(playwright.chromium)
         yield browser
         browser.close()
 

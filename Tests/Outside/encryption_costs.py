@@ -20,6 +20,7 @@ from contextlib import ExitStack
 from pathlib import Path
 from statistics import median
 
+from chromium import launch
 from cores import Core
 from encrypting import phrase_of
 from json_socket import JSON_FRAMES
@@ -183,9 +184,7 @@ def in_chromium(
     def run(server: Server, options: argparse.Namespace) -> None:
         with sync_playwright() as playwright:
             chromium = playwright.chromium
-            with chromium.launch(
-                executable_path="/usr/bin/chromium", args=["--no-sandbox"]
-            ) as browser:
+            with launch(chromium) as browser:
                 measure(server, Tabs(browser), options)
 
     return run

@@ -1,7 +1,6 @@
 """Finding and choosing emoji in the web client."""
 
 import json
-import os
 import re
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -9,6 +8,7 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
+from chromium import launch
 from people import LiveSocket, Site
 from playwright.sync_api import Browser, Locator, Page, expect
 from rooms import Member
@@ -29,11 +29,7 @@ def with_fonts(browser: Browser, folder: Path, *fonts: str) -> Browser:
     settings = folder / f"fonts-{len(fonts)}.conf"
     listed = "".join(f"<dir>{one}</dir>" for one in fonts)
     settings.write_text(f"<fontconfig>{listed}<cachedir>{folder}/fonts</cachedir></fontconfig>")
-    return browser.browser_type.launch(
-        executable_path="/usr/bin/chromium",
-        args=["--no-sandbox"],
-        env={**os.environ, "FONTCONFIG_FILE": str(settings)},
-    )
+    return launch(browser.browser_type, FONTCONFIG_FILE=str(settings))
 
 
 @pytest.fixture(scope="module")

@@ -10,6 +10,7 @@ from typing import Any
 from urllib.parse import urljoin
 
 import pytest
+from chromium import launch
 from conftest import StartNodes
 from encrypting import default_switch, message, open_conversation, open_details, phrase_of
 from encryption_formats import FILE_HEAD, b64, decrypt_file, encrypt_file, unb64
@@ -47,9 +48,7 @@ def browser() -> Iterator[Browser]:
     expect.set_options(timeout=30_000)
     options = ["--use-fake-device-for-media-stream", "--use-fake-ui-for-media-stream"]
     with sync_playwright() as playwright:
-        browser = playwright.chromium.launch(
-            executable_path="/usr/bin/chromium", args=["--no-sandbox", *options]
-        )
+        browser = launch(playwright.chromium, *options)
         yield browser
         browser.close()
 

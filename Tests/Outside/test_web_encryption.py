@@ -9,6 +9,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
+from chromium import launch
 from conftest import Serve, StartNodes
 from encrypting import (
     SWITCH,
@@ -595,8 +596,8 @@ def test_plain_http_stays_locked(site: Site, browser: Browser, shoot: Shoot) -> 
     """It says why, and has no box for words that could never leave."""
     ann, bob = holders(site, "Ann", "Bob")
     bob.tell(bob.encrypted_group(ann, title="Garden"), "The tulips are out")
-    options = ["--no-sandbox", "--no-proxy-server", "--host-resolver-rules=MAP *.test 127.0.0.1"]
-    named = browser.browser_type.launch(executable_path="/usr/bin/chromium", args=options)
+    options = ["--no-proxy-server", "--host-resolver-rules=MAP *.test 127.0.0.1"]
+    named = launch(browser.browser_type, *options)
     with named:
         tabs = Tabs(named)
         page = tabs.open(site.url.replace("127.0.0.1", "magpie.test"))

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from chromium import launch
 from conftest import Keep, StartNodes
 from nodes import Node, Nodes
 from people import Site
@@ -34,10 +35,10 @@ TIMED = [pytest.mark.slow, pytest.mark.timed]
 def browser() -> Iterator[Browser]:
     """Chromium with names for this machine, at which plain http is not trusted as localhost is."""
     expect.set_options(timeout=30_000)
-    options = ["--no-sandbox", "--no-proxy-server", "--ignore-certificate-errors"]
+    options = ["--no-proxy-server", "--ignore-certificate-errors"]
     options.append("--host-resolver-rules=MAP *.test 127.0.0.1")
     with sync_playwright() as playwright:
-        browser = playwright.chromium.launch(executable_path="/usr/bin/chromium", args=options)
+        browser = launch(playwright.chromium, *options)
         yield browser
         browser.close()
 

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from chromium import launch
 from encrypting import open_conversation
 from pairs import Pair
 from people import Site
@@ -37,9 +38,7 @@ def browser() -> Iterator[Browser]:
     expect.set_options(timeout=30_000)
     options = ["--use-fake-device-for-media-stream", "--use-fake-ui-for-media-stream"]
     with sync_playwright() as playwright:
-        browser = playwright.chromium.launch(
-            executable_path="/usr/bin/chromium", args=["--no-sandbox", *options]
-        )
+        browser = launch(playwright.chromium, *options)
         yield browser
         browser.close()
 

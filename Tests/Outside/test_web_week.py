@@ -15,6 +15,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 import pytest
+from chromium import launch
 from nodes import Nodes
 from playwright.sync_api import Browser, Locator, expect, sync_playwright
 from push_service import PushService
@@ -34,10 +35,7 @@ def browser() -> Iterator[Browser]:
     """Debian's Chromium, with a microphone that beeps."""
     expect.set_options(timeout=30_000)
     with sync_playwright() as playwright:
-        browser = playwright.chromium.launch(
-            executable_path="/usr/bin/chromium",
-            args=["--no-sandbox", "--use-fake-device-for-media-stream"],
-        )
+        browser = launch(playwright.chromium, "--use-fake-device-for-media-stream")
         yield browser
         browser.close()
 
