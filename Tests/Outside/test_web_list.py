@@ -520,3 +520,18 @@ def test_only_runs_of_routine_changes_are_folded(desk: Desk) -> None:
             "4 changes. The last: Ben removed Cleo",
         ]
     )
+
+
+def test_a_change_does_not_pass_for_the_newest_message(desk: Desk) -> None:
+    """The row says that it is one, and who has erased."""
+    desk.add("Club")
+    room = desk.rooms["Club"]
+    hers = desk.ada.say(room, "Spam")
+    old, newest = desk.say("Club", "Old", "Newest")
+    desk.ben.edit(room, newest, "Newest!")
+    last = row(desk.tabs.sign_in(desk.ada), "Club").locator(".last")
+    expect(last).to_have_text("Ben: Newest!")
+    desk.ben.edit(room, old, "Older")
+    expect(last).to_have_text("Ben: (edited) Older")
+    desk.ben.erase(room, hers)
+    expect(last).to_have_text("Ben erased a message")

@@ -40,7 +40,10 @@ export function erasedText(store, { conversation, from, message }) {
   const c = store.at(conversation);
   const cause = c.history.find(message.revision);
   const by = cause?.erase ? cause.from : c.kind === "DIRECT" && !c.retention.files && from;
-  if (cause?.expiry) return t("filesExpired");
+  return cause?.expiry ? t("filesExpired") : erasureText(store, by);
+}
+
+function erasureText(store, by) {
   if (!store.users.has(by)) return t("thisMessageWasErased");
   return by === store.me.id
     ? t("youErased")
@@ -62,13 +65,14 @@ export function lastLine(store, c) {
   if (message?.erased && history.find(message.revision)?.expiry)
     return { from, text: t("filesExpired") };
   if (message) return { from, text: messageLine(store, message, author) };
-  if (entry.erase) return { from, text: t("thisMessageWasErased") };
+  if (entry.erase) return { text: erasureText(store, from) };
   if (reaction && !reaction.remove)
     return { from, text: t("reactedWith", { emoji: reaction.emoji }) };
   if (reaction) return { from, text: t("tookReactionBack") };
-  if (edit && !entry.pin)
-    return { from, text: messageLine(store, target?.message || edit, author) || t("edited") };
-  return { text: eventText(store, entry, c) };
+  if (!edit || entry.pin) return { text: eventText(store, entry, c) };
+  const line = messageLine(store, target?.message || edit, author);
+  const isNewest = targetOf(entry) === entry.seq - 1;
+  return { from, text: line && isNewest ? line : `(${t("edited")}) ${line}` };
 }
 
 // Without `seconds` and `untilReceived`, there is no end.
