@@ -18,7 +18,7 @@ function linkPart(store, entry, isSaved) {
   const when = whenOf(entry.atMs);
   const placeholder = message.encrypted && store.screens?.placeholderOf(message);
   const notes = [
-    !isSaved && message.replyTo > 0 && t("reply"),
+    !isSaved && message.replyTo > 0 && t("isReply"),
     ...(store.screens?.marksOf(entry) || []),
     isRead && t("hasRead"),
   ].filter(Boolean);
