@@ -115,7 +115,7 @@ def test_the_search_takes_names_keywords_and_pasted_emoji(talk: Talk) -> None:
     assert len(search(page, "a")) == 120
 
     for language, queries in {
-        "de": {"Herz": "❤️", "GRUSSEND": "🫡", "deutschland": "🇩🇪"},
+        "de": {"Herz": "❤️", "GRUSSEND": "🫡", "kaese": "🧀", "deutschland": "🇩🇪"},
         "fr": {"coeur rouge": "❤️", "Écosse": "🏴󠁧󠁢󠁳󠁣󠁴󠁿"},
         "es": {"corazon rojo": "❤️"},
     }.items():

@@ -16,6 +16,8 @@ const tonesOf = (sign) => [...new Set(sign.match(/\p{Emoji_Modifier}/gu))];
 const bare = (sign) => sign.replace(/\uFE0E|\uFE0F/g, "");
 // Words as people type them, each between spaces: " coeur rouge ".
 const wordsOf = (text) => ` ${plain(text)} `.replace(/[^\p{L}\p{N}+#*]+/gu, " ");
+// Germans without the keys for umlauts write "Kaese".
+const spellingsOf = (text) => [...new Set([text, text.replace(/[äöü]/gi, "$&e")])];
 
 class Catalog {
   groups; // key → emoji
@@ -34,8 +36,8 @@ class Catalog {
       const texts = [...new Set([english[sign], this.#names[sign]])];
       const codes = CODES.get(sign) || [];
       const names = texts.map((text) => text.split("|")[0]);
-      const titles = [...codes, ...names].map(wordsOf);
-      const words = wordsOf([...codes, ...texts].join(" "));
+      const titles = [...codes, ...names.flatMap(spellingsOf)].map(wordsOf);
+      const words = wordsOf([...codes, ...texts.flatMap(spellingsOf)].join(" "));
       return { sign, name: names.at(-1), toned, titles, words };
     };
     this.groups = new Map(Object.entries(groups).map(([key, all]) => [key, all.map(emojiOf)]));
