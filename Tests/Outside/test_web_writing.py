@@ -275,3 +275,14 @@ def test_no_name_of_an_encrypted_text_goes_to_the_server(site: Site, tabs: Tabs)
     expect(notes(page)).to_contain_text(["Your message did not notify Cleo."])
     wait_until(lambda: bool(cleo.held(room)), "a key for Cleo")
     assert [url for url in asked if "canary" in url] == []
+
+
+def test_the_box_grows_when_a_phone_is_turned(site: Site, tabs: Tabs) -> None:
+    ada = person(site, "Ada")
+    ada.group(title="Team")
+    page = opened(tabs, ada, "Team", phone=True)
+    page.set_viewport_size({"width": 700, "height": 390})
+    page.fill("#text", "One line when wide, but two lines when narrow")
+    page.set_viewport_size({"width": 390, "height": 700})
+    box = page.locator("#text")
+    wait_until(lambda: box.evaluate("(b) => b.scrollHeight <= b.clientHeight"), "all lines", 5)

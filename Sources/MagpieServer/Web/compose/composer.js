@@ -36,6 +36,7 @@ export class Composer {
     this.box.onkeydown = (event) => this.key(event);
     this.box.oninput = () => this.typed();
     this.box.onblur = () => this.completion?.hide();
+    addEventListener("resize", () => this.grow());
     $("emoji").onclick = () =>
       attempt(async () =>
         (await withWords(() => import("../emoji/picker.js"))).toggleEmoji((emoji) =>
