@@ -1,3 +1,5 @@
+import Foundation
+
 /// The rules for Swift code: imports, sizes, bans, reasons, doc comments.
 enum CodeRules {
     static let fileLinesMax = 500
@@ -130,21 +132,21 @@ enum CodeRules {
         let isTest = file.path.hasPrefix("Tests/") || file.path.hasPrefix("Benchmarks/")
         var findings: [Finding] = []
         for (index, line) in file.code.enumerated() {
-            for ban in bans where line.contains(ban.word) && (ban.inTests || !isTest) {
+            for ban in bans where line.hasBytes(of: ban.word) && (ban.inTests || !isTest) {
                 findings.append(
                     Finding(
                         path: file.path, line: index + 1,
                         message: "\(ban.word) is banned: use \(ban.instead)"))
             }
             if file.target != nil, !file.isProgram,
-                line.contains(" print(") || line.hasPrefix("print(")
+                line.hasBytes(of: " print(") || line.hasPrefix("print(")
             {
                 findings.append(
                     Finding(
                         path: file.path, line: index + 1,
                         message: "print is for executables: return or throw, or log at rank 7"))
             }
-            if debts.contains(where: { file.lines[index].contains("// " + $0) }) {
+            if debts.contains(where: { file.lines[index].hasBytes(of: "// " + $0) }) {
                 findings.append(
                     Finding(
                         path: file.path, line: index + 1,
@@ -163,7 +165,7 @@ enum CodeRules {
     static func reasons(_ file: SourceFile) -> [Finding] {
         var findings: [Finding] = []
         for (index, line) in file.code.enumerated() {
-            guard let mark = unchecked.first(where: { line.contains($0) }) else { continue }
+            guard let mark = unchecked.first(where: line.hasBytes) else { continue }
             let above = file.lines[0..<index].last {
                 !$0.trimmed.isEmpty && !$0.trimmed.hasPrefix("@")
             }
@@ -181,7 +183,7 @@ enum CodeRules {
     /// How often the file switches a check of the compiler off.
     static func uncheckedCount(_ file: SourceFile) -> Int {
         file.code.reduce(0) { sum, line in
-            sum + (unchecked.contains { line.contains($0) } ? 1 : 0)
+            sum + (unchecked.contains(where: line.hasBytes) ? 1 : 0)
         }
     }
 
@@ -229,5 +231,13 @@ extension StringProtocol {
             let last = lastIndex(where: { $0 != " " && $0 != "\t" })
         else { return "" }
         return String(self[first...last])
+    }
+}
+
+extension String {
+    /// Whether `word` occurs. `contains` builds a table at each call, which a short line does not
+    /// repay.
+    fileprivate func hasBytes(of word: String) -> Bool {
+        withCString { line in word.withCString { strstr(line, $0) != nil } }
     }
 }

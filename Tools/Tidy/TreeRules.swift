@@ -118,6 +118,7 @@ enum TreeRules {
 
     /// Whether a line names a date outside of code.
     private static func hasDate(_ line: Substring) -> Bool {
+        guard line.contains(where: \.isNumber) else { return false }
         let parts = line.split(separator: "`", omittingEmptySubsequences: false)
         let text = stride(from: 0, to: parts.count, by: 2).map { parts[$0] }.joined(separator: " ")
         return text.contains(/\b20\d\d-\d\d-\d\d\b/)
