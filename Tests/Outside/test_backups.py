@@ -271,6 +271,7 @@ def test_a_backup_outlasts_merges_and_crashes(start_nodes: StartNodes, own_folde
     check_whole(chat, place)
 
 
+@pytest.mark.slow
 def test_a_backup_outlasts_a_file_that_is_reclaimed(
     start_nodes: StartNodes, own_folder: Path
 ) -> None:

@@ -6,6 +6,7 @@ import subprocess
 import time
 from collections.abc import Callable
 
+import pytest
 from conftest import StartNodes
 from nodes import Node, Nodes
 from rooms import Member
@@ -144,6 +145,7 @@ def test_one_full_disk_stops_neither_files_nor_chat(start_nodes: StartNodes) -> 
     assert third.volume_bytes() < MB
 
 
+@pytest.mark.slow
 def test_space_comes_back(start_nodes: StartNodes) -> None:
     """On a node that was away too. What is forwarded, or uploaded by another, stays."""
     nodes = start_nodes(userQuota=12)

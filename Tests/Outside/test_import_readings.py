@@ -13,6 +13,8 @@ from nodes import Node, Nodes
 from rooms import Member
 from servers import wait_until
 
+pytestmark = pytest.mark.slow
+
 L, R = "\u200e", "\u200f"
 
 

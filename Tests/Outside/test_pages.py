@@ -12,6 +12,8 @@ from servers import Server, free_port
 from tabs import begin_with
 from test_proxies import start_proxy
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def page(browser: Browser) -> Iterator[Page]:

@@ -15,6 +15,8 @@ from nodes import Node
 from places import chatting, flip, warnings
 from servers import Server
 
+pytestmark = pytest.mark.slow
+
 SEED = int(os.environ.get("MAGPIE_SEED", random.randrange(1 << 32)))
 ENTRIES, DEDUP = 1, 5
 # Of each kind: the backup that needs it, and whether a later backup can write it again.

@@ -11,6 +11,8 @@ from rooms import Member
 from servers import Program, wait_until
 from test_provider import OFTEN, Visit, await_checks, await_signed_out, sign_in, warnings
 
+pytestmark = pytest.mark.slow
+
 DEX_FAILS = 500, {"error": "invalid_request"}
 # An account that is singled out is signed out after this many doubtful answers.
 STRIKES = 8
@@ -63,7 +65,6 @@ def test_refusals_of_a_refresh_in_other_words(serve: Serve, provider: Provider) 
     assert all(is_in(person) for person in people[len(personal) :])
 
 
-@pytest.mark.slow
 def test_an_account_that_alone_fails_is_signed_out(
     start_nodes: StartNodes, provider: Provider
 ) -> None:
@@ -114,7 +115,6 @@ def test_somebody_whom_userinfo_forgets_is_signed_out(serve: Serve, provider: Pr
     wait_until(lambda: "too many checks have failed: userinfo" in server.log, "the reason")
 
 
-@pytest.mark.slow
 def test_userinfo_that_never_helped_signs_nobody_out(serve: Serve, provider: Provider) -> None:
     """Some providers answer only with the subject, or refuse their own access tokens."""
     sites = serve(*provider.options(), *OFTEN).sites

@@ -5,6 +5,7 @@ import time
 from pathlib import Path
 from typing import Any
 
+import pytest
 from conftest import StartNodes
 from keeping import (
     access,
@@ -99,6 +100,7 @@ def test_text_and_files_expire_separately(start_nodes: StartNodes) -> None:
     assert (texts(ben, brief), view(ben, brief)["unread"]) == (["magpie five"], "1")
 
 
+@pytest.mark.slow
 def test_the_operator_sets_a_default_a_maximum_and_exemptions(start_nodes: StartNodes) -> None:
     """They hold for earlier messages too, so the command asks."""
     nodes = start_nodes(1, backups="off")

@@ -11,6 +11,8 @@ from nodes import Node
 from rooms import Member
 from servers import wait_until
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def node(start_nodes: StartNodes) -> Node:

@@ -13,6 +13,8 @@ from nodes import Node, Nodes
 from places import chatting, flip, numbers
 from s3_service import S3Service
 
+pytestmark = pytest.mark.slow
+
 Filled = tuple[Node, Node, Path]
 
 

@@ -13,6 +13,8 @@ from servers import wait_until
 from tabs import Tabs, confirm, enter, go_to, has_its_files, is_listed, reload
 from test_web_data import NO_SERVER, magpie
 
+pytestmark = pytest.mark.slow
+
 # How many records each part of the vault has, and whether the tab has secrets.
 KEPT = """async (user) => {
   const { Vault } = await import("./encryption/vault.js");
@@ -115,7 +117,6 @@ def test_new_keys_lock_the_other_device_and_open_all_history(tabs: Tabs, site: S
     assert ann.unlock(secret_of(phrase)).texts(room) == ["Tulips", "Roses"]
 
 
-@pytest.mark.slow
 def test_a_setup_whose_answer_is_lost_makes_one_identity(tabs: Tabs, site: Site) -> None:
     """The keys are stored before they are posted."""
     tabs.expected.append("ERR_FAILED")
@@ -161,7 +162,6 @@ def test_only_signing_out_erases_the_secrets(tabs: Tabs, site: Site) -> None:
     core.reads(room, "(locked)", "(locked)")
 
 
-@pytest.mark.slow
 def test_signing_out_erases_the_secrets_without_their_code(tabs: Tabs, site: Site) -> None:
     """For one load of the page the words of encryption, and so its code, cannot be had."""
     ann, _, _ = pair(site)
@@ -247,7 +247,6 @@ def test_tabs_share_the_keys_and_the_answers(tabs: Tabs, site: Site) -> None:
     assert len(bob.key_epochs(room)) == 2
 
 
-@pytest.mark.slow
 def test_on_a_full_disk_an_answer_holds_and_is_stored_later(tabs: Tabs, site: Site) -> None:
     """The browser still reads the pin from before."""
     ann, bob, room = pair(site)
@@ -278,7 +277,6 @@ def test_on_plain_http_the_device_stays_locked(tabs: Tabs, site: Site) -> None:
     core.send(plain, "Plain")
 
 
-@pytest.mark.slow
 def test_after_a_restore_the_device_posts_its_keys_and_keeps_its_memory(
     tabs: Tabs, start_nodes: StartNodes, own_folder: Path
 ) -> None:

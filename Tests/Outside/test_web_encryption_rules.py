@@ -10,6 +10,8 @@ from playwright.sync_api import Route
 from servers import wait_until
 from tabs import Tabs
 
+pytestmark = pytest.mark.slow
+
 
 def people(site: Site, count: int) -> list[Keyholder]:
     """Each of them has set up encryption."""
@@ -126,7 +128,6 @@ def test_members_come_and_go(tabs: Tabs, site: Site) -> None:
     assert [one["marks"] for one in core.messages(room)] == [["notMember"], [], [], []]
 
 
-@pytest.mark.slow
 def test_a_departure_in_the_history_counts_although_the_person_is_back(
     tabs: Tabs, site: Site
 ) -> None:
@@ -204,7 +205,6 @@ def test_a_new_direct_conversation_is_encrypted_if_both_can(tabs: Tabs, site: Si
     assert bob.texts(rooms[0]) == ["Hello"]
 
 
-@pytest.mark.slow
 def test_the_switch_of_a_new_conversation_outlasts_a_reload(tabs: Tabs, site: Site) -> None:
     """What has waited leaves as the switch stood. With nothing written, a plain message ends it."""
     ann, *others = people(site, 4)
@@ -245,7 +245,6 @@ def test_a_renewal_whose_answer_is_lost_sends_the_message_once(tabs: Tabs, site:
     assert (bob.texts(room), len(bob.key_epochs(room))) == (["Three", "Two"], 2)
 
 
-@pytest.mark.slow
 def test_old_messages_open_from_many_key_epochs_back(tabs: Tabs, site: Site) -> None:
     """There are more of them than one answer holds."""
     ann, bob = people(site, 2)
@@ -262,7 +261,6 @@ def test_old_messages_open_from_many_key_epochs_back(tabs: Tabs, site: Site) -> 
     core.reads(room, "First", "Last", "Mine")
 
 
-@pytest.mark.slow
 def test_a_message_stays_when_only_its_files_expire(tabs: Tabs, site: Site) -> None:
     """The server cannot know whether it has text."""
     ann, bob = people(site, 2)

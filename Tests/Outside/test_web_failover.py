@@ -148,6 +148,7 @@ class Visit:
 
 
 @pytest.mark.parametrize("seconds", [math.inf, pytest.param(5, marks=TIMED)])
+@pytest.mark.slow
 def test_each_node_is_killed_in_turn(start_nodes: StartNodes, tabs: Tabs, seconds: float) -> None:
     """Her home has served the page, and is the first."""
     visit = Visit(start_nodes(), tabs)
@@ -160,6 +161,7 @@ def test_each_node_is_killed_in_turn(start_nodes: StartNodes, tabs: Tabs, second
 
 
 @pytest.mark.parametrize("seconds", [math.inf, pytest.param(10, marks=TIMED)])
+@pytest.mark.slow
 def test_the_page_leaves_a_frozen_node(start_nodes: StartNodes, tabs: Tabs, seconds: float) -> None:
     """Its connections stay open. The file is large enough to go in pieces."""
     visit = Visit(start_nodes(), tabs)
@@ -257,6 +259,7 @@ def test_the_page_returns_to_the_node_that_the_server_names(
 # ---- behind a balancer ----
 
 
+@pytest.mark.slow
 def test_the_balancer_of_the_proxies_page_hides_dead_and_frozen_nodes(
     start_nodes: StartNodes, tabs: Tabs, own_folder: Path, keep: Keep, certificate: Certificate
 ) -> None:

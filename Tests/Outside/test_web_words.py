@@ -10,6 +10,8 @@ from servers import wait_until
 from tabs import Tabs, press, row, write
 from test_web_faults import Talk, message
 
+pytestmark = pytest.mark.slow
+
 LONG = "A long thought. " * 60
 
 
