@@ -63,6 +63,9 @@ struct LogExtents {
         runs[group].append(contentsOf: after.reversed())
     }
 
+    /// Makes room for a group at the next position.
+    mutating func addGroup() { runs.append([]) }
+
     /// Notes that something was written into `segment`.
     mutating func note(segment: UInt64) {
         newestSegment = max(newestSegment, segment)

@@ -15,6 +15,8 @@ struct LogJob: Sendable {
         let ticket: StoreTicket?
     }
 
+    /// Groups that were added since the last job.
+    var addedGroups: [(group: Int, state: GroupState)] = []
     /// In the order in which they are appended.
     var writes: [GroupWrite] = []
     /// Bases that moved, to be restated before segments go.

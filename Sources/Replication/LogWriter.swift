@@ -58,6 +58,7 @@ final class LogWriter: @unchecked Sendable {
 
     /// The payload of the record that opens a segment.
     func segmentHeader() -> [UInt8] {
+        let states = states.sorted { $0.group < $1.group }
         #if PlantedBugs
             if PlantedBug.forgetReleasedVote.isOn {
                 var forgetful = states
@@ -85,6 +86,9 @@ final class LogWriter: @unchecked Sendable {
         guard let log else { throw .dead }
         // First: the job's own sync may let segments go that an earlier one released.
         if job.isErasing { log.noteErasure(endsSegment: job.endsSegment) }
+        for added in job.addedGroups where added.group == states.count {
+            states.append(added.state)
+        }
         for base in job.bases {
             states[base.group].baseIndex = base.index
             states[base.group].baseTerm = base.term

@@ -116,6 +116,7 @@ extension Replicator {
         }
         job.isErasing = isErasing || hasErasedEntries
         job.endsSegment = endsSegment
+        swap(&job.addedGroups, &addedGroups)
         if endsSegment { isSegmentEnding = true }
         isErasing = false
         endsSegment = false

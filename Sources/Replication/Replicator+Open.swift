@@ -33,21 +33,27 @@ extension Replicator {
         let (recovered, positions, extents, writer, log) = try recover(
             fileSystem, directory, starts, options, fileLane)
         writer.attach(log)
-        let replicas = recovered.map { group in
-            (
-                id: group.start.group,
-                replica: Replica(
-                    id: group.start.replica,
-                    configuration: group.start.configuration,
-                    options: options.raft, hardState: group.hardState, log: group.log,
-                    applied: group.start.appliedIndex,
-                    seed: SplitMix64.mix(options.seed ^ UInt64(group.start.group)))
-            )
-        }
+        let replicas = recovered.map { (id: $0.start.group, replica: $0.replica(options)) }
         return Replicator(
             options: options, replicas: replicas, positions: positions,
             extents: extents, writer: writer, lane: lane, readLane: readLane ?? lane,
             complete: complete)
+    }
+
+    /// Starts another group, with an empty log.
+    ///
+    /// - Precondition: the owner will name it at every later start. Recovery skips the records of
+    ///   unknown groups, and so would forget its votes and entries.
+    package func add(_ start: GroupStart) {
+        precondition(!has(start.group), "a group is here once")
+        let group = GroupRecovery.Group(
+            start: start, hardState: HardState(term: start.appliedTerm),
+            log: LogView(baseIndex: start.appliedIndex, baseTerm: start.appliedTerm))
+        positions[start.group] = groups.count
+        addedGroups.append((groups.count, group.state))
+        extents.addGroup()
+        groups.append(
+            Group(id: start.group, replica: group.replica(options), releasable: start.appliedIndex))
     }
 
     /// The entries of each group above its start, decided or not. For a node that is to go on
@@ -94,5 +100,14 @@ extension Replicator {
         recovery.extents.note(segment: log.end.segment)
         writer.restate(recovered.map(\.state))
         return (recovered, positions, recovery.extents, writer, log)
+    }
+}
+
+extension GroupRecovery.Group {
+    fileprivate func replica(_ options: ReplicatorOptions) -> Replica {
+        Replica(
+            id: start.replica, configuration: start.configuration, options: options.raft,
+            hardState: hardState, log: log, applied: start.appliedIndex,
+            seed: SplitMix64.mix(options.seed ^ UInt64(start.group)))
     }
 }

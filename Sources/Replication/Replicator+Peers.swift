@@ -37,6 +37,15 @@ extension Replicator {
         return groups[position].replica.transferLeadership(to: peer)
     }
 
+    /// Has the replica here ask for pre-votes now, unless it knows a leader or waits for votes.
+    package func campaign(_ group: GroupID) {
+        guard failure == nil, let position = positions[group],
+            groups[position].replica.leader == nil, groups[position].replica.role != .candidate
+        else { return }
+        groups[position].replica.campaign()
+        touch(position)
+    }
+
     /// Makes the shortest election timeout of all groups `ticks`, or the configured one if longer.
     package func stretchElections(toTicks ticks: Int, roundTripTicks: Int) {
         for position in groups.indices {

@@ -45,7 +45,9 @@ package final class Replicator: @unchecked Sendable {
     /// Limits.
     package let options: ReplicatorOptions
     var groups: [Group] = []
-    let positions: [GroupID: Int]
+    var positions: [GroupID: Int]
+    /// Groups that the log lane has not heard of, by position.
+    var addedGroups: [(group: Int, state: GroupState)] = []
     /// Groups that have something to give, in the order in which they got it.
     var dirty: [Int] = []
     /// Buffers of ``drain()``, kept for their room.
@@ -101,7 +103,10 @@ package final class Replicator: @unchecked Sendable {
     }
 
     /// The groups, ascending.
-    package var groupIDs: [GroupID] { groups.map(\.id) }
+    package var groupIDs: [GroupID] { groups.map(\.id).sorted() }
+
+    /// Whether a group is here.
+    package func has(_ group: GroupID) -> Bool { positions[group] != nil }
 
     /// True while a turn of the log takes much longer than a disk should: who leads should not.
     package var isDiskSlow: Bool { turnTicks >= options.slowTurnTicks }
