@@ -13,6 +13,7 @@
         case lateSend, shareBytes, skipStocktaking, dropCondemned, earlyUploadAnswer
         case learnerCounts, votersInOneZone, promoteWithoutFiles, ownerStartsEmpty
         case positionOvertakes, relayKeepsRevoked, cacheSkipsCheck
+        case writeBehindSplit, childBeforeCut, barrierOnParent, wideSnapshot, shortDueList
 
         private static let active = Atomic<UInt8>(0)
 

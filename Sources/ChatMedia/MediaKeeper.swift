@@ -1,6 +1,6 @@
 package import BlobStore
 import Bytes
-package import ChatEngine
+import ChatEngine
 package import ChatModel
 package import Platform
 package import Replication
@@ -60,11 +60,11 @@ package final class MediaKeeper: Sendable {
 
     /// Nothing runs before ``start(scrubBytesPerSecond:)``.
     package init(
-        store: ShardStore, blobs: BlobStore, shards: ShardMap, options: MediaOptions,
+        store: ShardStore, blobs: BlobStore, options: MediaOptions,
         clock: any Clock, scheduler: any Scheduler, random: any RandomSource, hooks: Hooks
     ) {
         site = MediaSite(
-            store: store, blobs: blobs, shards: shards, options: options, clock: clock,
+            store: store, blobs: blobs, options: options, clock: clock,
             scheduler: scheduler, hooks: hooks)
         reader = PeerReader(site, firstNumber: random.word())
         offers = Offers(site)

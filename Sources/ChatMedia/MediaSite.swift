@@ -12,7 +12,6 @@ import Synchronization
 final class MediaSite: @unchecked Sendable {
     let store: ShardStore
     let blobs: BlobStore
-    let shards: ShardMap
     let options: MediaOptions
     let hooks: MediaKeeper.Hooks
     /// For all that waits on other nodes. It never waits for the disk.
@@ -30,12 +29,11 @@ final class MediaSite: @unchecked Sendable {
     private let clock: any Clock
 
     init(
-        store: ShardStore, blobs: BlobStore, shards: ShardMap, options: MediaOptions,
+        store: ShardStore, blobs: BlobStore, options: MediaOptions,
         clock: any Clock, scheduler: any Scheduler, hooks: MediaKeeper.Hooks
     ) {
         self.store = store
         self.blobs = blobs
-        self.shards = shards
         self.options = options
         self.clock = clock
         self.hooks = hooks
@@ -55,7 +53,10 @@ final class MediaSite: @unchecked Sendable {
 
     /// Over the rows as they are now.
     var queries: ChatQueries<Snapshot> {
-        ChatQueries(store.tree.snapshot(), shard: { [shards] in UInt16(shards.shard(of: $0)) })
+        get throws {
+            let (rows, map) = try store.owners.snapshot()
+            return ChatQueries(rows, shards: map)
+        }
     }
 
     /// Has volumes and rows compared. Any thread.
@@ -94,7 +95,7 @@ final class MediaSite: @unchecked Sendable {
     /// Calls `next` on the upkeep lane; with true once the rows hold everything that was
     /// acknowledged before.
     func confirm(_ next: @escaping @Sendable (_ isFresh: Bool) -> Void) {
-        let isAsked = store.confirm(shards.all) { [upkeep] error in
+        let isAsked = store.confirm(slots: nil) { [upkeep] error in
             upkeep.submit { next(error == nil) }
         }
         if !isAsked { upkeep.submit { next(false) } }

@@ -86,7 +86,7 @@ final class Stocktaking: @unchecked Sendable {
     }
 
     private func compareRows() throws {
-        let (blobs, queries) = (site.blobs, site.queries)
+        let (blobs, queries) = (site.blobs, try site.queries)
         var missing: [(blob: BlobID, size: UInt64)] = []
         var named = Set<BlobHash>()
         try queries.visitBlobs { record in

@@ -42,6 +42,8 @@ package final class ChatNode: Sendable {
     package let membership: Membership
     /// Decides who votes and who leads.
     package let placements: Placements
+    /// Divides shards.
+    package let splits: Splits
     /// Secrets that all nodes share.
     package let secrets: ClusterSecrets
     /// Accounts that sign in with OpenID Connect.
@@ -91,6 +93,7 @@ package final class ChatNode: Sendable {
         reports = parts.reports
         membership = parts.membership
         placements = parts.placements
+        splits = parts.splits
         secrets = parts.secrets
         providerAccounts = parts.providerAccounts
         backups = parts.backups
@@ -147,6 +150,7 @@ package final class ChatNode: Sendable {
         every(.milliseconds(2 * configuration.media.purgeMs)) { uploads.forgetCancelled() }
         every(.seconds(60)) { [backups] in backups.dropIdlePins() }
         every(.seconds(60)) { [copies = parts.reportCopies] in copies.expire() }
+        every(.seconds(1)) { [splits] in splits.tick() }
         parts.retention.start()
         parts.earlierMentions.start()
         upkeep.watchDisk()
@@ -169,7 +173,7 @@ package final class ChatNode: Sendable {
     /// The node serves once its rows hold everything that was acknowledged before it started.
     private func awaitReadiness() {
         if meters.isHeldBack { return awaitReadinessSoon() }
-        let isAsked = store.confirm(shards.map.all) { [weak self] error in
+        let isAsked = store.confirm(slots: nil) { [weak self] error in
             guard let self, !shards.isStopping else { return }
             guard error == nil else {
                 hooks.incident("not ready: \(reports.whatIsAwaited ?? "nothing")")

@@ -36,7 +36,7 @@ final class NodeBuilder {
     // MARK: What most features share
 
     lazy var shards = Shards(
-        store: store, map: storage.opening.shards, clock: seams.clock, limits: limits, tails: tails,
+        store: store, clock: seams.clock, limits: limits, tails: tails,
         lists: lists, work: quotas.work, disk: admission, lanes: lanes, meters: meters,
         notice: notice)
     lazy var names = Names(secret: storage.formation.names, key: storage.formation.key)
@@ -45,10 +45,10 @@ final class NodeBuilder {
     private lazy var quotas = Quotas(configuration, clock: seams.clock)
     private lazy var tails = TailCache(bytesMax: configuration.memoryBudget / 16)
     private lazy var lists = ListCache(
-        shards: storage.opening.shards, bytesMax: configuration.memoryBudget / 32)
+        shards: store.owners.map, bytesMax: configuration.memoryBudget / 32)
     private lazy var admission = DiskAdmission(disk: storage.disk, tree: store.tree)
     private lazy var loadMeter = LoadMeter(
-        store: store, map: storage.opening.shards, meters: meters, clock: seams.clock,
+        store: store, meters: meters, clock: seams.clock,
         cores: configuration.cores)
 
     // MARK: Accounts and people
@@ -125,7 +125,7 @@ final class NodeBuilder {
     lazy var media = storage.opening.keeper(store, storage.blobs, storage.disk) {
         [shards] command, answer in shards.propose(command, answer: answer)
     }
-    private lazy var innerTimes = InnerTimes(shards: shards.map.all.count)
+    private lazy var innerTimes = InnerTimes()
     private lazy var attachments = Attachments(
         shards: shards, innerTimes: innerTimes, holdMs: configuration.media.holdMs, limits: limits)
     private lazy var uploadWriter = UploadWriter(
@@ -142,7 +142,9 @@ final class NodeBuilder {
     lazy var pushes = Pushes(
         shards: shards,
         backlog: configuration.isPushing
-            ? PushBacklog(applied: shards.map.all.map { store.position(of: $0)?.index ?? 0 }) : nil,
+            ? PushBacklog(
+                applied: (0..<shards.map.nextShard).map { store.position(of: $0)?.index ?? 0 })
+            : nil,
         names: names, quotas: quotas, scheduler: seams.scheduler)
     private lazy var liveLookUps = LiveLookUps(
         shards: shards, store: store, readers: lanes.readers, work: quotas.work,
@@ -162,8 +164,10 @@ final class NodeBuilder {
 
     private lazy var maps = MapChanges(shards: shards, store: store)
     lazy var membership = Membership(maps: maps, media: media)
+    lazy var splits = Splits(shards: shards, store: store, notice: notice)
     lazy var placements = Placements(
-        maps: maps, store: store, reports: reports, configuration: configuration, notice: notice)
+        maps: maps, splits: splits, store: store, reports: reports, configuration: configuration,
+        notice: notice)
     lazy var participation = Participation(
         shards: shards, store: store, meters: meters, acceptance: acceptance, voters: voters,
         loadMeter: loadMeter, notice: notice)

@@ -27,15 +27,16 @@ extension SearchIndexer {
 
     private func beginBatch() {
         for (group, index) in batch.replaced.sorted(by: { $0.key < $1.key }) {
-            shard(group)?.beginAnew(upTo: index)
+            shard(group)?.took(upTo: index, of: group)
+            shard(group)?.beginAnew()
         }
-        for group in batch.lost.sorted() { shard(group)?.beginAnew(upTo: nil) }
+        for group in batch.lost.sorted() { shard(group)?.beginAnew() }
     }
 
     /// True when the batch is worked off.
     private func workOffBatch(_ budget: inout Int) -> Bool {
         if batchPlace < batch.touches.count {
-            let queries = rows
+            let queries = Result { try rows }
             while batchPlace < batch.touches.count {
                 if budget <= 0 { return false }
                 if workOffTouch(queries, &budget) { batchPlace += 1 }
@@ -47,7 +48,7 @@ extension SearchIndexer {
 
     /// True when all entries of the next touch were looked at.
     private func workOffTouch(
-        _ queries: ChatQueries<Snapshot>, _ budget: inout Int
+        _ queries: Result<ChatQueries<Snapshot>, any Error>, _ budget: inout Int
     ) -> Bool {
         let touch = batch.touches[batchPlace]
         guard let shard = shard(touch.shard), !shard.mustRebuild else { return true }
@@ -63,7 +64,7 @@ extension SearchIndexer {
             if let entry = touch.entry, batch.replaced[touch.shard] == nil {
                 take(first, entry)
             } else {
-                try queries.visitEntries(of: touch.conversation, first...last, take)
+                try queries.get().visitEntries(of: touch.conversation, first...last, take)
             }
         } catch {
             fail(shard, error)
@@ -76,8 +77,8 @@ extension SearchIndexer {
     }
 
     private func endBatch() {
-        for shard in shards where batch.applied[Int(shard.shard)] > 0 {
-            shard.took(upTo: batch.applied[Int(shard.shard)])
+        for (group, index) in zip(GroupID(0)..., batch.applied) where index > 0 {
+            shard(group)?.took(upTo: index, of: group)
         }
         if batch.isErasing {
             for shard in shards { shard.wantPurge() }
@@ -161,8 +162,7 @@ extension SearchIndexer {
             return
         }
         do {
-            let queries = rows
-            let next = try queries.visitEntries(
+            let next = try rows.visitEntries(
                 in: shard.slots, from: key, limit: SearchLimits.scanRows
             ) { shard.scan($0, &tokenizer) }
             shard.scanned(upTo: next)

@@ -1,4 +1,4 @@
-package import ChatEngine
+import ChatEngine
 import ChatModel
 import LSMTree
 package import Platform
@@ -8,7 +8,8 @@ package import SearchIndex
 package import ShardStore
 import Synchronization
 
-/// Keeps the search index of every data shard, each replica for itself.
+/// Keeps a search index for every data shard of the cluster's founding, each node for itself. The
+/// children of a split share their parent's, so a split rebuilds nothing.
 ///
 ///     apply lane ── touches ──▶ box ──▶ search lane ──▶ tails ── commits ──▶ stores
 ///     search lanes ── look ──────────────▶ │  ▲              ▲
@@ -31,7 +32,6 @@ package final class SearchIndexer: @unchecked Sendable {
         case merged(GroupID, Result<MergedSegment, SearchError>)
     }
 
-    let tree: Tree
     let clock: any Clock
     let touches: SearchTouches
     let lane: any Lane
@@ -43,7 +43,7 @@ package final class SearchIndexer: @unchecked Sendable {
     private let box: InputBox<Input>
     /// Data shards, ascending.
     let shards: [SearchShard]
-    private let map: ShardMap
+    private let owners: SlotOwners
     var tokenizer = Tokenizer()
     /// Taken out of the box and not yet worked off.
     var batch: SearchTouches.Batch
@@ -64,21 +64,25 @@ package final class SearchIndexer: @unchecked Sendable {
 
     /// The rows as they are now.
     var rows: ChatQueries<Snapshot> {
-        ChatQueries(tree.snapshot(), shard: { [map] in UInt16(map.shard(of: $0)) })
+        get throws {
+            let (rows, map) = try owners.snapshot()
+            return ChatQueries(rows, shards: map)
+        }
     }
 
     /// An indexer that has not begun.
     ///
     /// - Parameter directory: where the shards' directories lie.
     package init(
-        store: ShardStore, shards: ShardMap, fileSystem: any FileSystem, directory: String,
+        store: ShardStore, fileSystem: any FileSystem, directory: String,
         clock: any Clock, scheduler: any Scheduler, tailEventsMax: Int, touches: SearchTouches,
         figures: SearchFigures,
         hasRoom: @escaping @Sendable () -> Bool,
         notice: @escaping @Sendable (String) -> Void
     ) {
-        tree = store.tree
-        map = shards
+        owners = store.owners
+        let map = owners.map
+        let shards = map.with([])
         self.clock = clock
         self.touches = touches
         self.figures = figures
@@ -87,12 +91,16 @@ package final class SearchIndexer: @unchecked Sendable {
         lane = scheduler.backgroundLane("search")
         mergeLane = scheduler.backgroundLane("search-merge")
         batch = .init(applied: [LogIndex](repeating: 0, count: shards.all.count))
-        let share = max(SearchLimits.tailShareMin, tailEventsMax / Int(shards.dataShards))
+        let share = max(SearchLimits.tailShareMin, tailEventsMax / shards.dataShards.count)
         self.shards = shards.all.compactMap { shard in
             shards.slots(of: shard).map { slots in
-                SearchShard(
+                var position = IndexedPosition(founder: shard)
+                for member in map.dataShards where map.founder(of: member) == shard {
+                    position[member] = store.position(of: member)?.index ?? 0
+                }
+                return SearchShard(
                     shard, slots: slots, directory: "\(directory)/\(shard)",
-                    files: fileSystem, position: store.position(of: shard)?.index ?? 0,
+                    files: fileSystem, position: position,
                     tailEventsMax: min(tailEventsMax, share))
             }
         }
@@ -182,8 +190,10 @@ package final class SearchIndexer: @unchecked Sendable {
         return views
     }
 
+    /// The index that holds the messages of a shard.
     func shard(_ group: GroupID) -> SearchShard? {
-        group > 0 && Int(group) <= shards.count ? shards[Int(group) - 1] : nil
+        let founder = Int(group <= shards.count ? group : owners.map.founder(of: group))
+        return founder > 0 && founder <= shards.count ? shards[founder - 1] : nil
     }
 
     var nowNs: UInt64 { clock.monotonicNanoseconds() }

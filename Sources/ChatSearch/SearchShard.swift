@@ -13,7 +13,7 @@ import SearchIndex
 ///       │ an error         │ the last row
 ///       └──────────── scanning                 begun anew: the shard's rows are read again
 ///
-/// The store's cursor is the shard's log index up to which it holds what entries touched; while
+/// The store's cursor is the ``IndexedPosition`` up to which it holds what entries touched; while
 /// rows are scanned it is empty. The tree applies everything above its last durable cut again after
 /// a start, and so touches it again: a store whose cursor is not below that cut lacks nothing.
 // Confined to the indexer's lane.
@@ -35,11 +35,11 @@ final class SearchShard {
     /// Kept for reading after it has failed.
     private var store: SearchStore?
     private var tail = SegmentBuilder(memoryMax: SearchLimits.tailBytesMax)
-    /// The tree's rows up to this log index were touched.
-    private(set) var taken: LogIndex
+    /// The tree's rows up to here were touched.
+    private(set) var taken: IndexedPosition
     /// The store's cursor is at least this, or the store is not what it was; nil: it was begun anew
     /// and has none.
-    private(set) var committed: LogIndex?
+    private(set) var committed: IndexedPosition?
     /// The next opening begins anew.
     private(set) var mustRebuild = false
     /// Why it began anew last, for the operator.
@@ -74,7 +74,7 @@ final class SearchShard {
     ///   - tailEventsMax: changes that the tail holds before they are made durable.
     init(
         _ shard: GroupID, slots: ClosedRange<Slot>, directory: String, files: any FileSystem,
-        position: LogIndex, tailEventsMax: Int
+        position: IndexedPosition, tailEventsMax: Int
     ) {
         self.shard = shard
         self.slots = slots
@@ -99,7 +99,7 @@ final class SearchShard {
 
     /// True when a cut of the tree now would leave the store behind.
     var isBehind: Bool {
-        isWhole && (!tail.isEmpty || committed.map { $0 < taken } ?? true)
+        isWhole && (!tail.isEmpty || committed?.covers(taken) != true)
     }
 
     /// What can be searched now. Cheap: what it costs is paid by who searches.
@@ -143,7 +143,8 @@ final class SearchShard {
             do throws(SearchError) {
                 let opened = try SearchStore.open(
                     files: files, directory: directory, tokens: .current)
-                if let cursor = SearchCursorFormat.decode(opened.cursor), let committed,
+                if let cursor = IndexedPosition(founder: shard, cursor: opened.cursor),
+                    let committed,
                     Self.isEnough(cursor, committed)
                 {
                     store = consume opened
@@ -166,16 +167,16 @@ final class SearchShard {
         mustRebuild = false
         scannedSlots = 0
         // Without rows there is nothing to scan.
-        if taken == 0 { committed = 0 }
-        become(taken == 0 ? .whole : .scanning(from: nil))
+        if taken.isStart { committed = taken }
+        become(taken.isStart ? .whole : .scanning(from: nil))
     }
 
     /// True when an index up to `cursor` lacks nothing that the tables hold.
-    private static func isEnough(_ cursor: LogIndex, _ tables: LogIndex) -> Bool {
+    private static func isEnough(_ cursor: IndexedPosition, _ tables: IndexedPosition) -> Bool {
         #if PlantedBugs
-            if PlantedBug.trustOldIndex.isOn, cursor > 0 { return true }
+            if PlantedBug.trustOldIndex.isOn, !cursor.isStart { return true }
         #endif
-        return cursor >= tables
+        return cursor.covers(tables)
     }
 
     private func become(_ phase: Phase) {
@@ -214,8 +215,7 @@ final class SearchShard {
     }
 
     /// The rows were replaced, or touches were lost: the index is made anew, at once.
-    func beginAnew(upTo index: LogIndex?) {
-        if let index { taken = index }
+    func beginAnew() {
         (mustRebuild, isComplete) = (true, false)
         rebuildReason =
             "rows were replaced, a clock was put right, or more changed than it could follow"
@@ -274,12 +274,12 @@ final class SearchShard {
     }
 
     /// Everything that entries touched up to a log index is in the tail.
-    func took(upTo index: LogIndex) { taken = max(taken, index) }
+    func took(upTo index: LogIndex, of shard: GroupID) { taken[shard] = max(taken[shard], index) }
 
     /// Makes the tail durable. Blocks on the disk.
     func commit() throws(SearchError) {
         precondition(!isClosed, "an open index is committed")
-        let cursor = isWhole ? SearchCursorFormat.encode(taken) : []
+        let cursor = isWhole ? taken.cursor : []
         try store?.commit(tail, cursor: cursor)
         if isWhole { committed = taken }
         if isWhole, case .afterCommit = purge { purge = .until(generation) }
@@ -316,21 +316,4 @@ final class SearchShard {
 
     /// True when a corrupt file is one of the store's, not of one that was thrown away.
     func hasSegment(at path: String) -> Bool { store?.hasSegment(at: path) ?? false }
-}
-
-/// The store's cursor: a log index, eight bytes, big endian.
-enum SearchCursorFormat {
-    static func encode(_ index: LogIndex) -> [UInt8] {
-        var key = OrderedKey(capacity: 8)
-        key.append(index)
-        return key.bytes
-    }
-
-    /// The index; 0 of the cursor of an index that was never committed to, nil of bytes that are no
-    /// cursor.
-    static func decode(_ bytes: [UInt8]) -> LogIndex? {
-        if bytes.isEmpty { return 0 }
-        guard bytes.count == 8 else { return nil }
-        return bytes.withUnsafeBytes { OrderedKey.integer(LogIndex.self, in: $0, at: 0) }
-    }
 }

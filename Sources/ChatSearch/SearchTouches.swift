@@ -109,6 +109,7 @@ package final class SearchTouches: Sendable {
                 default: break
                 }
             }
+            while state.batch.applied.count <= shard { state.batch.applied.append(0) }
             state.batch.applied[Int(shard)] = index
             state.isNew = true
             if state.batch.touches.count > itemsMax { state.batch.compact(to: itemsMax / 2) }

@@ -135,6 +135,9 @@ package final class Tree: Sendable {
         state.withLock { !$0.isStopping && $0.view.frozen.count < options.frozenMemtablesMax }
     }
 
+    /// True while a cut is not durable yet.
+    package var isCutting: Bool { state.withLock { !$0.view.frozen.isEmpty } }
+
     /// Tables in the fullest level 0, those of one ingest counted once. Reads visit each of them:
     /// when there are many more than `levelZeroTables` of the options, writes come faster than
     /// compaction and the owner should refuse some.

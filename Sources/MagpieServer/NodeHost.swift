@@ -29,6 +29,7 @@ final class NodeHost: GatewayHost {
             operators: node.ports.operators, programs: node.programs.accounts,
             registrations: node.ports.registrations,
             signIns: node.ports.signIns, membership: node.membership, placements: node.placements,
+            splits: node.splits,
             secrets: node.secrets,
             retention: node.retention, store: node.store, media: node.media, status: source)
         token = OperatorToken(secrets: node.secrets)

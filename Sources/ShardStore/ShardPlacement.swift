@@ -1,11 +1,10 @@
-package import LSMTree
 package import RaftCore
 package import Replication
 
 /// A shard's number: that of its Raft group.
 package typealias ShardID = GroupID
 
-/// A shard placed on the node.
+/// A shard of the cluster's founding, placed on the node. Its children inherit its name.
 package struct ShardPlacement: Equatable, Sendable {
     /// The shard.
     package let shard: ShardID
@@ -13,20 +12,15 @@ package struct ShardPlacement: Equatable, Sendable {
     package let replica: ReplicaID
     /// Who is in the group before its log says anything else.
     package let configuration: Configuration
-    /// The keys that are the shard's, the same in every keyspace: what another node is sent that
-    /// lacks them.
-    package let ranges: [KeyRange]
     /// True when the shard's time says which rows have expired.
     package let isTimed: Bool
 
     package init(
-        shard: ShardID, replica: ReplicaID, configuration: Configuration, ranges: [KeyRange] = [],
-        isTimed: Bool = true
+        shard: ShardID, replica: ReplicaID, configuration: Configuration, isTimed: Bool = true
     ) {
         self.shard = shard
         self.replica = replica
         self.configuration = configuration
-        self.ranges = ranges
         self.isTimed = isTimed
     }
 }

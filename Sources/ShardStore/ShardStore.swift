@@ -109,6 +109,7 @@ package final class ShardStore: Sendable {
         self.failed = failed
         self.consensusBox = consensusBox
         self.applyBox = applyBox
+        cluster.note(files.owners.map)
     }
 
     /// Begins: what the log holds above the tables goes through the state machine first.
@@ -119,16 +120,16 @@ package final class ShardStore: Sendable {
         _ machine: any StateMachine, firstExport: UInt64 = 0, events: Events = Events()
     ) throws {
         let source = SnapshotSource(
-            shards: shards, keyspaces: options.tree.keyspaces, clock: clock,
+            owners: owners, keyspaces: options.tree.keyspaces, clock: clock,
             lane: lanes.exports, firstExport: firstExport,
             pin: { [applyBox] in applyBox.putCompletion(.pin($0, answer: $1)) },
             send: { [cluster] in _ = cluster.send($0, to: $1) },
             takesStream: { [cluster] in cluster.shares(.careful, with: $0) }, failed: failed)
         let fetcher = SnapshotFetcher(
-            tree: files.tree, shards: shards, keyspaces: options.tree.keyspaces, clock: clock,
+            tree: files.tree, owners: owners, keyspaces: options.tree.keyspaces, clock: clock,
             lane: lanes.rebuild,
             ask: { [cluster] in _ = cluster.send(.snapshotAsk($0), to: $1) },
-            install: { [applyBox] in applyBox.putCompletion(.install($0, $1, answer: $2)) },
+            install: { [applyBox] in applyBox.putCompletion(.install($0, $1, $2, answer: $3)) },
             notice: events.notice, failed: failed)
         let apply = ApplyLoop(
             files: files, shards: shards, erasableKeyspaces: options.erasableKeyspaces,
@@ -168,7 +169,15 @@ package final class ShardStore: Sendable {
                 consensusBox.putCompletion(.snapshotInstalled(position))
             },
             tellMarks: { [cluster] in cluster.tellAll(.stateMarks($0)) },
-            verified: { [reports] in reports.set(verified: $0) })
+            verified: { [reports] in reports.set(verified: $0) },
+            split: { [cluster, consensusBox] map in
+                cluster.note(map)
+                consensusBox.putCompletion(.shards(map))
+            },
+            strays: { [consensusBox] strays in
+                if consensusBox.put(.strays(strays)) { return }
+                for stray in strays { stray.answer(.failure(.overloaded)) }
+            })
     }
 
     private func consensusOutlets(
@@ -207,10 +216,21 @@ package final class ShardStore: Sendable {
     package func submit(
         _ command: [UInt8], to shard: ShardID, answer: @escaping Answer<CommandResult>
     ) -> Bool {
-        guard meters.admits(), meters.takesCommand(bytes: command.count) else { return false }
-        let proposal = Proposal(shard: shard, command: command, answer: answer)
+        submit(Proposal(shard: shard, command: command, answer: answer))
+    }
+
+    /// The same for whichever shard owns a slot when the command is applied.
+    package func submit(_ command: [UInt8], for slot: Slot, answer: @escaping Answer<CommandResult>)
+        -> Bool
+    {
+        submit(Proposal(shard: ShardMap.meta, slot: slot, command: command, answer: answer))
+    }
+
+    private func submit(_ proposal: Proposal) -> Bool {
+        let bytes = proposal.command.count
+        guard meters.admits(), meters.takesCommand(bytes: bytes) else { return false }
         if consensusBox.put(.proposal(proposal), canWait: true) { return true }
-        meters.tookCommands(bytes: command.count)
+        meters.tookCommands(bytes: bytes)
         return false
     }
 
@@ -222,12 +242,31 @@ package final class ShardStore: Sendable {
         consensusBox.put(.read(ReadBarrier(shards: shards, done: done)))
     }
 
+    /// The same for the shards of some slots, or with nil for all. A barrier may bring a split to light,
+    /// and says nothing of what the child has done since: so the owners are looked up again.
+    package func confirm(slots: [Slot]?, done: @escaping @Sendable (ServiceError?) -> Void) -> Bool
+    {
+        let map = owners.map
+        let shards = slots.map { Set($0.map(map.shard)).sorted() } ?? map.all
+        return confirm(shards) { [self, count = map.dataShards.count] error in
+            #if PlantedBugs
+                if PlantedBug.barrierOnParent.isOn { return done(error) }
+            #endif
+            if error != nil || owners.map.dataShards.count == count { return done(error) }
+            if !confirm(slots: slots, done: done) { done(.overloaded) }
+        }
+    }
+
+    /// Which shard owns a slot.
+    package var owners: SlotOwners { files.owners }
+
     /// The rows. Any thread may take a snapshot.
     package var tree: Tree { files.tree }
 
     /// Estimates the bytes that each shard has in tables. Any thread may ask.
     package func tableBytes() -> [(shard: ShardID, bytes: UInt64)] {
-        shards.map { ($0.shard, tree.estimatedBytes(in: $0.ranges)) }
+        let map = owners.map
+        return map.all.map { ($0, tree.estimatedBytes(in: options.scheme.ranges(map, $0))) }
     }
 
     /// How far a shard is applied; nil when it is not here. Belongs to the apply lane.

@@ -6,6 +6,8 @@ package import Replication
 package struct ShardStoreOptions: Sendable {
     /// The tree.
     package var tree: TreeOptions
+    /// Which keys belong to which shard.
+    package var scheme = ShardScheme.fixed
     /// The groups and their log.
     package var replication = ReplicatorOptions()
     /// A store that was written to is cut at least this often, so that what is erased leaves the

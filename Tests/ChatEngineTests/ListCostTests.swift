@@ -34,7 +34,7 @@ import Testing
 
     private func rowsRead(conversations: UInt64) throws -> Int {
         var world = World()
-        world.lists = ListCache(shards: ShardMap(dataShards: 1), bytesMax: 1 << 20)
+        world.lists = ListCache(shards: ShardMap(only: 3), bytesMax: 1 << 20)
         let (user, stranger) = (Make.user(1), Make.user(2))
         let groups = try (1...conversations).map { try world.group([user], number: $0) }
         for group in groups { try world.send("x", by: user, to: group) }
@@ -44,7 +44,7 @@ import Testing
         try world.send("news", by: user, to: groups[0])
         try world.send("noise", by: stranger, to: world.group([stranger], number: 999))
         let rows = CountedRows(world.rows)
-        let ask = ChatQueries(rows, lists: world.lists, shard: { _ in 3 })
+        let ask = ChatQueries(rows, lists: world.lists, shards: ShardMap(only: 3))
         #expect(try ask.changes(for: user, since: position).changed.count == 1)
         #expect(try ask.conversations(of: user, limit: 5).items[0].state.conversation == groups[0])
         return rows.count

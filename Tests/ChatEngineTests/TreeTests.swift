@@ -40,7 +40,7 @@ import Testing
         for round in 0..<40 as Range<UInt64> {
             try apply(Self.commands(ofRound: round, groups: groups, users: users))
         }
-        let ask = ChatQueries(tree.snapshot(), shard: { _ in 3 })
+        let ask = ChatQueries(tree.snapshot(), shards: ShardMap(only: 3))
         #expect(ask.view.sequence > 0)
         for group in groups {
             for user in users {

@@ -27,7 +27,7 @@ struct World {
     }
 
     var ask: ChatQueries<MemoryRows> {
-        ChatQueries(rows, limits: limits, lists: lists, shard: { _ in 3 })
+        ChatQueries(rows, limits: limits, lists: lists, shards: ShardMap(only: 3))
     }
 
     /// Applies commands as one batch; and once more on an engine without caches, which must come to
@@ -47,7 +47,7 @@ struct World {
         #expect(
             applied.events.map { "\(Told($0))" } == again.events.map { "\(Told($0))" },
             sourceLocation: sourceLocation)
-        lists?.note(applied, of: 1)
+        lists?.note(applied, of: 3)
         rows.apply(applied.batch)
         written = Checksum.xxh3(bytes, seed: written)
         events = applied.events

@@ -11,7 +11,7 @@ struct AdminRequestTests {
 
     private static let needingToken: [AdminRequest] = [
         .nodes, .shards, .media, .verifyMedia, .transfer(shard: 3, node: 2), .removeNode(4),
-        .relays, .plan(without: nil), .plan(without: 2),
+        .relays, .split(shard: 1, slot: nil), .split(shard: 2, slot: 8_192),
         .labelNode(2, SiteChange(region: "", zone: "a&b", isStandby: false)),
         .placement(PlacementChange()),
         .retention(.set(RetentionPolicy(), delayMs: 600_000)),
@@ -52,6 +52,7 @@ struct AdminRequestTests {
         let others: [AdminRequest] = [
             .retention(.forecast(RetentionPolicy(), unexempting: nil, cursor: nil)),
             .retention(.forecast(RetentionPolicy(), unexempting: group, cursor: "a_1_true")),
+            .plan(without: nil), .plan(without: 2),
             .server, .startBackup, .addUser(name: "bea", displayName: nil),
             .addUser(name: "bea", displayName: name),
         ]

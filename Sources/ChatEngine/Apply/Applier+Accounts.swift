@@ -131,6 +131,9 @@ extension Applier {
 
     mutating func setLastSeen(_ batch: [LastSeenRow]) throws -> CommandResult {
         guard level >= .careful else { throw ServiceError.olderNodes }
+        guard !batch.contains(where: { hasGivenAway($0.user.slot) }) else {
+            throw ServiceError(.conflict, "the users are in two shards now")
+        }
         for row in batch { _ = try setLastSeen(row.user, atMs: row.atMs) }
         return .done
     }

@@ -25,6 +25,9 @@ struct Applier {
     var turned: [RecentTurns.Key] = []
     var audiences: ConversationCache<Audience>
     var events: [Event] = []
+    var splits = SplitsRow()
+    /// A split has begun, has moved all its rows, or is finished.
+    var hasSplitNews = false
     /// The programs among the users whom the present command names.
     var programs: [UserID: ProgramKind] = [:]
     /// For bytes that are only hashed.
@@ -49,6 +52,7 @@ struct Applier {
     mutating func apply(_ command: Command) throws -> CommandResult {
         let (revision, told) = (rows.revision, events.count)
         do {
+            if !splits.splits.isEmpty, !command.isMeta { try admit(command.slot) }
             return try perform(command)
         } catch let refusal as ServiceError {
             precondition(
@@ -91,6 +95,7 @@ struct Applier {
         case .setLastSeenBatch(let batch): try setLastSeen(batch)
         case .setMap(let map): try setMap(map)
         case .setKey(let key): try setKey(key)
+        case .split(let step, let split): try perform(step, of: split)
         case .people(let command): try perform(command)
         case .push(let command): try perform(command)
         case .encryption(let command): try perform(command)

@@ -15,6 +15,7 @@ package struct ChatEngine {
     private let newest: ShardLevel
     private var audiences: ConversationCache<Audience>
     private var conversations: ConversationCache<HotConversation>
+    private var splits: SplitsRow?
 
     /// An engine that knows rules up to level `newest`, and whose caches hold about
     /// `audienceMembersMax` members and `conversationsMax` conversations.
@@ -45,6 +46,7 @@ package struct ChatEngine {
         if stamp != last { rows.put(.meta, stampKey, stamp) }
         var applier = Applier(
             rows: rows, shard: shard, limits: limits, stamp: stamp, audiences: audiences)
+        applier.splits = try splits ?? rows.splits(of: shard)
         // Until the batch is through, the engine has no cache: a throw leaves nothing half told.
         forgetCaches()
         var results: [CommandResult] = []
@@ -54,7 +56,7 @@ package struct ChatEngine {
         try batch.commands.visit { bytes in
             results.append(try applier.apply(try Self.decode(bytes, at: results.count)))
         }
-        (audiences, conversations) = (applier.audiences, rows.conversations)
+        (audiences, conversations, splits) = (applier.audiences, rows.conversations, applier.splits)
         if applier.turn != stamp.turn {
             stamp.turn = applier.turn
             rows.put(.meta, stampKey, stamp)
@@ -62,7 +64,8 @@ package struct ChatEngine {
         return Applied(
             batch: rows.batch(), results: results, events: applier.events,
             innerMs: stamp.innerMs, level: stamp.level, turn: stamp.turn,
-            hasOtherTimes: stamp.hasOtherTimes(than: last), turned: applier.turned)
+            hasOtherTimes: stamp.hasOtherTimes(than: last),
+            splits: applier.hasSplitNews ? applier.splits.splits : nil, turned: applier.turned)
     }
 
     /// Forgets what was cached: after rows came in another way than through ``apply(_:view:)``, or
@@ -70,6 +73,7 @@ package struct ChatEngine {
     package mutating func forgetCaches() {
         audiences.removeAll()
         conversations.removeAll()
+        splits = nil
     }
 
     private static func decode(_ bytes: UnsafeRawBufferPointer, at index: Int) throws -> Command {
@@ -97,6 +101,8 @@ package struct Applied: Sendable {
     package var turn: Turn
     /// A clock was put right: much that was written before has quite another time now.
     package var hasOtherTimes: Bool
+    /// All splits of the shard, if one has begun, has moved all its rows, or is finished.
+    package var splits: [Split]?
     /// What the batch took its turn for; empty if it took none.
     var turned: [RecentTurns.Key]
 }

@@ -51,6 +51,8 @@ final class RowTransaction: RowView {
     private var partitionedCount = 0
     /// Conversations in use. They outlast the batch.
     var conversations: ConversationCache<HotConversation>
+    /// During a split: the shard whose tables take the rows that are written to the parent's.
+    var tableHeir: UInt16?
     /// Counts every put and delete.
     private(set) var revision = 0
 
@@ -98,6 +100,14 @@ final class RowTransaction: RowView {
     }
 
     private func set(_ address: Address, _ value: Range<Int>?) {
+        guard let tableHeir, address.keyspace == .meta, ShardTable.followsSlot(address.key) else {
+            return store(address, value)
+        }
+        store(address, nil)
+        store(Address(keyspace: .meta, key: ShardTable.key(address.key, movedTo: tableHeir)), value)
+    }
+
+    private func store(_ address: Address, _ value: Range<Int>?) {
         revision += 1
         // A subscript that changes in place hashes the address once.
         let index = { (index: inout Int) in index }(&indexes[address, default: writes.count])

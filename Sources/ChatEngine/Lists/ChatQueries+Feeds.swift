@@ -9,7 +9,9 @@ extension ChatQueries {
 
     /// Where the rows stand.
     package func feedPosition() throws -> FeedPosition {
-        FeedPosition(turns: try dataShards.map(turn(of:)))
+        try shards.dataShards.reduce(into: .start) {
+            $0.set(try turn(of: UInt16($1)), of: $1, in: shards)
+        }
     }
 
     /// The turn of a shard.
@@ -23,7 +25,7 @@ extension ChatQueries {
         for user: UserID, since: FeedPosition, after last: ConversationID? = nil
     ) throws -> FeedChanges {
         var changes = FeedChanges(changed: [], position: try feedPosition(), isComplete: true)
-        let known = KnownTurns(since, now: changes.position, shard: shard)
+        let known = KnownTurns(since, now: changes.position, shards: shards)
         var visitsLeft = Self.visitsMax
         try scanCandidates(of: user, after: last, known) { conversation, row in
             changes.isComplete = changes.changed.count < limits.changedMax && visitsLeft > 0
@@ -57,7 +59,8 @@ extension ChatQueries {
             return try scanList(of: user, after: last, limit: .max, body)
         }
         for (index, part) in list.parts.enumerated() {
-            let difference = lists.recent[index].difference(turns.known[index], turns.now[index])
+            let difference = lists.difference(
+                turns.known[index], turns.now[index], in: shards.dataShards[index])
             for item in part.items
             where item.row.turn > ownTurn || difference.mayInclude(item.conversation) {
                 if let last, item.conversation <= last { continue }
@@ -88,20 +91,19 @@ extension ChatQueries {
 private struct KnownTurns {
     let known: [Turn]
     let now: [Turn]
-    private let index: (Slot) -> Int
+    private let shards: ShardMap
 
     /// A position that these rows never had counts as the start.
-    init(_ since: FeedPosition, now: FeedPosition, shard: @escaping (Slot) -> UInt16) {
-        let isOurs =
-            since.turns.count == now.turns.count && zip(since.turns, now.turns).allSatisfy(<=)
-        known = isOurs ? since.turns : now.turns.map { _ in 0 }
-        self.now = now.turns
-        let first = shard(Slot(rawValue: 0))
-        index = { Int(shard($0) - first) }
+    init(_ since: FeedPosition, now: FeedPosition, shards: ShardMap) {
+        let start = shards.dataShards.map { _ in Turn(0) }
+        let told = since.turns(in: shards) ?? start
+        self.now = now.turns(in: shards) ?? start
+        self.shards = shards
+        known = zip(told, self.now).allSatisfy(<=) ? told : start
     }
 
     /// The turn that the client knows of a slot's shard.
-    func turn(of slot: Slot) -> Turn { known[index(slot)] }
+    func turn(of slot: Slot) -> Turn { known[shards.place(of: slot)] }
 
     /// Level 1 counts no turns: whoever knows none of a shard knows nothing of it.
     func lacks(_ turn: Turn, of slot: Slot) -> Bool {
@@ -110,5 +112,5 @@ private struct KnownTurns {
     }
 
     /// Whether anything in the slot's shard may be news.
-    func isBehind(in slot: Slot) -> Bool { lacks(now[index(slot)], of: slot) }
+    func isBehind(in slot: Slot) -> Bool { lacks(now[shards.place(of: slot)], of: slot) }
 }

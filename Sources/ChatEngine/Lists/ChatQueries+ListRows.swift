@@ -23,7 +23,7 @@ extension ChatQueries {
         of user: UserID, after last: ConversationID? = nil, limit: Int = listMax,
         _ body: (ConversationID, ListRow) throws -> Bool
     ) throws {
-        var joined = JoinedReader(user, shards: dataShards, after: last)
+        var joined = JoinedReader(user, map: shards, after: last)
         var left = limit
         func visit(_ conversation: ConversationID, _ row: ListRow) throws {
             left = try body(conversation, row) ? left - 1 : 0
@@ -48,22 +48,28 @@ private struct JoinedReader {
     private static let pageMax = 256
 
     private let user: UserID
-    private var shards: ArraySlice<UInt16>
+    private let map: ShardMap
+    private var shards: ArraySlice<UInt32>
     private var last: ConversationID?
     private var page: ArraySlice<ConversationID> = []
 
-    init(_ user: UserID, shards: [UInt16], after last: ConversationID?) {
-        (self.user, self.shards, self.last) = (user, shards[...], last)
+    init(_ user: UserID, map: ShardMap, after last: ConversationID?) {
+        (self.user, self.map, self.last, shards) = (user, map, last, map.dataShards[...])
     }
 
     /// Takes the next conversation, unless it lies above `end`.
     mutating func next(upTo end: ConversationID?, in view: some RowView) throws -> ConversationID? {
         while page.isEmpty, let shard = shards.first {
-            let rows: [TableRow<ConversationKindTag>] = try view.rows(
-                from: ShardTable.joined.key(user.bytes + (last?.bytes ?? []) + [0], in: shard),
-                to: ShardTable.joined.key(user.bytes + repeatElement(0xFF, count: 17), in: shard),
-                limit: Self.pageMax)
-            page = rows.map(\.id)[...]
+            var found: [ConversationID] = []
+            for prefix in map.tablePrefixes(of: shard) {
+                let rows: [TableRow<ConversationKindTag>] = try view.rows(
+                    from: ShardTable.joined.key(user.bytes + (last?.bytes ?? []) + [0], in: prefix),
+                    to: ShardTable.joined.key(
+                        user.bytes + repeatElement(0xFF, count: 17), in: prefix),
+                    limit: Self.pageMax)
+                found += rows.map(\.id)
+            }
+            page = found.sorted().prefix(Self.pageMax)
             last = page.last ?? last
             if page.count < Self.pageMax { shards.removeFirst() }
         }

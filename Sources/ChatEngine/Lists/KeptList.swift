@@ -67,13 +67,13 @@ extension ChatQueries {
         let stamps = try dataShards.map {
             try view.row(.meta, KeySchema.stamp(shard: $0)) ?? StampRow()
         }
-        guard let lists, var kept = lists.list(of: user) else {
+        guard let lists, var kept = lists.list(of: user), kept.parts.count == stamps.count else {
             return try readList(of: user, stamps)
         }
         var hasSameRows = true
         for (index, stamp) in stamps.enumerated() {
             let turn = kept.parts[index].stamp.turn
-            let difference = lists.recent[index].difference(turn, stamp.turn)
+            let difference = lists.difference(turn, stamp.turn, in: shards.dataShards[index])
             if difference.mayInclude(user) { hasSameRows = false }
             kept.parts[index].move(to: stamp, difference)
         }
@@ -85,10 +85,9 @@ extension ChatQueries {
 
     private func readList(of user: UserID, _ stamps: [StampRow]) throws -> KeptList {
         var list = KeptList(parts: stamps.map { KeptList.Part(stamp: $0) })
-        let first = shard(Slot(rawValue: 0))
         try scanList(of: user) { conversation, row in
             let item = KeptList.Item(conversation: conversation, row: row)
-            list.parts[Int(shard(conversation.slot) - first)].items.append(item)
+            list.parts[shards.place(of: conversation.slot)].items.append(item)
             return true
         }
         return list

@@ -1,4 +1,4 @@
-import ChatModel
+package import ChatModel
 import Synchronization
 
 /// Lets a list or a resume read the rows of only those conversations that it shows, or that have
@@ -8,22 +8,33 @@ import Synchronization
 /// ``RecentTurns``. A reader takes a copy of a list, brings that to the turns of its own snapshot,
 /// and puts it back. So it does not matter in which order readers finish.
 package final class ListCache: Sendable {
-    /// One for each data shard, in their order.
-    let recent: [RecentTurns]
+    private let recent = Mutex<[UInt32: RecentTurns]>([:])
+    private let recentBytes: Int
     private let lists: Mutex<GenerationCache<UserID, KeptList>>
 
     /// A cache of about `bytesMax` bytes. An eighth of them holds recent turns.
     package init(shards: ShardMap, bytesMax: Int) {
-        let count = Int(shards.dataShards)
-        recent = (0..<count).map { _ in RecentTurns(bytes: bytesMax / 8 / count) }
+        recentBytes = bytesMax / 8
         lists = Mutex(GenerationCache(budget: bytesMax / 8 * 7) { $0.bytes })
+        divide(among: shards)
+    }
+
+    /// Forgets all recent turns, and gives each data shard an equal share of their memory.
+    package func divide(among shards: ShardMap) {
+        let bytes = recentBytes / shards.dataShards.count
+        let shares = shards.dataShards.map { ($0, RecentTurns(bytes: bytes)) }
+        recent.withLock { $0 = Dictionary(uniqueKeysWithValues: shares) }
+    }
+
+    func difference(_ one: Turn, _ other: Turn, in shard: UInt32) -> RecentTurns.Difference {
+        recent.withLock { $0[shard] }?.difference(one, other) ?? .anything
     }
 
     /// Notes a batch. Call it before the rows are written: a reader whose snapshot is ahead of the
     /// cache has to read everything.
     package func note(_ applied: Applied, of shard: UInt32) {
-        guard shard != ShardMap.meta, !applied.turned.isEmpty else { return }
-        recent[Int(shard) - 1].note(applied.turned, in: applied.turn)
+        guard !applied.turned.isEmpty else { return }
+        recent.withLock { $0[shard] }?.note(applied.turned, in: applied.turn)
     }
 
     func list(of user: UserID) -> KeptList? { lists.withLock { $0.get(user) } }

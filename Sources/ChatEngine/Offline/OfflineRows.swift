@@ -5,14 +5,24 @@ package import LSMTree
 /// changes go straight into the tree, by the rules and at the time at which each shard stopped.
 package struct OfflineRows {
     private let tree: Tree
-    let shards: ShardMap
+    /// Which shard owns a slot.
+    package private(set) var shards: ShardMap
 
     /// The rows in `tree`, which only the caller writes to.
     package init(_ tree: Tree, shards: ShardMap) { (self.tree, self.shards) = (tree, shards) }
 
     /// Over the rows as they are now.
     package var queries: ChatQueries<Snapshot> {
-        ChatQueries(tree.snapshot(), shard: { [shards] in UInt16(shards.shard(of: $0)) })
+        ChatQueries(tree.snapshot(), shards: shards)
+    }
+
+    /// Reads the table of slots from the rows, and finishes any split that has begun.
+    package mutating func settleShards() throws {
+        shards = try shards.read(in: tree.snapshot())
+        while let (step, split) = try queries.nextSplitStep(), step != .begin {
+            try change(split.parent, atLeast: .careful) { _ = try $0.perform(step, of: split) }
+            shards = try shards.read(in: tree.snapshot())
+        }
     }
 
     /// How many messages were ever sent, and when the last one was.
@@ -97,6 +107,7 @@ package struct OfflineRows {
     package func forgetCluster() {
         var batch = WriteBatch()
         batch.delete(.meta, key: KeySchema.clusterMap)
+        batch.delete(.meta, key: ShardTable.splits.key())
         for shard in shards.all {
             batch.delete(.meta, key: ShardTable.pushCursor.key(in: UInt16(shard)))
         }
@@ -118,16 +129,19 @@ package struct OfflineRows {
         try shards.all.map { try queries.level(of: UInt16($0)) }.max() ?? .first
     }
 
-    func change(_ shard: UInt32, _ body: (inout Applier) throws -> Void) throws {
+    func change(
+        _ shard: UInt32, atLeast least: ShardLevel = .first, _ body: (inout Applier) throws -> Void
+    ) throws {
         let rows = RowTransaction(over: tree.snapshot())
         let key = KeySchema.stamp(shard: UInt16(shard))
         var stamp = try rows.row(.meta, key) ?? StampRow()
         if stamp.level < .newest {
-            stamp = stamp.after(CommandBatch(stampMs: stamp.ms, level: try level(), []))
+            stamp = stamp.after(CommandBatch(stampMs: stamp.ms, level: max(least, try level()), []))
         }
         var applier = Applier(
             rows: rows, shard: UInt16(shard), limits: Limits(), stamp: stamp,
             audiences: ConversationCache(budget: 1) { _ in 1 })
+        applier.splits = try rows.splits(of: UInt16(shard))
         try body(&applier)
         tree.apply(rows.batch())
     }

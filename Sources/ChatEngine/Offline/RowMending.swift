@@ -19,6 +19,7 @@ package struct RowMending {
     package init(_ rows: OfflineRows, gaps: RowGaps, atMs: Milliseconds) throws {
         (self.rows, self.gaps, self.atMs) = (rows, gaps, atMs)
         try mendStamps()
+        try mendShardTables()
         try mendAccounts()
         try mendConversations()
         try mendBlocks()
@@ -44,12 +45,61 @@ package struct RowMending {
         }
         for shard in rows.shards.all {
             let key = KeySchema.stamp(shard: UInt16(shard))
-            guard gaps.touch(.meta, key), try view.get(.meta, key) == nil else { continue }
+            guard gaps.touch(.meta, key), try view.row(.meta, key, StampRow.self)?.ms ?? 0 == 0
+            else { continue }
             let innerMs = min(innerTimes[shard] ?? atMs, atMs)
             var stamp = StampRow().after(CommandBatch(stampMs: innerMs, level: .discreet, []))
             // No shard has taken a turn in each millisecond since 1970.
             stamp.turn = atMs
             try rows.change(shard) { $0.rows.put(.meta, key, stamp) }
+        }
+    }
+
+    /// A split whose row is lost is undone, so its child's tables return to the owners of the slots.
+    private func mendShardTables() throws {
+        let known = rows.shards.all
+        for orphan in 1...ShardMap.dataShardsMax where !known.contains(orphan) {
+            let prefix = KeySchema.bounds(shard: UInt16(orphan)).lower
+            try rows.queries.view.scan(.meta, prefix: prefix) { rest, bytes in
+                let (key, value) = (prefix + rest, [UInt8](bytes))
+                let slot = ShardTable.slot(of: key, value: value)
+                try rows.change(rows.shards.shard(of: slot ?? .last)) {
+                    $0.rows.delete(.meta, key)
+                    if slot != nil {
+                        $0.rows.put(.meta, ShardTable.key(key, movedTo: $0.shard), value)
+                    }
+                }
+                return true
+            }
+        }
+        try mendUsage()
+    }
+
+    /// The shares of a user's usage are right only together, so all are counted anew.
+    private func mendUsage() throws {
+        let queries = rows.queries
+        var usage: [[UInt8]: UInt64] = [:]
+        for shard in queries.dataShards {
+            let prefix = ShardTable.usage.key(in: shard)
+            try queries.view.scan(.meta, prefix: prefix) { user, _ in
+                usage[prefix + user] = 0
+                return true
+            }
+        }
+        try queries.visitBlobs { record in
+            guard try queries.fate(record.blob) != nil else { return }
+            let key = ShardTable.usage.key(
+                record.uploader.bytes, in: queries.shard(record.blob.slot))
+            usage[key, default: 0] &+= record.size
+        }
+        try rows.change(ShardMap.meta) { applier in
+            for (key, bytes) in usage {
+                if bytes == 0 {
+                    applier.rows.delete(.meta, key)
+                } else {
+                    applier.rows.put(.meta, key, bytes)
+                }
+            }
         }
     }
 

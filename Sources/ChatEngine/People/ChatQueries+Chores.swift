@@ -19,7 +19,7 @@ extension ChatQueries {
             chores.append(.people(.join(user, admission, isGuest: account.isGuest)))
         }
         for table in account.isDeleted ? [ShardTable.unanswered, .friends] : [.unanswered] {
-            for shard in dataShards where chores.count < Self.choresMax {
+            for shard in tablePrefixes where chores.count < Self.choresMax {
                 try view.scan(.meta, prefix: table.key(user.bytes, in: shard)) { rest, value in
                     guard let peer = UserID(bytes: rest) else { return true }
                     let pair: ConversationID = try view.row(.meta, rest, value: value)
@@ -100,7 +100,9 @@ extension ChatQueries {
     /// The first users of a shard whose chores are due, or whose time as a guest is over.
     package func usersWithChores(in shard: UInt16, nowMs: Milliseconds) throws -> [UserID] {
         // Guests whose time is over only by the clock must not hold up those behind them.
-        let late: [UserID] = try view.due(.guests, in: shard, before: nowMs, limit: 4_096)
+        let late = try shards.tablePrefixes(of: UInt32(shard)).flatMap { prefix -> [UserID] in
+            try view.due(.guests, in: prefix, before: nowMs, limit: 4_096)
+        }
         var users = Set(try due(.chores, in: shard, nowMs: nowMs, waitMaxMs: 600_000))
         for guest in late where try users.count < 2 * Self.choresMax && isOver(guest, nowMs: nowMs)
         {
@@ -130,8 +132,10 @@ extension ChatQueries {
         _ table: ShardTable, in shard: UInt16, nowMs: Milliseconds, waitMaxMs: Milliseconds
     ) throws -> [UserID] {
         let horizonMs = min(nowMs, .max - waitMaxMs) + waitMaxMs
-        return try view.due(table, in: shard, before: nowMs, limit: Self.choresMax)
-            + view.due(table, in: shard, from: horizonMs, before: .max, limit: Self.choresMax)
+        return try shards.tablePrefixes(of: UInt32(shard)).flatMap { prefix -> [UserID] in
+            try view.due(table, in: prefix, before: nowMs, limit: Self.choresMax)
+                + view.due(table, in: prefix, from: horizonMs, before: .max, limit: Self.choresMax)
+        }
     }
 
     /// The grant of a provider's account; nil while it is signed out.

@@ -62,14 +62,12 @@ extension ChatQueries {
         try view.anyMember(conversation, user)?.isContact ?? false
     }
 
-    /// Users of some shards who have changed their name or picture since a time, the latest first,
-    /// at most `limit` of each.
-    package func changedProfiles(
-        since ms: Milliseconds, shards: [UInt16], limit: Int
-    ) throws -> [UserID] {
+    /// Users who have changed their name or picture since a time: the latest of each shard, and about
+    /// `limit` in all.
+    package func changedProfiles(since ms: Milliseconds, limit: Int) throws -> [UserID] {
         var found: [UserID] = []
-        for shard in shards {
-            var left = limit
+        for shard in tablePrefixes {
+            var left = limit / shards.dataShards.count
             let prefix = KeySchema.changedProfile(shard, at: 0).count
             try view.scan(
                 .meta, from: KeySchema.changedProfile(shard, at: ms),

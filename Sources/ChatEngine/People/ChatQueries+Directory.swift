@@ -67,13 +67,13 @@ extension ChatQueries {
         _ item: (Identifier<Kind>) throws -> Item?
     ) throws -> ListView<Item> {
         if listing.query.isEmpty {
-            return try list(all, in: dataShards, listing) { try item($0.id) }
+            return try list(all, in: tablePrefixes, listing) { try item($0.id) }
         }
         let prefix = NameTerms.whole(listing.query)
         if prefix.isEmpty { return ListView(items: [], cursor: nil) }
         // A name can match by several terms, so a second part would repeat items of the first.
         var seen: Set<Identifier<Kind>> = []
-        let found = try list(terms, in: dataShards, prefix: prefix, listing) {
+        let found = try list(terms, in: tablePrefixes, prefix: prefix, listing) {
             (row: TableRow<Kind>) in
             seen.insert(row.id).inserted ? try item(row.id) : nil
         }

@@ -23,7 +23,7 @@ extension ChatQueries {
 
     /// Where the ``ListCache`` gives another answer than the plain scan, in words; nil if nowhere.
     package func cacheProblem(of user: UserID, since position: FeedPosition) throws -> String? {
-        let plain = Self(view, limits: limits, shard: shard)
+        let plain = Self(view, limits: limits, shards: shards)
         let (found, due) = try (allChanges(user, position), plain.allChanges(user, position))
         guard found == due else {
             return "\(user) resumes at \(position.turns) with \(found), not \(due)"
@@ -41,9 +41,9 @@ extension ChatQueries {
     /// changed. Only then does ``cacheProblem(of:since:)`` compare two different ways.
     package func passesOverRows(of user: UserID, since position: FeedPosition) -> Bool {
         guard let lists, let list = lists.list(of: user) else { return false }
-        return zip(list.parts.indices, position.turns).contains { index, turn in
+        return zip(list.parts.indices, position.turns(in: shards) ?? []).contains { index, turn in
             let part = list.parts[index]
-            let difference = lists.recent[index].difference(turn, part.stamp.turn)
+            let difference = lists.difference(turn, part.stamp.turn, in: shards.dataShards[index])
             return turn < part.stamp.turn
                 && part.items.contains { !difference.mayInclude($0.conversation) }
         }

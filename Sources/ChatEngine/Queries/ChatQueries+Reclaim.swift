@@ -16,7 +16,7 @@ extension ChatQueries {
         }
     }
 
-    /// The inner time of each data shard, in their order.
+    /// The inner time of each data shard, in the order of their slots.
     package func innerTimes() throws -> [Milliseconds] {
         try dataShards.map {
             try view.row(.meta, KeySchema.stamp(shard: $0), StampRow.self)?.innerMs ?? 0
@@ -37,7 +37,7 @@ extension ChatQueries {
         var verdicts: [(blob: BlobID, fate: BlobFate)] = []
         try visitBlobs { record in
             let blob = record.blob
-            let nowMs = times[Int(shard(blob.slot) - shard(Slot(rawValue: 0)))]
+            let nowMs = times[shards.place(of: blob.slot)]
             let fate = try view.fate(blob)
             let next: BlobFate.State? =
                 switch (fate?.state, shown.contains(blob)) {
@@ -45,12 +45,23 @@ extension ChatQueries {
                 case (.kept(let sinceMs), false):
                     try nowMs >= sinceMs &+ unsentMs || !mayLoad(nil, blob) ? .condemned : nil
                 case (.condemned, false): .due([])
-                case (.due(let dueMs), false): zip(times, dueMs).allSatisfy(>=) ? .deleted : nil
+                case (.due(let dueMs), false): Self.verdict(dueAt: dueMs, times: times)
                 case (.kept, true), (.deleted, _): nil
                 }
             if let next { verdicts.append((blob, BlobFate(step: (fate?.step ?? 0) + 1, next))) }
         }
         return verdicts
+    }
+
+    /// A file that was dated before a split is dated again: a late send may land in the child.
+    private static func verdict(dueAt dueMs: [Milliseconds], times: [Milliseconds]) -> BlobFate
+        .State?
+    {
+        let verdict: BlobFate.State? = zip(times, dueMs).allSatisfy(>=) ? .deleted : nil
+        #if PlantedBugs
+            if PlantedBug.shortDueList.isOn { return verdict }
+        #endif
+        return dueMs.count == times.count ? verdict : .due([])
     }
 
     /// The files that belong to these rows in a backup: not those of erased messages, which wait

@@ -13,27 +13,35 @@ package struct ChatQueries<View: RowView> {
     let limits: Limits
     let tails: TailCache?
     let lists: ListCache?
-    let shard: (Slot) -> UInt16
+    /// Which shard owns a slot in these rows.
+    package let shards: ShardMap
 
     /// Questions to `view`.
     ///
     /// - Parameters:
     ///   - tails: newest pages of the same rows; nil: every page is looked up.
     ///   - lists: users' lists of the same rows; nil: every list is scanned.
-    ///   - shard: the one that owns a slot.
+    ///   - shards: their map. Questions about one partition alone need none.
     package init(
         _ view: View, limits: Limits = Limits(), tails: TailCache? = nil, lists: ListCache? = nil,
-        shard: @escaping (Slot) -> UInt16 = { _ in 0 }
+        shards: ShardMap = .unknown
     ) {
         self.view = view
         self.limits = limits
         self.tails = tails
         self.lists = lists
-        self.shard = shard
+        self.shards = shards
     }
 
-    /// The data shards. Each owns one run of slots, in order.
-    var dataShards: [UInt16] { Array(shard(Slot(rawValue: 0))...shard(Slot(rawValue: .max))) }
+    func shard(_ slot: Slot) -> UInt16 { UInt16(shards.shard(of: slot)) }
+
+    /// The data shards, in the order of their slots.
+    var dataShards: [UInt16] { shards.dataShards.map { UInt16($0) } }
+
+    /// The numbers under which the ``ShardTable``s of all data shards are kept.
+    var tablePrefixes: [UInt16] {
+        dataShards + shards.splits.filter { !$0.isFinished }.map { UInt16($0.child) }
+    }
 
     /// The change counter of a conversation; nil when there is none.
     package func change(of conversation: ConversationID) throws -> UInt64? {

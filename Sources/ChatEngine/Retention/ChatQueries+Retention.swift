@@ -70,7 +70,7 @@ extension ChatQueries {
     /// The first conversations that are exempt.
     package func exemptConversations() throws -> [ConversationID] {
         let found: [TableRow<ConversationKindTag>] = try view.rows(
-            of: .exempt, in: dataShards, limit: 1_000)
+            of: .exempt, in: tablePrefixes, limit: 1_000)
         return found.map(\.id)
     }
 
@@ -91,7 +91,8 @@ extension ChatQueries {
             return try conversations(in: slots, after: last, limit: limit)
         }
         let found: [TableRow<ConversationKindTag>] = try view.rows(
-            of: .retained, in: [shard(slots.lowerBound)], after: last?.bytes, limit: limit)
+            of: .retained, in: shards.tablePrefixes(of: shards.shard(of: slots.lowerBound)),
+            after: last?.bytes, limit: limit)
         return found.map(\.id)
     }
 

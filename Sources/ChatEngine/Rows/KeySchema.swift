@@ -298,7 +298,7 @@ package enum KeySchema {
     static func changedProfile(
         _ shard: UInt16, at ms: Milliseconds, _ user: UserID? = nil
     ) -> [UInt8] {
-        key(own(shard, field: 3), then: ms) + (user?.bytes ?? [])
+        ShardTable.changedProfiles.key(at: ms, user?.bytes ?? [], in: shard)
     }
 
     static func own(_ shard: UInt16, field: UInt8) -> [UInt8] {

@@ -97,6 +97,11 @@ package struct RowText {
         case (.conversations, 23):
             let row = try DeletionRow(decoding: value)
             return ["deleted at seq \(row.seq)", "purged up to seq \(row.purgedSeq)"]
+        case (.meta, ShardTable.splits.rawValue):
+            return try SplitsRow(decoding: value).splits.map {
+                "shard \($0.child) from slot \($0.slot.rawValue)"
+                    + ($0.isFinished ? " since turn \($0.turn)" : " reserved")
+            }
         case (.meta, ShardTable.reports.rawValue):
             let row = try Report(decoding: value)
             let copy = row.copy.map { "copy \(quote($0.text))" }

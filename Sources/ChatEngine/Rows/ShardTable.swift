@@ -7,6 +7,8 @@ import LSMTree
 ///
 /// The comments give the rest of the key, and the value after an arrow.
 enum ShardTable: UInt8 {
+    /// Time, user: whose name or picture changed.
+    case changedProfiles = 3
     /// Name, 0, user.
     case usernames = 4
     /// Term, 0, user.
@@ -45,6 +47,8 @@ enum ShardTable: UInt8 {
     case webhooks = 31
     /// One row → ``MentionCursor``.
     case mentionCursor = 32
+    /// One row → ``SplitsRow``.
+    case splits = 35
 
     // Only in the meta shard:
 

@@ -66,6 +66,9 @@ package struct ServiceError: Error, Equatable, Sendable {
     package static let lookUpExpired = ServiceError(
         .unavailable, "the files had to be looked up again: repeat the request", retryAfterMs: 1_000
     )
+    /// For a command that reached a shard behind its split; the node routes it again.
+    package static let slotMoved = ServiceError(
+        .unavailable, "the shard was just split: repeat the request", retryAfterMs: 100)
     /// For what users add while the disk has no room for it.
     package static let diskIsFull = ServiceError(
         .readOnly, "the server's disk is full; try again later", retryAfterMs: 60_000)

@@ -16,6 +16,8 @@ package struct PlacementChange: Equatable, Sendable {
     package var warmupMs: UInt64?
     /// See ``PlacementPolicy/isPaused``.
     package var isPaused: Bool?
+    /// See ``PlacementPolicy/shardBytes``.
+    package var shardBytes: UInt64?
     /// Gives the leaders that an operator has chosen back to the planner.
     package var unpins = false
 
@@ -31,6 +33,7 @@ package struct PlacementChange: Equatable, Sendable {
         if let cooldownMs { layout.policy.cooldownMs = cooldownMs }
         if let warmupMs { layout.policy.warmupMs = warmupMs }
         if let isPaused { layout.policy.isPaused = isPaused }
+        if let shardBytes { layout.policy.shardBytes = shardBytes }
         if unpins { layout.leaders = layout.leaders.map { ShardLayout.Leader(node: $0.node) } }
     }
 }

@@ -23,8 +23,10 @@ package struct PlacementPolicy: Equatable, Codable, Sendable {
     package var cooldownMs: UInt64 = 3_600_000
     /// How long a node's load means nothing after its start.
     package var warmupMs: UInt64 = 600_000
-    /// No leader moves because of load.
+    /// Nothing moves for the sake of balance, and no shard splits by itself.
     package var isPaused = false
+    /// A shard with more bytes of rows is split.
+    package var shardBytes: UInt64 = 50_000_000_000
 
     package init() {}
 
@@ -33,6 +35,7 @@ package struct PlacementPolicy: Equatable, Codable, Sendable {
         if roundTripMs > 400 {
             return "round trip: at most 400 ms; make nodes that are further away standbys"
         }
+        if shardBytes < 1_000_000 { return "shard size: at least 1 MB" }
         if !(1...100).contains(gainPercent) { return "gain: 1 to 100 percent" }
         guard [sustainMs, cooldownMs, warmupMs].allSatisfy((1_000...30 * 86_400_000).contains)
         else {
@@ -51,6 +54,7 @@ package struct PlacementPolicy: Equatable, Codable, Sendable {
         cooldownMs = try reader.readVarint()
         warmupMs = try reader.readVarint()
         isPaused = try reader.readFlag()
+        shardBytes = try reader.readVarint()
         guard objection == nil else { throw .invalid(offset: start, what: "placement policy") }
     }
 
@@ -61,5 +65,6 @@ package struct PlacementPolicy: Equatable, Codable, Sendable {
             writer.write(varint: number)
         }
         writer.write(flag: isPaused)
+        writer.write(varint: shardBytes)
     }
 }

@@ -65,6 +65,8 @@ package enum Command: Equatable, Sendable {
     indirect case program(ProgramCommand)
     /// A command that may make these bots members. Apply cannot read their accounts.
     indirect case withBots([UserID], Command)
+    /// One step of a split. The first is the meta shard's, and the others are the parent's.
+    case split(Split.Step, Split)
 
     /// The command, with the bots that it names if there are any.
     package func with(bots: [UserID]) -> Command { bots.isEmpty ? self : .withBots(bots, self) }
@@ -72,7 +74,7 @@ package enum Command: Equatable, Sendable {
     /// Whether it goes to the meta shard, whatever its slot.
     package var isMeta: Bool {
         switch self {
-        case .setMap, .setKey, .people(.server): true
+        case .setMap, .setKey, .people(.server), .split(.reserve, _): true
         default: false
         }
     }
@@ -99,6 +101,7 @@ package enum Command: Equatable, Sendable {
         case .people(let command): command.slot
         case .push(let command): command.slot
         case .encryption(let command): command.slot
+        case .split(_, let split): split.slot.previous
         // It goes to the meta shard, which owns no slots.
         case .setMap, .setKey: Slot(rawValue: 0)
         }

@@ -53,6 +53,9 @@ package enum CommandCodec {
         case .encryption(let command): command.write(to: &writer)
         case .setLastSeenBatch(let rows): rows.write(to: &writer)
         case .setKey(let key): key.write(to: &writer)
+        case .split(let step, let split):
+            writer.write(step.rawValue)
+            split.write(to: &writer)
         case .setLastSeen(let user, let atMs):
             writer.write(id: user)
             writer.write(varint: atMs)
@@ -116,6 +119,7 @@ package enum CommandCodec {
         case .setLastSeenBatch: 31
         case .program: 32
         case .withBots: 33
+        case .split: 34
         }
     }
 
@@ -210,6 +214,7 @@ package enum CommandCodec {
         case 31: return .setLastSeenBatch(try [LastSeenRow](reading: &reader))
         case 32: return .program(try ProgramCommand(from: &reader))
         case 33: return .withBots(try reader.readIDs(), try read(&reader, inside: kind))
+        case 34: return .split(try reader.readCase(), try Split(from: &reader))
         default: return try readInConversation(kind, &reader)
         }
     }

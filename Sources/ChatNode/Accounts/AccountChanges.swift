@@ -70,7 +70,7 @@ final class AccountChanges: Sendable {
 
     /// Begins to look for due chores, in each data shard while this node leads it.
     func start() {
-        for shard in shards.map.all where shard != ShardMap.meta { lookAfterAccounts(of: shard) }
+        shards.forEachDataShard { [self] in lookAfterAccounts(of: $0) }
     }
 
     /// Does the due chores every few seconds. Before that, it enters the accounts of version 0.2.0
@@ -94,7 +94,7 @@ final class AccountChanges: Sendable {
     private func listAccounts(of shard: GroupID, from key: [UInt8]?, answer: @escaping Answer<Void>)
     {
         guard let slots = shards.map.slots(of: shard) else { return answer(.success(())) }
-        shards.read(.of([shard]), for: .node, orRefuse: answer) {
+        shards.read(.of([slots.lowerBound]), for: .node, orRefuse: answer) {
             try $0.unlistedUsers(slots: slots, from: key)
         } then: { [self] found in
             let commands = found.users.map { Command.people(.account($0, .list)) }

@@ -166,6 +166,7 @@ package struct Restoration {
         {
             throw StartFailure("a later release of Magpie has made this backup: use that one")
         }
+        try seed.settleShards()
         if gaps.isEmpty { return }
         let mending = try RowMending(seed.rows, gaps: gaps, atMs: manifest.origin.atMs)
         (losses, lostMessageCount) = (mending.losses, mending.lostMessageCount)

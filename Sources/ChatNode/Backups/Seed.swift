@@ -15,10 +15,10 @@ import Synchronization
 /// filled, as after a lost disk. Everything blocks.
 final class Seed {
     let directory: String
-    let rows: OfflineRows
+    private(set) var rows: OfflineRows
     private let tree: Tree
     private let seams: NodeSeams
-    let shards: ShardMap
+    private let foundingShards: UInt32
     private let failure = Failure()
     private var positions: [ShardID: (index: LogIndex, term: Term)] = [:]
 
@@ -40,7 +40,7 @@ final class Seed {
 
     /// Opens the tables, or makes them. The caller holds the directory's lock.
     init(_ directory: String, dataShards: UInt32, seams: NodeSeams) throws {
-        shards = ShardMap(dataShards: dataShards)
+        foundingShards = dataShards
         (self.directory, self.seams) = (directory, seams)
         var options = TreeOptions(keyspaces: KeySchema.all)
         options.sizeForNode(memtableBytes: 64 << 20)
@@ -48,8 +48,13 @@ final class Seed {
             fileSystem: seams.fileSystem, directory: directory + "/tree", options: options,
             scheduler: seams.scheduler,
             onFailure: { [failure] error in failure.error.withLock { $0 = error } })
-        rows = OfflineRows(tree, shards: shards)
+        rows = OfflineRows(tree, shards: ShardMap(dataShards: dataShards))
     }
+
+    var shards: ShardMap { rows.shards }
+
+    /// Takes the table of slots from the rows, once all are there.
+    func settleShards() throws { try rows.settleShards() }
 
     /// What was not made durable is dropped.
     func close() { tree.close() }
@@ -64,6 +69,7 @@ final class Seed {
     /// count too: nobody is left to contradict them.
     func replayLog(of superblock: Superblock) throws -> Replay {
         let known = try CutStateFormat.decode(tree.installedState ?? CutStateFormat.encode([]))
+        rows = OfflineRows(tree, shards: try shards.read(in: tree.snapshot()))
         let starts = shards.all.map { shard in
             let position = known.first { $0.shard == shard }
             return GroupStart(
@@ -94,6 +100,7 @@ final class Seed {
             }
             replay.members.formUnion(configuration.members.map(ReplicaName.node(of:)))
         }
+        try settleShards()
         replay.emptyShards = shards.all.filter { positions[$0]?.index == 0 }
         replay.entryCount = positions.values.reduce(0) { $0 &+ $1.index }
         return replay
@@ -110,7 +117,7 @@ final class Seed {
             epoch: max(old.epoch + 1, seams.clock.wallMilliseconds()), key: old.key,
             names: old.names,
             founders: [.init(number: block.number, incarnation: block.incarnation)],
-            dataShards: shards.dataShards)
+            dataShards: foundingShards)
         rows.forgetCluster()
         // Written as by an earlier incarnation, whose log nobody expects.
         try cut(
@@ -132,7 +139,7 @@ final class Seed {
 
     private func replica(of shard: ShardID, _ node: NodeNumber, _ incarnation: UInt64) -> ReplicaID
     {
-        ReplicaName.replica(of: shard, node: node, incarnation: incarnation)
+        ReplicaName.replica(of: shards.founder(of: shard), node: node, incarnation: incarnation)
     }
 
     private func cut(_ positions: [ShardPosition]) throws {

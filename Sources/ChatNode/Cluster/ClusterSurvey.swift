@@ -12,6 +12,7 @@ struct ClusterSurvey {
     let shards: [ShardReport]
     let rowBytes: UInt64
     let fileBytesPerSecond: UInt64
+    let split: Split?
     let moves: [Balancer.Move]
     let nowMs: Milliseconds
 
@@ -23,7 +24,8 @@ struct ClusterSurvey {
             pinned: layout.leaders.indices.filter { layout.leaders[$0].isPinned },
             survives: (voters.count >= 3 ? ["node"] : []) + survived,
             risks: nodeRisks + FailureDomain.allCases.compactMap(risk),
-            steps: arrivals + handOvers + map.nodes.compactMap(departure) + moves.map(step))
+            steps: splitSteps + arrivals + handOvers + map.nodes.compactMap(departure)
+                + moves.map(step))
     }
 
     private var voters: [ClusterMap.Node] { map.nodes.filter { layout.voters.contains($0.number) } }
@@ -107,8 +109,20 @@ struct ClusterSurvey {
                 ? "it is a standby" : "other voters meet the placement better")
     }
 
+    private var splitSteps: [Step] {
+        guard let split else { return [] }
+        return [
+            Step(
+                action: "shard \(split.parent) splits",
+                reason: "shard \(split.child) takes its slots from \(split.slot.rawValue) on")
+        ]
+    }
+
     private var handOvers: [Step] {
-        zip(shards, layout.leaders).filter { $0.leader != $1.node }.map { shard, leader in
+        shards.compactMap { shard in
+            guard let leader = layout.leaders.dropFirst(Int(shard.shard)).first,
+                shard.leader != leader.node
+            else { return nil }
             let region = layout.policy.leaderRegion
             let usual =
                 region.isEmpty

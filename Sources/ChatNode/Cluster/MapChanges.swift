@@ -30,7 +30,7 @@ struct MapChanges: Sendable {
         map.layout?.voters.removeAll { !isPresent($0) && !voting.contains($0) }
         let planner = Planner(map, absent: Set(map.staying.filter { !isPresent($0) }))
         if let objection = planner.objection { throw ServiceError(.invalidArgument, objection) }
-        map.layout = planner.layout(shards: shards.map.all.count)
+        map.layout = planner.layout(shards: Int(shards.map.nextShard))
         return map
     }
 
@@ -61,7 +61,7 @@ struct MapChanges: Sendable {
     }
 
     func layout(of map: ClusterMap) -> ShardLayout {
-        Planner.layout(of: map, shards: shards.map.all.count)
+        Planner.layout(of: map, shards: Int(shards.map.nextShard))
     }
 
     func isPresent(_ node: UInt16) -> Bool { node == cluster.node || cluster.isConnected(node) }

@@ -8,6 +8,7 @@ import Synchronization
 /// Keeps the layout in the cluster's map: as operators ask, and as ``Balancer`` advises.
 package final class Placements: Sendable {
     private let maps: MapChanges
+    private let splits: Splits
     private let store: ShardStore
     private let reports: NodeReports
     private let fileBytesPerSecond: UInt64
@@ -17,10 +18,12 @@ package final class Placements: Sendable {
     private let configuredSite: Mutex<Site?>
 
     init(
-        maps: MapChanges, store: ShardStore, reports: NodeReports, configuration: NodeConfiguration,
+        maps: MapChanges, splits: Splits, store: ShardStore, reports: NodeReports,
+        configuration: NodeConfiguration,
         notice: @escaping @Sendable (String) -> Void
     ) {
         self.maps = maps
+        self.splits = splits
         self.store = store
         self.reports = reports
         self.notice = notice
@@ -83,7 +86,7 @@ package final class Placements: Sendable {
             rowBytes: storage.levels.reduce(UInt64(storage.memtableBytes)) {
                 $0 + UInt64($1.bytes)
             },
-            fileBytesPerSecond: fileBytesPerSecond,
+            fileBytesPerSecond: fileBytesPerSecond, split: splits.underWay,
             moves: node == nil ? balancer.withLock { $0.moves } : [], nowMs: shards.monotonicMs
         ).plan
     }
@@ -103,14 +106,19 @@ package final class Placements: Sendable {
         if map.isPlain { return }
         let loads = Dictionary(
             uniqueKeysWithValues: reports.nodes().filter(\.isReady).map { ($0.number, $0.load) })
-        let rates = reports.load().shards.map(\.commandsPerSecond)
+        let measured = reports.load().shards
+        let rates = (0..<shards.map.nextShard).map { shard in
+            measured.first { $0.shard == shard }?.commandsPerSecond ?? 0
+        }
         let move = balancer.withLock {
             $0.step(map, loads: loads, rates: rates, nowMs: shards.monotonicMs)
         }
         // Any node stores its file's labels, since the leader's file may have none. After a restore
         // that waits until most voters are back: the files may still need correcting.
         if map.layout == nil { return changeLayout({ _ in }) { _ in } }
-        guard shards.leads(ShardMap.meta), let move else { return }
+        guard shards.leads(ShardMap.meta) else { return }
+        if cluster.layout.leaders.count < rates.count { return changeLayout({ _ in }) { _ in } }
+        guard let move else { return }
         notice("shard \(move.shard) goes to node \(move.node), which is less busy")
         changeLayout({ _ in }) { layout in
             if !layout.leaders[move.shard].isPinned { layout.leaders[move.shard].node = move.node }

@@ -99,14 +99,15 @@ final class Changes: ChangePort {
     /// Whether the asker's account is open, as far as that is known without the rows.
     private func isKnownOpen(_ identity: Identity) -> Bool {
         if identity.confirmed == nil, !shards.isAlone {
-            let (shard, nowMs) = (shards.map.shard(of: identity.user.slot), shards.monotonicMs)
+            let (shard, nowMs) = (shards.shard(of: identity.user.slot), shards.monotonicMs)
             let (holds, isRenewalDue) = leases.check(shard, nowMs: nowMs)
-            if isRenewalDue {
-                shards.confirm(.of([shard])) { [leases] error in
+            if isRenewalDue, let slots = shards.map.slots(of: shard) {
+                shards.confirm(.of([slots.lowerBound])) { [leases] error in
                     if error == nil { leases.renew(shard, from: nowMs) }
                 }
             }
-            guard holds else { return false }
+            // A child does not inherit the lease, which may have been renewed behind the split.
+            guard holds, shards.shard(of: identity.user.slot) == shard else { return false }
         }
         return !leases.wasClosed(identity.user)
     }

@@ -12,7 +12,7 @@ final class EarlierMentions: Sendable {
     init(shards: Shards) { self.shards = shards }
 
     func start() {
-        for shard in shards.map.all where shard != ShardMap.meta { step(shard, after: .seconds(1)) }
+        shards.forEachDataShard { [self] in step($0, after: .seconds(1)) }
     }
 
     /// The pause between two steps leaves the processor to those who chat.

@@ -15,6 +15,8 @@ import ShardStore
 /// is shown that may not be read any more, and nothing counted.
 final class Searches: SearchPort {
     private let shards: Shards
+    /// The shards that have an index.
+    private let founders: ShardMap
     private let indexer: SearchIndexer
     private let touches: SearchTouches
     private let names: Names
@@ -26,6 +28,7 @@ final class Searches: SearchPort {
         work: WorkShares, lanes: FairLanes
     ) {
         self.shards = shards
+        founders = shards.map.with([])
         self.indexer = indexer
         self.touches = touches
         self.names = names
@@ -48,8 +51,7 @@ final class Searches: SearchPort {
             }
         }
         let wanted =
-            query.conversation.map { [shards.map.shard(of: $0.slot)] }
-            ?? shards.map.all.filter { $0 != ShardMap.meta }
+            query.conversation.map { [founders.shard(of: $0.slot)] } ?? founders.dataShards
         shards.confirm(shards.fresh(.search(query.text, in: query.conversation), for: identity)) {
             [self, cursor] error in
             if let error { return shards.refuse(answer, error) }
@@ -76,7 +78,7 @@ final class Searches: SearchPort {
             do {
                 var search = try SearchRun(
                     query, cursor, asker: asker, queries: queries, unlisted: unlisted,
-                    views: views, shards: shards.map, names: names, clock: shards.clock)
+                    views: views, shards: founders, names: names, clock: shards.clock)
                 return try search.run()
             } catch let error as SearchError {
                 indexer.noteCorruption(error)

@@ -64,6 +64,7 @@ struct DiskAdmission: Sendable {
 
     private func isOverCorruption(_ command: Command) -> Bool {
         guard tree.hasCorruption else { return false }
+        if case .split = command { return true }
         // All keys of a partition begin with its slot, in every keyspace.
         let slot = command.slot.rawValue
         func bytes(_ value: UInt16) -> [UInt8] {
@@ -87,7 +88,7 @@ extension Command {
         case .openDevice, .useDevice, .revokeDevice, .updateProfile, .touchFeed, .setLastSeen,
             .retireBlob, .changeMembers, .setTitle, .setGroupProfile, .setRule, .mark, .clearWork,
             .setLastSeenBatch, .setMap, .setKey, .setFate, .push, .retention, .encryption,
-            .program:
+            .program, .split:
             false
         }
     }

@@ -35,14 +35,16 @@ final class ChatMachine: StateMachine, PresenceAudience, @unchecked Sendable {
     let clock: any Clock
     let meters: NodeMeters
     let shares: WorkShares
-    private let shards: ShardMap
+    private var shards: ShardMap
+    private let configuration: NodeConfiguration
     private let tails: TailCache
     let touches: SearchTouches
     let smallGroupMembers: Int
+    /// By the numbers of their shards.
     private var engines: [ChatEngine]
     private var level = ShardLevel.first
     /// How far events are published.
-    private var position: FeedPosition
+    private var position = FeedPosition.start
     private let innerTimes: InnerTimes
     let leases: AccountLeases
     /// Counts changes of relations, for those who read relations on another lane.
@@ -73,14 +75,21 @@ final class ChatMachine: StateMachine, PresenceAudience, @unchecked Sendable {
         self.tails = tails
         self.touches = touches
         smallGroupMembers = limits.smallGroupMembers
-        engines = shards.all.map {
-            ChatEngine(
-                shard: UInt16($0), limits: limits, newest: configuration.newestLevel,
-                conversationsMax: NodeLimits.hotConversationsMax / Int(shards.dataShards))
-        }
-        position = FeedPosition(turns: shards.all.dropFirst().map { Self.turn(of: $0, store.tree) })
+        self.configuration = configuration
+        engines = Self.engines(for: shards, configuration)
         presence = PresenceStore(shards: rows, store: store, limits: limits)
         presence.audience = self
+        for shard in shards.dataShards { note(turn: Self.turn(of: shard, tree), of: shard) }
+    }
+
+    private static func engines(for shards: ShardMap, _ configuration: NodeConfiguration)
+        -> [ChatEngine]
+    {
+        (0..<shards.nextShard).map {
+            ChatEngine(
+                shard: UInt16($0), limits: configuration.limits, newest: configuration.newestLevel,
+                conversationsMax: NodeLimits.hotConversationsMax / shards.dataShards.count)
+        }
     }
 
     // MARK: Commands
@@ -102,7 +111,8 @@ final class ChatMachine: StateMachine, PresenceAudience, @unchecked Sendable {
             }
         }
         rows.lists.note(outcome, of: entry.shard)
-        entry.write(outcome.batch, timeMs: outcome.innerMs, isErasing: isErasing)
+        func write() { entry.write(outcome.batch, timeMs: outcome.innerMs, isErasing: isErasing) }
+        if let splits = outcome.splits { entry.split(splits, writing: write) } else { write() }
         note(outcome.level)
         innerTimes.note(outcome.innerMs, of: entry.shard)
         try advanceTails(outcome.events, from: before)
@@ -112,11 +122,30 @@ final class ChatMachine: StateMachine, PresenceAudience, @unchecked Sendable {
         publish(outcome.events)
         note(turn: outcome.turn, of: entry.shard)
         workers.pushes.note(outcome.events, of: entry.shard, at: entry.index)
+        guard outcome.splits != nil else { return }
+        for split in followSplits(of: entry.shard) {
+            note(turn: split.turn, of: split.child)
+            touches.note(split.child, upTo: entry.index, [])
+            workers.pushes.note(split, at: entry.index)
+        }
+    }
+
+    /// Returns the splits that a shard has finished since the last call, and divides the caches anew.
+    @discardableResult
+    private func followSplits(of shard: ShardID) -> [Split] {
+        let splits = rows.map.splits(of: shard)
+        let news = splits.filter { $0.isFinished && !shards.splits.contains($0) }
+        if news.isEmpty { return [] }
+        shards = shards.with(splits, of: shard)
+        engines = Self.engines(for: shards, configuration)
+        rows.lists.divide(among: shards)
+        return news
     }
 
     func skip(_ shard: ShardID, _ index: LogIndex) { touches.note(shard, upTo: index, []) }
 
     func didReplace(_ shard: ShardID, _ index: LogIndex) {
+        followSplits(of: shard)
         engines[Int(shard)].forgetCaches()
         // The rows were replaced by a snapshot, so no event told of a new map or key.
         if shard == ShardMap.meta {
@@ -157,7 +186,7 @@ final class ChatMachine: StateMachine, PresenceAudience, @unchecked Sendable {
     }
 
     private func note(turn: Turn, of shard: ShardID) {
-        if shard != ShardMap.meta { position.turns[Int(shard) - 1] = turn }
+        if shard != ShardMap.meta { position.set(turn, of: shard, in: shards) }
     }
 
     /// Too low a turn only makes a client's next list of changes longer.

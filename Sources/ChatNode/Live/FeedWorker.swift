@@ -77,7 +77,7 @@ final class FeedWorker: @unchecked Sendable {
     }
 
     private func isOwn(_ conversation: ConversationID) -> Bool {
-        shards.leads(shards.map.shard(of: conversation.slot))
+        shards.leads(shards.shard(of: conversation.slot))
     }
 
     private func take(_ inputs: [Input]) {

@@ -96,8 +96,7 @@ final class LiveLookUps: Sendable {
                     // The client's last node may have had another clock, and newer rows.
                     let changed = try queries.changedProfiles(
                         since: ms - min(ms, NodeLimits.profileSlackMs),
-                        shards: shards.map.all.map { UInt16($0) },
-                        limit: NodeLimits.profileScanMax / Int(shards.map.dataShards))
+                        limit: NodeLimits.profileScanMax)
                     return try queries.acquaintances(of: user, among: Set(changed))
                 }
             }

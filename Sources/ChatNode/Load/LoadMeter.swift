@@ -9,15 +9,13 @@ final class LoadMeter: Sendable {
     private static let socketsMax = 50_000.0
 
     private let store: ShardStore
-    private let map: ShardMap
     private let meters: NodeMeters
     private let clock: any Clock
     private let cores: Double
     private let window: Mutex<LoadWindow>
 
-    init(store: ShardStore, map: ShardMap, meters: NodeMeters, clock: any Clock, cores: Int) {
+    init(store: ShardStore, meters: NodeMeters, clock: any Clock, cores: Int) {
         self.store = store
-        self.map = map
         self.meters = meters
         self.clock = clock
         self.cores = Double(max(1, cores))
@@ -47,7 +45,7 @@ final class LoadMeter: Sendable {
     }
 
     func report() -> LoadReport {
-        present.report(tableBytes: store.tableBytes(), map: map)
+        present.report(tableBytes: store.tableBytes(), map: store.owners.map)
     }
 
     private static func read(_ meters: StoreMeters, _ clock: any Clock) -> LoadWindow.Sample {

@@ -37,7 +37,7 @@ final class Attachments: Sendable {
     /// Makes a command that apply refuses if it comes too long after its look-up began.
     func withDeadline(_ command: Command, since start: LookUpStart) -> Command {
         guard shards.level.hasDeadlines else { return command }
-        let sinceMs = start.times[Int(shards.map.shard(of: command.slot))]
+        let sinceMs = start.times.dropFirst(Int(shards.shard(of: command.slot))).first ?? 0
         return .held(untilMs: sinceMs + holdMs, command)
     }
 

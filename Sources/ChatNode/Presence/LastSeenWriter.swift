@@ -18,10 +18,10 @@ struct LastSeenWriter: Sendable {
     let shards: Shards
     let store: ShardStore
 
-    func leadsShard(of user: UserID) -> Bool { shards.leads(shards.map.shard(of: user.slot)) }
+    func leadsShard(of user: UserID) -> Bool { shards.leads(shards.shard(of: user.slot)) }
 
     func write(_ rows: [LastSeenRow], done: @escaping Done) {
-        let batches = Dictionary(grouping: rows) { shards.map.shard(of: $0.user.slot) }
+        let batches = Dictionary(grouping: rows) { shards.shard(of: $0.user.slot) }
         for (_, batch) in batches.sorted(by: { $0.key < $1.key }) {
             let commands: [Command] =
                 shards.level.partitionsPresence

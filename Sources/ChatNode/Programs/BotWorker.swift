@@ -184,7 +184,7 @@ final class BotWorker: @unchecked Sendable {
     }
 
     private func leads(_ seat: BotSeat) -> Bool {
-        shards.leads(shards.map.shard(of: seat.conversation.slot))
+        shards.leads(shards.shard(of: seat.conversation.slot))
     }
 
     /// Tells the person when a bot was away for the whole life of their command.

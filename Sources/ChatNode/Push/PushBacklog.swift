@@ -49,19 +49,27 @@ final class PushBacklog: Sendable {
 
     private let shards: Mutex<[Shard]>
     /// Of one shard.
-    private let burstsMax: Int
+    private var burstsMax: Int {
+        // Half of it takes a page of a sweep.
+        max(PushLimits.burstsMax / dataShards.load(ordering: .relaxed), 2 * PushLimits.sweepPage)
+    }
+    private let dataShards: Atomic<Int>
 
     /// - Parameter applied: how far each shard is in the tables; what follows will be noted.
     init(applied: [LogIndex]) {
         shards = Mutex(applied.map { Shard(applied: $0, gapUpTo: $0) })
-        let dataShards = max(1, applied.count - 1)
-        // Half of it takes a page of a sweep.
-        burstsMax = max(PushLimits.burstsMax / dataShards, 2 * PushLimits.sweepPage)
+        dataShards = Atomic(max(1, applied.count - 1))
     }
 
     private func change<Value: Sendable>(_ shard: GroupID, _ body: (inout Shard) -> Value) -> Value
     {
-        shards.withLock { body(&$0[Int(shard)]) }
+        shards.withLock { shards in
+            while shards.count <= shard {
+                dataShards.store(shards.count, ordering: .relaxed)
+                shards.append(Shard(applied: 0, gapUpTo: 0))
+            }
+            return body(&shards[Int(shard)])
+        }
     }
 
     // MARK: Apply lane
@@ -107,6 +115,22 @@ final class PushBacklog: Sendable {
             }
         } else {
             shard.gapUpTo = index
+        }
+    }
+
+    /// The child takes the bursts of its slots along. It has a gap, for those that the parent's leader
+    /// has taken out and may not finish.
+    func note(_ split: Split, at index: LogIndex) {
+        let (bursts, end) = change(split.parent) {
+            ($0.remove { $0.conversation.slot >= split.slot }, $0.end)
+        }
+        change(split.child) { child in
+            child = Shard(applied: index, gapUpTo: index, end: end)
+            for burst in bursts {
+                if let older = child.newest.updateValue(burst, forKey: burst.conversation) {
+                    child.older.append(older)
+                }
+            }
         }
     }
 

@@ -185,7 +185,7 @@ final class PushWorker: @unchecked Sendable {
             }
         }
         queue.finish(target, outcome, nowMs: shards.monotonicMs)
-        let shard = shards.map.shard(of: target.conversation.slot)
+        let shard = shards.shard(of: target.conversation.slot)
         // A node that leads no more may have outdated rows.
         if leads[shard] == nil { queue.forget(shard) }
         leads[shard]?.hasPushed = true

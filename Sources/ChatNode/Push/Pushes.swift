@@ -61,6 +61,9 @@ package final class Pushes: Sendable {
         worker?.wake()
     }
 
+    /// Notes that a log entry has finished a split.
+    func note(_ split: Split, at index: LogIndex) { backlog?.note(split, at: index) }
+
     /// Notes that a shard's rows were replaced by a snapshot.
     func noteInstalled(_ shard: ShardID, upTo index: LogIndex) {
         backlog?.noteInstalled(shard, upTo: index)

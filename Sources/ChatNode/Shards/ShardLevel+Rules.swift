@@ -46,6 +46,8 @@ extension ShardLevel {
     var hasPrograms: Bool { self >= .careful }
     /// The cluster's map can have sites and a layout.
     var hasZones: Bool { self >= .careful }
+    /// Shards can be split.
+    var splitsShards: Bool { self >= .careful }
 
     /// Three nodes own a user's presence, and last seen times are written in batches.
     var partitionsPresence: Bool { self >= .careful }

@@ -17,8 +17,6 @@ typealias Queries = ChatQueries<Snapshot>
 /// thread may call, and only ``attempt(for:_:)`` blocks. An `answer` comes exactly once, and never
 /// inline. A `next` runs inline when there is nothing to wait for.
 final class Shards: Sendable {
-    /// Which shard holds which slots.
-    let map: ShardMap
     let clock: any Clock
     /// Users' lists in memory. Apply tells it of each batch.
     let lists: ListCache
@@ -32,12 +30,11 @@ final class Shards: Sendable {
     private let notice: @Sendable (String) -> Void
 
     init(
-        store: ShardStore, map: ShardMap, clock: any Clock, limits: Limits, tails: TailCache,
+        store: ShardStore, clock: any Clock, limits: Limits, tails: TailCache,
         lists: ListCache, work: WorkShares, disk: DiskAdmission, lanes: NodeLanes,
         meters: NodeMeters, notice: @escaping @Sendable (String) -> Void
     ) {
         self.store = store
-        self.map = map
         self.clock = clock
         self.limits = limits
         self.tails = tails
@@ -47,6 +44,20 @@ final class Shards: Sendable {
         self.lanes = lanes
         self.meters = meters
         self.notice = notice
+    }
+
+    /// Which shard holds which slots now.
+    var map: ShardMap { store.owners.map }
+
+    /// The data shard of a slot.
+    func shard(of slot: Slot) -> ShardID { store.owners.shard(of: slot) }
+
+    /// Calls `begin` once for each data shard: now, and within seconds of a split.
+    func forEachDataShard(but known: [ShardID] = [], _ begin: @escaping @Sendable (ShardID) -> Void)
+    {
+        let present = map.dataShards
+        for shard in present where !known.contains(shard) { begin(shard) }
+        later(after: .seconds(5)) { [weak self] in self?.forEachDataShard(but: present, begin) }
     }
 
     /// The rules that all nodes of the cluster know.
@@ -76,14 +87,16 @@ final class Shards: Sendable {
     /// socket has confirmed nothing, not even that its account is still open.
     func fresh(_ scope: ReadScope, for identity: Identity? = nil) -> Freshness {
         if isAlone { return .any }
-        var wanted = owners(of: scope)
-        if let identity, let confirmed = identity.confirmed {
-            wanted.subtract(owners(of: confirmed))
-            wanted.remove(map.shard(of: identity.user.slot))
+        if case .all = identity?.confirmed { return .any }
+        guard case .slots(var wanted) = scope else { return .all }
+        if let identity, case .slots(let slots) = identity.confirmed {
+            let map = map
+            let confirmed = (slots + [identity.user.slot]).map(map.shard)
+            wanted.removeAll { confirmed.contains(map.shard(of: $0)) }
         } else if let identity {
-            wanted.insert(map.shard(of: identity.user.slot))
+            wanted.append(identity.user.slot)
         }
-        return wanted.isEmpty ? .any : .of(wanted.sorted())
+        return wanted.isEmpty ? .any : .of(wanted)
     }
 
     /// The shard of one identifier, unless the request of `identity` has confirmed it.
@@ -91,25 +104,18 @@ final class Shards: Sendable {
         fresh(.slots([id.slot]), for: identity)
     }
 
-    private func owners(of scope: ReadScope) -> Set<GroupID> {
-        switch scope {
-        case .slots(let slots): Set(slots.map(map.shard))
-        case .all: Set(map.all)
-        }
-    }
-
     /// Calls `next` once the rows here are as new as asked for, or with why that can't be had.
     func confirm(_ freshness: Freshness, _ next: @escaping @Sendable (ServiceError?) -> Void) {
-        let wanted: [GroupID]
+        let wanted: [Slot]?
         switch freshness {
         case .any: return next(nil)
         case .of(let some): wanted = some
-        case .all: wanted = map.all
+        case .all: wanted = nil
         }
         // A single node is always up to date.
         if isAlone { return next(nil) }
         if let refusal = outsiderRefusal { return next(refusal) }
-        if !store.confirm(wanted, done: next) { next(.overloaded) }
+        if !store.confirm(slots: wanted, done: next) { next(.overloaded) }
     }
 
     // MARK: Reading
@@ -195,9 +201,8 @@ final class Shards: Sendable {
         Value, ServiceError
     > {
         do {
-            let queries = Queries(
-                store.tree.snapshot(), limits: limits, tails: tails, lists: lists,
-                shard: { [map] in UInt16(map.shard(of: $0)) })
+            let (rows, map) = try store.owners.snapshot()
+            let queries = Queries(rows, limits: limits, tails: tails, lists: lists, shards: map)
             if case .user(let user) = asker, try !queries.isActive(user) {
                 return .failure(.accountClosed)
             }
@@ -215,19 +220,23 @@ final class Shards: Sendable {
     /// Proposes a command; the answer comes on the apply lane once it is applied, or from another
     /// lane when it could not be proposed.
     func propose(_ command: Command, answer: @escaping Answer<CommandResult>) {
-        let shard = command.isMeta ? ShardMap.meta : map.shard(of: command.slot)
         switch command {
         case .people, .push, .retention, .imported:
             if !level.hasPeopleCommands { return refuse(answer, .olderNodes) }
         case .program: if !level.hasPrograms { return refuse(answer, .olderNodes) }
+        case .split: if !level.splitsShards { return refuse(answer, .olderNodes) }
         default: break
         }
         if let refusal = outsiderRefusal ?? disk.refusal(of: command) {
             return refuse(answer, refusal)
         }
-        if isStopping || !store.submit(CommandCodec.encode(command), to: shard, answer: answer) {
-            refuse(answer, .overloaded)
-        }
+        if isStopping { return refuse(answer, .overloaded) }
+        let bytes = CommandCodec.encode(command)
+        let isTaken =
+            command.isMeta
+            ? store.submit(bytes, to: ShardMap.meta, answer: answer)
+            : store.submit(bytes, for: command.slot, answer: answer)
+        if !isTaken { refuse(answer, .overloaded) }
     }
 
     /// Proposes a command; a refusal goes to `answer`, anything else to `next`, on the apply lane.

@@ -22,6 +22,7 @@ struct NodeOpening {
     let directory: DataDirectory
     let configuration: NodeConfiguration
     let seams: NodeSeams
+    /// The shards of the cluster's founding.
     let shards: ShardMap
     let soleVoter: SoleVoter
     let hooks: NodeHooks
@@ -125,7 +126,7 @@ struct NodeOpening {
         _ store: ShardStore, _ touches: SearchTouches, _ figures: SearchFigures, _ disk: DiskWatch
     ) -> SearchIndexer {
         SearchIndexer(
-            store: store, shards: shards, fileSystem: seams.fileSystem,
+            store: store, fileSystem: seams.fileSystem,
             directory: directory.searchPath, clock: seams.clock, scheduler: seams.scheduler,
             tailEventsMax: configuration.searchTailEventsMax, touches: touches, figures: figures,
             hasRoom: { disk.room == .ample }, notice: hooks.incident)
@@ -143,7 +144,7 @@ struct NodeOpening {
             hooks.incident("the space of erased files does not come back while \(keepMark) exists")
         }
         return MediaKeeper(
-            store: store, blobs: blobs, shards: shards, options: options, clock: seams.clock,
+            store: store, blobs: blobs, options: options, clock: seams.clock,
             scheduler: seams.scheduler, random: seams.random,
             hooks: .init(
                 hasRoom: disk.hasRoom, propose: propose, notice: hooks.incident,
@@ -216,7 +217,7 @@ struct NodeOpening {
 
     /// An older program must not go on with rows that it takes for something else.
     private func readLevels(_ store: ShardStore) throws {
-        for shard in shards.all {
+        for shard in store.owners.map.all {
             let level = try read(store) { try $0.level(of: UInt16(shard)) }
             guard level <= configuration.newestLevel else {
                 throw StartFailure("\(directory.path): \(LaterRelease())")
@@ -260,6 +261,8 @@ struct NodeOpening {
         options.replication.hasPeers = hasPeers
         options.erasableKeyspaces = [.entries, .dedup, .accounts, .meta]
         options.tick = configuration.tick
+        options.scheme = ShardScheme(
+            read: { [shards] in try shards.read(in: $0) }, ranges: { $0.ranges(of: $1) })
         let hello = PeerHello(
             node: superblock.number, incarnation: superblock.incarnation,
             cluster: formation.cluster, clusterName: configuration.cluster?.name ?? "",
@@ -299,7 +302,7 @@ struct NodeOpening {
                 replica: ReplicaName.replica(
                     of: shard, node: number, incarnation: superblock.incarnation),
                 configuration: Configuration(voters: isFounder ? voters : []),
-                ranges: shards.ranges(of: shard), isTimed: shard != ShardMap.meta)
+                isTimed: shard != ShardMap.meta)
         }
     }
 
@@ -311,7 +314,7 @@ struct NodeOpening {
         let named = Set(configuration.cluster?.nodes.map(\.number) ?? [])
             .union([directory.superblock.number])
         let founders = Set(formation.founders.map(\.number))
-        for shard in shards.all {
+        for shard in store.owners.map.all {
             let others = (store.replicator.status(of: shard)?.configuration.members ?? [])
                 .map(ReplicaName.node(of:))
                 .filter { !named.contains($0) && (!hasPeers || founders.contains($0)) }

@@ -1,5 +1,6 @@
 import BlobStore
 import ChatEngine
+import ChatModel
 import ChatSearch
 import ShardStore
 import Synchronization

@@ -24,6 +24,8 @@ extension AdminRequest {
             Self.call("POST", node: number, site, peer: peer, url: url)
         case .replaceNode(let number, let peer, let url, let site):
             Self.call("PUT", node: number, site, peer: peer, url: url)
+        case .split(let shard, let slot):
+            Self.call("POST", "split", ["shard": "\(shard)", "slot": slot?.description])
         case .labelNode(let number, let site): Self.call("PATCH", node: number, site)
         case .placement(let change): Self.call(for: change)
         case .plan(let node): Self.call("GET", "plan", ["withoutNode": node?.description])
@@ -70,6 +72,7 @@ extension AdminRequest {
                 "sustainMs": change.sustainMs?.description,
                 "cooldownMs": change.cooldownMs?.description,
                 "warmupMs": change.warmupMs?.description, "paused": change.isPaused?.description,
+                "shardBytes": change.shardBytes?.description,
                 "unpin": change.unpins ? "true" : nil,
             ])
     }

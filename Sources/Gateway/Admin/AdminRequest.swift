@@ -24,6 +24,8 @@ package enum AdminRequest: Equatable, Sendable {
     case verifyMedia
     /// Have a node lead a shard.
     case transfer(shard: UInt32, node: UInt16)
+    /// Divide a shard, by default where that halves its bytes.
+    case split(shard: UInt32, slot: UInt64?)
     /// Add a node to the cluster.
     case addNode(number: UInt16, peer: String, url: String, site: SiteChange = SiteChange())
     /// Say where the node with a number, lost and replaced, is now.
@@ -71,10 +73,11 @@ package enum AdminRequest: Equatable, Sendable {
         case .inventory(.conversations), .inventory(.conversation), .inventory(.members),
             .inventory(.deletion), .people(.nameOwner), .hot, .programs(.addWebhook):
             .token
-        case .people(.report), .people(.eraseReported), .people(.invitation), .load, .programs:
+        case .people(.report), .people(.eraseReported), .people(.invitation), .load, .plan,
+            .programs:
             .account
         case .nodes, .shards, .media, .verifyMedia, .transfer, .addNode, .replaceNode, .removeNode,
-            .labelNode, .placement, .plan, .relays, .newKey, .searchFiles, .purge,
+            .labelNode, .placement, .split, .relays, .newKey, .searchFiles, .purge,
             .people(.handOver),
             .people(.retention(.some)),
             .retention(.set):
@@ -101,6 +104,7 @@ package enum AdminRequest: Equatable, Sendable {
             case .removeNode(let number): "remove node \(number)"
             case .labelNode(let number, _): "label node \(number)"
             case .placement: "change the placement"
+            case .split(let shard, _): "split shard \(shard)"
             case .newKey: "make a new key"
             case .searchFiles: "search the raw files"
             case .retention(.forecast): nil

@@ -26,6 +26,9 @@ extension Routes {
             admin(.post, "/admin/transfer") { request, _ in
                 .transfer(shard: try Self.shard(request), node: try Self.node(request))
             },
+            admin(.post, "/admin/split") { request, _ in
+                .split(shard: try Self.shard(request), slot: try number(request, "slot"))
+            },
             admin(.post, "/admin/nodes") { request, _ in
                 let (number, peer, url) = try Self.place(request)
                 return .addNode(number: number, peer: peer, url: url, site: try site(request))
@@ -70,6 +73,7 @@ extension Routes {
         change.cooldownMs = try number(request, "cooldownMs")
         change.warmupMs = try number(request, "warmupMs")
         change.isPaused = try givenFlag(request, "paused")
+        change.shardBytes = try number(request, "shardBytes")
         change.unpins = try flag(request, "unpin")
         return change
     }

@@ -14,6 +14,7 @@ struct AdminCalls: Sendable {
     let signIns: any SignInPort
     let membership: Membership
     let placements: Placements
+    let splits: Splits
     let secrets: ClusterSecrets
     let retention: RetentionCalls
     let store: ShardStore
@@ -50,6 +51,8 @@ struct AdminCalls: Sendable {
         case .labelNode(let number, let site):
             try await answer { membership.labelNode(number, site, answer: $0) }
         case .placement(let change): try await answer { placements.change(change, answer: $0) }
+        case .split(let shard, let slot):
+            return .json(NewShard(try await answer { splits.split(shard, at: slot, answer: $0) }))
         case .plan(let node): return .json(try placements.plan(without: node))
         case .removeNode(let number):
             try await answer { membership.removeNode(number, answer: $0) }

@@ -1,3 +1,4 @@
+import ChatModel
 import ShardStore
 
 /// `GET /admin/shards`.
@@ -32,9 +33,12 @@ package struct ShardStatus: Codable, Sendable {
     /// How many entries the slowest voter lacks. Only the leader knows.
     package let lag: UInt64?
     let verified: QuotedInteger?
+    /// The first and the last of its slots. The meta shard has none.
+    package let slots: [UInt16]?
 
     init(_ report: ShardReport) {
         shard = report.shard
+        slots = report.slots.map { [$0.lowerBound.rawValue, $0.upperBound.rawValue] }
         role = report.role
         term = QuotedInteger(report.term)
         leader = report.leader
@@ -96,4 +100,14 @@ package struct ShardStatus: Codable, Sendable {
         }
         return lines.text
     }
+}
+
+/// `POST /admin/split`: the shard that is being made.
+package struct NewShard: Codable, Sendable {
+    /// Its number.
+    package let shard: UInt32
+    /// The first of its slots.
+    package let firstSlot: UInt16
+
+    init(_ split: Split) { (shard, firstSlot) = (split.child, split.slot.rawValue) }
 }

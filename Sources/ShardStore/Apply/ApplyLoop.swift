@@ -46,9 +46,10 @@ final class ApplyLoop: @unchecked Sendable {
         /// The service's own work, between two entries.
         case job(Job)
         /// Pins the rows of a shard together with how far they go.
-        case pin(ShardID, answer: @Sendable ((Snapshot, ShardPosition)?) -> Void)
+        case pin(ShardID, answer: @Sendable (PinnedShard?) -> Void)
         /// Takes a shard's state that came as a snapshot.
-        case install(ShardPosition, TreeIngest, answer: @Sendable (Bool) -> Void)
+        case install(
+            ShardPosition, TreeIngest, Offspring = Offspring(), answer: @Sendable (Bool) -> Void)
         /// That state is what readers see.
         case resume(ShardID)
         /// What another node's replicas are.
@@ -70,6 +71,10 @@ final class ApplyLoop: @unchecked Sendable {
         let tellMarks: @Sendable ([StateMarks.Mark]) -> Void
         /// Up to where shards were found equal to other replicas.
         let verified: @Sendable ([ShardID: LogIndex]) -> Void
+        /// There are more shards now.
+        var split: @Sendable (ShardMap) -> Void = { _ in }
+        /// These commands landed behind the split of their shard.
+        var strays: @Sendable ([Proposal]) -> Void = { _ in }
     }
 
     private let files: StoreFiles
@@ -77,7 +82,7 @@ final class ApplyLoop: @unchecked Sendable {
     private let lane: any Lane
     private let meters: StoreMeters
     private let leadership: Leadership
-    private let outlets: Outlets
+    let outlets: Outlets
     private let machine: any StateMachine
     private let erasableKeyspaces: [Keyspace]
     /// How far time has come in every shard that has one, for what expires.
@@ -95,6 +100,10 @@ final class ApplyLoop: @unchecked Sendable {
     private var erasedSinceMs: Milliseconds?
     private var lastErasedMs: Milliseconds?
     private var isPurgeWanted = false
+    /// A split waits for a cut.
+    private var isCutWanted = false
+    /// The children that come with the snapshots under way, by parent.
+    private var arriving: [ShardID: [ShardID]] = [:]
     /// The positions of the cut for which a purge waits.
     private var purgeCut: [ShardPosition]?
     /// The lane's work is counted up to this reading of the clock.
@@ -114,6 +123,7 @@ final class ApplyLoop: @unchecked Sendable {
         self.outlets = outlets
         self.erasableKeyspaces = erasableKeyspaces
         for shard in shards where shard.isTimed { times[shard.shard] = 0 }
+        for split in files.owners.map.splits where split.isFinished { times[split.child] = 0 }
         erasedSinceMs = nowMs
     }
 
@@ -129,7 +139,8 @@ final class ApplyLoop: @unchecked Sendable {
             case .decided(let entries): apply(entries, isLast: place == inputs.count - 1)
             case .job(let job): job.run()
             case .pin(let shard, let answer): answer(pin(shard))
-            case .install(let position, let ingest, let answer): install(position, ingest, answer)
+            case .install(let position, let ingest, let offspring, let answer):
+                install(position, ingest, offspring, answer)
             case .resume(let shard): resume(shard)
             case .compare(let node, let marks): compare(marks, of: node)
             case .installed(let positions): noteInstalled(positions)
@@ -216,9 +227,27 @@ final class ApplyLoop: @unchecked Sendable {
         if times[entry.shard] != nil { times[entry.shard] = timeMs }
     }
 
+    /// See ``DecidedBatch/split(_:writing:)``.
+    func split(_ shard: ShardID, by splits: [Split], write: () -> Void) {
+        files.owners.set(splits, of: shard, write: write)
+        isCutWanted = true
+        guard let parent = files.position(of: shard) else { return }
+        for child in files.unknownChildren(in: splits) {
+            files.addChild(child, of: parent, at: parent)
+            times[child] = times[shard]
+            outlets.split(files.owners.map)
+            #if PlantedBugs
+                if PlantedBug.childBeforeCut.isOn {
+                    files.pretendCut(of: child)
+                    isCutWanted = false
+                }
+            #endif
+        }
+    }
+
     /// Makes a cut when it is time, and takes fewer commands while the tables can't keep up.
     private func lookAtTables() {
-        if files.cutIfNeeded(nowMs: nowMs) { didCut() }
+        if isCutWanted ? files.cut() : files.cutIfNeeded(nowMs: nowMs) { didCut() }
         let pressure = files.pressure
         meters.note(pressure: pressure)
         // While new commands are refused nothing is applied: it must be looked when that is over.
@@ -238,6 +267,7 @@ final class ApplyLoop: @unchecked Sendable {
     }
 
     private func didCut() {
+        isCutWanted = false
         sampleTimes()
         machine.didCut()
     }
@@ -256,20 +286,35 @@ final class ApplyLoop: @unchecked Sendable {
 
     /// A shard's rows and how far they go; nil while they are being replaced, when the position is
     /// ahead of what readers see.
-    private func pin(_ shard: ShardID) -> (Snapshot, ShardPosition)? {
-        guard held[shard] == nil else { return nil }
-        return files.position(of: shard).map { (files.tree.snapshot(), $0) }
+    private func pin(_ shard: ShardID) -> PinnedShard? {
+        let map = files.owners.map
+        let splits = map.splits(of: shard)
+        // A child's state hash is 0 until its first entry.
+        let newborns = splits.compactMap { files.position(of: $0.child) }.filter {
+            $0.index > 0 && $0.hash == 0 && map.splits(of: $0.shard).isEmpty
+        }
+        guard ([shard] + newborns.map(\.shard)).allSatisfy({ held[$0] == nil }) else { return nil }
+        return files.position(of: shard).map {
+            PinnedShard(
+                rows: files.tree.snapshot(), position: $0,
+                offspring: Offspring(splits: splits, newborns: newborns))
+        }
     }
 
     /// The rows of a shard are replaced as a whole. Its next snapshot waits until the rows of this
     /// one are there: what is held belongs to it.
     private func install(
-        _ position: ShardPosition, _ ingest: TreeIngest, _ answer: @Sendable (Bool) -> Void
+        _ position: ShardPosition, _ ingest: TreeIngest, _ offspring: Offspring,
+        _ answer: @Sendable (Bool) -> Void
     ) {
         guard held[position.shard] == nil, files.canInstall else { return answer(false) }
         let installed = outlets.installed
-        if files.install(position, ingest, done: { installed(position) }) {
+        let children = files.unknownChildren(in: offspring.splits)
+        if files.install(position, ingest, offspring, done: { installed(position) }) {
             held[position.shard] = []
+            for child in children { (held[child], times[child]) = ([], 0) }
+            arriving[position.shard] = children
+            if !children.isEmpty { outlets.split(files.owners.map) }
             didCut()
             // What was erased since is not among the new rows, but still among the old.
             noteErasure()
@@ -281,8 +326,12 @@ final class ApplyLoop: @unchecked Sendable {
 
     /// The snapshot's rows are what readers see: what was decided meanwhile is applied to them.
     private func resume(_ shard: ShardID) {
-        let waiting = held.removeValue(forKey: shard) ?? []
-        machine.didReplace(shard, files.position(of: shard)?.index ?? 0)
+        files.owners.endInstall(of: shard)
+        var waiting: [DecidedEntry] = []
+        for shard in [shard] + (arriving.removeValue(forKey: shard) ?? []) {
+            waiting += held.removeValue(forKey: shard) ?? []
+            machine.didReplace(shard, files.position(of: shard)?.index ?? 0)
+        }
         if !waiting.isEmpty { apply(waiting) }
     }
 
@@ -308,13 +357,15 @@ final class ApplyLoop: @unchecked Sendable {
     }
 
     private func noteInstalled(_ positions: [ShardPosition]) {
-        if let cut = purgeCut, zip(positions, cut).allSatisfy({ $0.index >= $1.index }) {
+        func holds(_ wanted: ShardPosition) -> Bool {
+            positions.contains { $0.shard == wanted.shard && $0.index >= wanted.index }
+        }
+        if isCutWanted { lookAtTables() }
+        if let cut = purgeCut, cut.allSatisfy(holds) {
             purgeCut = nil
             purge()
         }
-        guard let sample = timeSample,
-            zip(positions, sample.positions).allSatisfy({ $0.index >= $1.index })
-        else { return }
+        guard let sample = timeSample, sample.positions.allSatisfy(holds) else { return }
         files.tree.expiryHorizon = sample.oldestMs
         timeSample = nil
     }

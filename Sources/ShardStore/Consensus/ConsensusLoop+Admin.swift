@@ -1,4 +1,4 @@
-import ChatModel
+package import ChatModel
 import RaftCore
 package import Replication
 
@@ -32,6 +32,8 @@ package struct ShardReport: Equatable, Sendable {
     package var verifiedIndex: UInt64?
     /// On a leader: how many decided entries each learner lacks.
     package var learnerLags: [NodeNumber: UInt64] = [:]
+    /// Its slots; the meta shard has none.
+    package var slots: ClosedRange<Slot>?
 }
 
 extension ConsensusLoop {
@@ -90,6 +92,6 @@ extension ConsensusLoop {
             lag: replica.role == .leader
                 ? matches.min().map { replica.log.lastIndex - min(replica.log.lastIndex, $0) }
                 : nil,
-            learnerLags: learnerLags)
+            learnerLags: learnerLags, slots: router.map.slots(of: shard))
     }
 }

@@ -200,7 +200,7 @@ extension ConsensusLoop {
     {
         let origin = CommandGroup.Origin(node: node, request: batch.request, window: batch.window)
         // Nothing is remembered of shards that there are not: any number may come.
-        guard replicator.groupIDs.contains(batch.shard) else {
+        guard replicator.has(batch.shard) else {
             reply(batch.request, .notLeader, to: node)
             return nil
         }

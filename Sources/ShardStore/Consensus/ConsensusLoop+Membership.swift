@@ -6,6 +6,8 @@ import Replication
 struct MembershipState {
     /// Shards whose leadership was handed over lately, with the tick: not again at once.
     var moved: [GroupID: UInt64] = [:]
+    /// New shards that this node tries to lead, with the tick at which it leaves that to chance.
+    var campaigns: [GroupID: UInt64] = [:]
     /// The own clock is far from the others'.
     var isClockOff = false
     /// Nodes that leave and still serve clients, with the tick at which they have to be done.
@@ -130,7 +132,8 @@ extension ConsensusLoop {
         guard let peer = cluster.peer(node), peer.isConnected, cluster.isUpToDate(node) else {
             return nil
         }
-        return ReplicaName.replica(of: shard, node: node, incarnation: peer.incarnation)
+        return ReplicaName.replica(
+            of: router.map.founder(of: shard), node: node, incarnation: peer.incarnation)
     }
 
     /// Hands a leadership to the node that should have it, when that node is up to date. While it

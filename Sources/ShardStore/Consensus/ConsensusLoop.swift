@@ -6,7 +6,9 @@ import Replication
 
 /// A command on its way to its shard's log.
 struct Proposal: Sendable {
-    let shard: GroupID
+    var shard: GroupID
+    /// If set, the command goes to whichever shard owns this slot.
+    var slot: Slot?
     /// What `CommandCodec` made of it.
     let command: [UInt8]
     /// Answered once: with the result after apply, or with why it was not proposed.
@@ -29,6 +31,10 @@ final class ConsensusLoop: @unchecked Sendable {
     enum Input: Sendable {
         case proposal(Proposal)
         case read(ReadBarrier)
+        /// The apply lane has met a split.
+        case shards(ShardMap)
+        /// These commands landed behind the split of their shard.
+        case strays([Proposal])
         case peer(PeerEvent)
         case logTurn(LogCompletion)
         case installed(InstalledCut)
@@ -127,6 +133,7 @@ final class ConsensusLoop: @unchecked Sendable {
     var tickCount: UInt64 = 0
     /// When the log's turn under way began.
     private var turnStart: UInt64?
+    var router: CommandRouter
     var forwarding = Forwarding()
     var reads = PendingReads()
     var membership = MembershipState()
@@ -144,6 +151,7 @@ final class ConsensusLoop: @unchecked Sendable {
     ) {
         self.files = files
         replicator = files.replicator
+        router = CommandRouter(files.owners.map)
         self.clock = clock
         self.tickLength = tickLength
         self.cluster = cluster
@@ -158,7 +166,11 @@ final class ConsensusLoop: @unchecked Sendable {
     func take(_ inputs: [Input]) {
         for input in inputs {
             switch input {
-            case .proposal(let proposal): gathered[proposal.shard, default: .init()].add(proposal)
+            case .proposal(let proposal): gather(proposal)
+            case .shards(let map): router.adopt(map)
+            case .strays(let strays):
+                meters.tookCommands(bytes: -Forwarding.bytes(strays))
+                router.takeBack(strays)
             case .read(let barrier): open(barrier)
             case .peer(let event):
                 if let (shard, commandGroup) = take(event) {
@@ -167,7 +179,9 @@ final class ConsensusLoop: @unchecked Sendable {
             case .logTurn(let completion):
                 replicator.completed(completion)
                 endTurn()
-            case .installed(let cut): files.release(cut)
+            case .installed(let cut):
+                startGroups(at: cut.positions)
+                files.release(cut)
             case .applied(let points): noteApplied(points)
             case .snapshotInstalled(let position): install(position)
             case .beat(let shard): beat(shard)
@@ -177,6 +191,7 @@ final class ConsensusLoop: @unchecked Sendable {
             case .stop: isStopped = true
             }
         }
+        if router.isHolding { for proposal in releasedCommands() { gather(proposal) } }
         if !gathered.isEmpty {
             proposeGathered(mayWait: !isStopped && inputs.allSatisfy(\.isRoutine))
         }
@@ -188,6 +203,14 @@ final class ConsensusLoop: @unchecked Sendable {
     /// True while nothing can be done for a new command before the log's turn ends. A node with
     /// peers could send it on meanwhile.
     var awaitsOwnDisk: Bool { replicator.isWriting && !replicator.options.hasPeers && !isStopped }
+
+    private func gather(_ proposal: Proposal) {
+        if let routed = router.route(proposal) {
+            gathered[routed.shard, default: .init()].add(routed)
+        }
+    }
+
+    func gatheredCommands(of shard: GroupID) -> [Proposal] { gathered[shard]?.own ?? [] }
 
     private func proposeGathered(mayWait: Bool) {
         for shard in gathered.keys.sorted() where !mayWait || !keepsGathering(shard) {
@@ -233,6 +256,7 @@ final class ConsensusLoop: @unchecked Sendable {
         expirePending()
         expireForwarded()
         tickReads()
+        tickCampaigns()
         tickMembership()
         tickReachability()
         if tickCount % StoreLimits.reportTicks == 0 { reports.set(shardReports) }
@@ -438,6 +462,7 @@ final class ConsensusLoop: @unchecked Sendable {
         }
         pending = [:]
         deadlines = []
+        for proposal in router.takeAll() { proposal.answer(.failure(.stopping)) }
         abandonForwarded()
         abandonReads()
         handOver?.done()

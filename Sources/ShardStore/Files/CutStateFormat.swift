@@ -84,4 +84,10 @@ package struct ShardPosition: Equatable, Sendable {
         self.hash = hash
         self.configuration = configuration
     }
+
+    var groupStart: GroupStart {
+        GroupStart(
+            group: shard, replica: replica, appliedIndex: index, appliedTerm: term,
+            configuration: configuration)
+    }
 }

@@ -1,4 +1,5 @@
 import Bytes
+import ChatModel
 import LSMTree
 import Platform
 import RaftCore
@@ -28,6 +29,7 @@ struct InstalledCut: Sendable {
 final class StoreFiles: @unchecked Sendable {
     /// The rows.
     let tree: Tree
+    let owners: SlotOwners
     /// The groups; confined to the consensus lane.
     let replicator: Replicator
     private let options: ShardStoreOptions
@@ -44,11 +46,13 @@ final class StoreFiles: @unchecked Sendable {
     private var erased: Set<ShardID> = []
 
     private init(
-        tree: Tree, replicator: Replicator, lanes: [any Lane], options: ShardStoreOptions,
+        tree: Tree, owners: SlotOwners, replicator: Replicator, lanes: [any Lane],
+        options: ShardStoreOptions,
         positions: [ShardPosition],
         installed: @escaping @Sendable (InstalledCut) -> Void
     ) {
         self.tree = tree
+        self.owners = owners
         self.replicator = replicator
         self.lanes = lanes
         self.options = options
@@ -97,20 +101,46 @@ final class StoreFiles: @unchecked Sendable {
             [scheduler.hotLane("log", mayBlock: true)]
             + ["log-files", "log-read"].map { scheduler.lane($0) }
         do throws(ShardStoreError) {
+            let owners = try readOwners(tree, options.scheme)
             let (positions, hasBegun) = try recoveredPositions(
-                tree, shards, isOwn, directory: directory)
+                tree, shards + children(of: shards, in: owners.map), isOwn, directory: directory)
             var options = options
             // Every store that was open left a segment.
             if hasBegun { options.replication.log.mayBeNew = isCheckpoint }
             let replicator = try openLog(
                 fileSystem, directory + "/log", positions, options, lanes, completed: completed)
             return StoreFiles(
-                tree: tree, replicator: replicator, lanes: lanes, options: options,
+                tree: tree, owners: owners, replicator: replicator, lanes: lanes, options: options,
                 positions: positions, installed: installed)
         } catch {
             tree.close()
             for lane in lanes { lane.stop() }
             throw error
+        }
+    }
+
+    private static func readOwners(_ tree: Tree, _ scheme: ShardScheme) throws(ShardStoreError)
+        -> SlotOwners
+    {
+        do {
+            return try SlotOwners(tree, scheme)
+        } catch {
+            throw (error as? TreeError).map(ShardStoreError.tree)
+                ?? .foreign("the table of slots cannot be read: \(error)")
+        }
+    }
+
+    /// A child without a position waits outside its group until it gets a snapshot.
+    private static func children(of founders: [ShardPlacement], in map: ShardMap)
+        -> [ShardPlacement]
+    {
+        map.splits.filter(\.isFinished).compactMap { split in
+            let founder = map.founder(of: split.child)
+            return founders.first { $0.shard == founder }.map {
+                ShardPlacement(
+                    shard: split.child, replica: $0.replica,
+                    configuration: Configuration(voters: []))
+            }
         }
     }
 
@@ -156,11 +186,7 @@ final class StoreFiles: @unchecked Sendable {
         _ options: ShardStoreOptions, _ lanes: [any Lane],
         completed: @escaping @Sendable (LogCompletion) -> Void
     ) throws(ShardStoreError) -> Replicator {
-        let starts = positions.map {
-            GroupStart(
-                group: $0.shard, replica: $0.replica, appliedIndex: $0.index, appliedTerm: $0.term,
-                configuration: $0.configuration)
-        }
+        let starts = positions.map(\.groupStart)
         do throws(LogError) {
             return try Replicator.open(
                 fileSystem, directory, groups: starts, options: options.replication,
@@ -203,22 +229,52 @@ final class StoreFiles: @unchecked Sendable {
         if isErasing { erased.insert(shard) }
     }
 
+    /// The children that a shard has by these splits, and this node lacks.
+    func unknownChildren(in splits: [Split]) -> [ShardID] {
+        splits.filter { $0.isFinished && places[$0.child] == nil }.map(\.child)
+    }
+
+    /// Adds a shard whose log and state hash begin at `start`, or that has no rows here yet. Its group
+    /// starts when a durable cut names it.
+    func addChild(_ child: ShardID, of parent: ShardPosition, at start: ShardPosition?) {
+        let position = ShardPosition(
+            shard: child, replica: parent.replica, index: start?.index ?? 0, term: start?.term ?? 0,
+            configuration: start?.configuration ?? Configuration(voters: []))
+        positions.insert(position, at: positions.count { $0.shard < child })
+        for (place, position) in positions.enumerated() { places[position.shard] = place }
+    }
+
+    #if PlantedBugs
+        /// Starts a child's group as if a cut had named it.
+        func pretendCut(of child: ShardID) {
+            installed(InstalledCut(positions: positions.filter { $0.shard == child }, erased: []))
+        }
+    #endif
+
     /// Takes a shard's state that came as a snapshot, in the place of whatever rows it had: the
     /// tables, and how far they go, become durable together. Then `done` is called, on a lane of
     /// the tree.
     ///
-    /// False, and nothing happened, when the shard has come further meanwhile.
+    /// False, and nothing happened, when the shard has come further meanwhile, or a child whose
+    /// rows are in the snapshot is here already.
     ///
     /// - Precondition: ``canInstall``; the ingest is sealed.
     func install(
-        _ position: ShardPosition, _ ingest: TreeIngest, done: @escaping @Sendable () -> Void
+        _ position: ShardPosition, _ ingest: TreeIngest, _ offspring: Offspring,
+        done: @escaping @Sendable () -> Void
     ) -> Bool {
-        guard let place = places[position.shard], positions[place].index < position.index else {
+        guard let place = places[position.shard], positions[place].index < position.index,
+            offspring.newborns.allSatisfy({ places[$0.shard] == nil })
+        else {
             return false
         }
         let before = positions
         positions[place] = position
         positions[place].replica = before[place].replica
+        for child in unknownChildren(in: offspring.splits) {
+            addChild(child, of: before[place], at: offspring.newborns.first { $0.shard == child })
+        }
+        owners.beginInstall(offspring.splits, of: position.shard)
         let installed = installed
         let cut = takeCut()
         tree.install(

@@ -32,6 +32,8 @@ package final class ClusterLinks: Sendable {
         var disownings: [NodeNumber: (why: Disowning, age: Int)] = [:]
         var map: ClusterMap
         var layout: ShardLayout
+        /// The number above those of all shards.
+        var shards: Int
         var filled: Set<NodeNumber> = []
         /// The highest by which a shard goes here.
         var level = ShardLevel.first
@@ -40,7 +42,6 @@ package final class ClusterLinks: Sendable {
     private let own: PeerHello
     /// True when no other node is configured.
     package let isAlone: Bool
-    private let shards: Int
     private let port: PeerPort?
     private let state: Mutex<State>
 
@@ -52,11 +53,11 @@ package final class ClusterLinks: Sendable {
     ///   - shards: how many there are.
     package init(own: PeerHello, nodes: [ClusterMap.Node], shards: Int, port: PeerPort?) {
         self.own = own
-        self.shards = shards
         self.port = port
         isAlone = nodes.count <= 1
         let map = ClusterMap(epoch: 1, nodes: nodes)
-        state = Mutex(State(map: map, layout: Planner.layout(of: map, shards: shards)))
+        state = Mutex(
+            State(map: map, layout: Planner.layout(of: map, shards: shards), shards: shards))
     }
 
     /// Those of a store that has no peers.
@@ -117,6 +118,15 @@ package final class ClusterLinks: Sendable {
         }
     }
 
+    /// Notes which shards there are.
+    func note(_ shards: ShardMap) {
+        state.withLock { state in
+            guard shards.nextShard > state.shards else { return }
+            state.shards = Int(shards.nextShard)
+            state.layout = Planner.layout(of: state.map, shards: state.shards)
+        }
+    }
+
     /// Notes which nodes have all the files that can be had.
     package func note(filled: Set<NodeNumber>) { state.withLock { $0.filled = filled } }
 
@@ -140,7 +150,7 @@ package final class ClusterLinks: Sendable {
         let isNew = state.withLock { state in
             guard map.epoch > state.map.epoch else { return false }
             state.map = map
-            state.layout = Planner.layout(of: map, shards: shards)
+            state.layout = Planner.layout(of: map, shards: state.shards)
             return true
         }
         if isNew { port?.setPeers(map.nodes) }

@@ -91,4 +91,6 @@ struct SnapshotChunk: Equatable, Sendable {
     var rows: [UInt8]
     /// In a stream: the key that these rows follow, so that a lost chunk is noticed.
     var previousKey: [UInt8]?
+    /// In a stream: the shard's children.
+    var offspring = Offspring()
 }

@@ -101,7 +101,9 @@ extension PeerFrame {
         writer.write(chunk.range)
         writer.write(flag: chunk.isFinished)
         writer.write(prefixed: chunk.rows)
-        if let key = chunk.previousKey { writer.write(prefixed: key) }
+        guard let key = chunk.previousKey else { return }
+        writer.write(prefixed: key)
+        chunk.offspring.write(to: &writer)
     }
 
     // MARK: Reading
@@ -187,13 +189,15 @@ extension PeerFrame {
     private static func readChunk(_ reader: inout ByteReader, isStreamed: Bool) throws
         -> SnapshotChunk
     {
-        SnapshotChunk(
+        var chunk = SnapshotChunk(
             shard: try readShard(&reader), export: try reader.readVarint(),
             index: try reader.readCounter(), term: try reader.readCounter(),
             hash: try reader.readFixed(), configuration: try reader.readPrefixedBytes(),
             keyspace: try reader.readByte(), range: try reader.readByte(),
             isFinished: try reader.readFlag(), rows: try reader.readPrefixedBytes(),
             previousKey: isStreamed ? try reader.readPrefixedBytes() : nil)
+        if isStreamed { chunk.offspring = try Offspring(of: chunk.shard, from: &reader) }
+        return chunk
     }
 
     private static func readMark(_ reader: inout ByteReader) throws -> StateMarks.Mark {

@@ -13,7 +13,7 @@ import Replication
 // Confined to its lane, but for `want` and `take`.
 final class SnapshotFetcher: @unchecked Sendable {
     typealias Install =
-        @Sendable (ShardPosition, TreeIngest, @escaping @Sendable (Bool) -> Void) -> Void
+        @Sendable (ShardPosition, TreeIngest, Offspring, @escaping @Sendable (Bool) -> Void) -> Void
 
     private struct Fetch {
         enum Phase {
@@ -30,6 +30,10 @@ final class SnapshotFetcher: @unchecked Sendable {
         let node: NodeNumber
         var cursor: SnapshotCursor
         var position: ShardPosition?
+        /// Without the newborns that this node has.
+        var offspring = Offspring()
+        /// Which of the snapshot's ranges are wanted, ascending.
+        var ranges: [UInt8] = []
         /// Nil before the first rows, and again once it is given to the apply lane.
         var ingest: TreeIngest?
         var phase = Phase.paused
@@ -47,7 +51,7 @@ final class SnapshotFetcher: @unchecked Sendable {
     private static let triesMax = 5
 
     private let tree: Tree
-    private let ranges: [ShardID: [KeyRange]]
+    private let owners: SlotOwners
     /// Ascending.
     private let keyspaces: [UInt8]
     private let clock: any Clock
@@ -69,14 +73,14 @@ final class SnapshotFetcher: @unchecked Sendable {
     private var isTimed = false
 
     init(
-        tree: Tree, shards: [ShardPlacement], keyspaces: [KeyspaceOptions], clock: any Clock,
+        tree: Tree, owners: SlotOwners, keyspaces: [KeyspaceOptions], clock: any Clock,
         lane: any Lane,
         ask: @escaping @Sendable (SnapshotCursor, NodeNumber) -> Void,
         install: @escaping Install, notice: @escaping @Sendable (String) -> Void,
         failed: @escaping @Sendable (StoreFailure) -> Void
     ) {
         self.tree = tree
-        ranges = Dictionary(uniqueKeysWithValues: shards.map { ($0.shard, $0.ranges) })
+        self.owners = owners
         self.keyspaces = keyspaces.map(\.keyspace.rawValue).sorted()
         self.clock = clock
         self.lane = lane
@@ -193,17 +197,27 @@ final class SnapshotFetcher: @unchecked Sendable {
             fetch.position = position
             fetch.cursor.export = chunk.export
             exports[node] = chunk.export
-            let ranges = ranges[chunk.shard, default: []]
-            let ingest = try fetch.ingest ?? tree.beginIngest(ranges: ranges)
+            let ingest = try fetch.ingest ?? beginIngest(of: chunk, &fetch)
             fetch.ingest = ingest
             try ingest.add(Keyspace(rawValue: chunk.keyspace), packed: chunk.rows)
             if let last = ends?.last { fetch.cursor.lastKey = last }
             current = fetch
-            if chunk.isFinished, !advance(ranges: ranges.count) { return try finish() }
+            if chunk.isFinished, !advance(ranges: fetch.ranges) { return try finish() }
         } catch {
             return take(error, of: fetch)
         }
         pace(chunk.rows.count)
+    }
+
+    private func beginIngest(of chunk: SnapshotChunk, _ fetch: inout Fetch) throws -> TreeIngest {
+        let others = owners.map.dataShards.filter { $0 != chunk.shard }
+        let wanted = zip(0...UInt8.max, chunk.offspring.ranges(of: chunk.shard, owners)).filter {
+            !others.contains($1.shard)
+        }
+        fetch.ranges = wanted.map(\.0)
+        fetch.offspring = chunk.offspring
+        fetch.offspring.newborns.removeAll { others.contains($0.shard) }
+        return try tree.beginIngest(ranges: wanted.map(\.1.keys))
     }
 
     /// True when a chunk is of the state that is being fetched. The first may be of any but the one
@@ -243,11 +257,11 @@ final class SnapshotFetcher: @unchecked Sendable {
     }
 
     /// Moves on to the next range or keyspace; false behind the last.
-    private func advance(ranges: Int) -> Bool {
+    private func advance(ranges: [UInt8]) -> Bool {
         guard var cursor = current?.cursor else { return false }
         cursor.lastKey = []
-        if Int(cursor.range) + 1 < ranges {
-            cursor.range += 1
+        if let next = ranges.first(where: { $0 > cursor.range }) {
+            cursor.range = next
         } else {
             guard let following = keyspaces.first(where: { $0 > cursor.keyspace }) else {
                 return false
@@ -279,7 +293,8 @@ final class SnapshotFetcher: @unchecked Sendable {
     }
 
     private func tryInstall(_ position: ShardPosition, _ ingest: TreeIngest) {
-        install(position, ingest) { [self] isOver in
+        let offspring = current?.offspring ?? Offspring()
+        install(position, ingest, offspring) { [self] isOver in
             lane.submit { [self] in
                 guard isOver else {
                     // The tree has as many frozen memtables as it may: soon it has not.
@@ -289,7 +304,8 @@ final class SnapshotFetcher: @unchecked Sendable {
                     return
                 }
                 notice("shard \(position.shard) is here, up to entry \(position.index)")
-                installed[position.shard] = position.index
+                // A snapshot with a child is dropped if the log has brought that child meanwhile.
+                if offspring.newborns.isEmpty { installed[position.shard] = position.index }
                 current = nil
                 next()
             }

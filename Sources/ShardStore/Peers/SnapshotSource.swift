@@ -16,13 +16,15 @@ import Replication
 // Confined to its lane, but for `ask`.
 final class SnapshotSource: @unchecked Sendable {
     typealias Pin =
-        @Sendable (GroupID, @escaping @Sendable ((Snapshot, ShardPosition)?) -> Void) -> Void
+        @Sendable (GroupID, @escaping @Sendable (PinnedShard?) -> Void) -> Void
 
     private struct Export {
         let id: UInt64
         let node: NodeNumber
         let snapshot: Snapshot
         let position: ShardPosition
+        let offspring: Offspring
+        let ranges: [KeyRange]
         let madeMs: Milliseconds
         /// When it is let go of unless it is asked for.
         var endMs: Milliseconds
@@ -33,7 +35,7 @@ final class SnapshotSource: @unchecked Sendable {
 
     private static let chunkBytes = 512 << 10
 
-    private let ranges: [ShardID: [KeyRange]]
+    private let owners: SlotOwners
     private let keyspaces: [KeyspaceOptions]
     private let clock: any Clock
     private let lane: any Lane
@@ -50,13 +52,13 @@ final class SnapshotSource: @unchecked Sendable {
     private var isTimed = false
 
     init(
-        shards: [ShardPlacement], keyspaces: [KeyspaceOptions], clock: any Clock, lane: any Lane,
+        owners: SlotOwners, keyspaces: [KeyspaceOptions], clock: any Clock, lane: any Lane,
         firstExport: UInt64, pin: @escaping Pin,
         send: @escaping @Sendable (PeerFrame, NodeNumber) -> Void,
         takesStream: @escaping @Sendable (NodeNumber) -> Bool = { _ in false },
         failed: @escaping @Sendable (StoreFailure) -> Void
     ) {
-        ranges = Dictionary(uniqueKeysWithValues: shards.map { ($0.shard, $0.ranges) })
+        self.owners = owners
         self.keyspaces = keyspaces
         self.clock = clock
         self.lane = lane
@@ -126,17 +128,22 @@ final class SnapshotSource: @unchecked Sendable {
     }
 
     private func take(
-        _ pinned: (Snapshot, ShardPosition)?, _ cursor: SnapshotCursor, _ node: NodeNumber
+        _ pinned: PinnedShard?, _ cursor: SnapshotCursor, _ node: NodeNumber
     ) {
         // Otherwise the receiver wants another shard by now.
         guard pinning[node] == cursor.shard else { return }
         pinning[node] = nil
-        guard let (snapshot, position) = pinned else { return refuse(cursor, node) }
+        // An older release would take a part of a shard for the whole.
+        guard let pinned, pinned.offspring.splits.isEmpty || takesStream(node) else {
+            return refuse(cursor, node)
+        }
         nextExport += 1
         let now = nowMs
         exports.append(
             Export(
-                id: nextExport, node: node, snapshot: snapshot, position: position, madeMs: now,
+                id: nextExport, node: node, snapshot: pinned.rows, position: pinned.position,
+                offspring: pinned.offspring,
+                ranges: pinned.offspring.ranges(of: cursor.shard, owners).map(\.keys), madeMs: now,
                 endMs: now + StoreLimits.exportIdleMs))
         answer(cursor, exports.count - 1)
         watch()
@@ -158,8 +165,8 @@ final class SnapshotSource: @unchecked Sendable {
 
     /// Returns the chunk's last key if the stream goes on behind it.
     private func sendChunk(at cursor: SnapshotCursor, _ place: Int, isStreamed: Bool) -> [UInt8]? {
-        let export = exports[place]
-        guard cursor.shard == export.position.shard, let ranges = ranges[cursor.shard],
+        let (export, ranges) = (exports[place], exports[place].ranges)
+        guard cursor.shard == export.position.shard, isStreamed || export.offspring.splits.isEmpty,
             let keyspace = keyspaces.first(where: { $0.keyspace.rawValue == cursor.keyspace }),
             Int(cursor.range) < ranges.count
         else {
@@ -188,7 +195,8 @@ final class SnapshotSource: @unchecked Sendable {
                         configuration: position.configuration.encoded(),
                         keyspace: cursor.keyspace, range: cursor.range,
                         isFinished: chunk.isFinished, rows: chunk.packed,
-                        previousKey: isStreamed ? cursor.lastKey : nil)),
+                        previousKey: isStreamed ? cursor.lastKey : nil, offspring: export.offspring)
+                ),
                 export.node)
             let isLast =
                 chunk.isFinished && Int(cursor.range) + 1 == ranges.count

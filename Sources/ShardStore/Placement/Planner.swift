@@ -48,7 +48,8 @@ package struct Planner {
         layout.voters = voters.map(\.number)
         let near = voters.filter(isInLeaderRegion).map(\.number)
         let eligible = near.isEmpty ? layout.voters : near
-        let spread = Placement(shards: shards, on: eligible).nodes.compactMap(\.first)
+        let spread = Placement(shards: max(shards, present.leaders.count), on: eligible).nodes
+            .compactMap(\.first)
         layout.leaders = spread.enumerated().map { shard, node in
             let kept = present.leaders.dropFirst(shard).first
             guard let kept, (kept.isPinned ? layout.voters : eligible).contains(kept.node) else {

@@ -26,7 +26,7 @@ struct Admin: AsyncParsableCommand {
             Server.self, User.self, Conversation.self, Webhook.self, Bot.self,
             Invite.self, Report.self, Settings.self, Status.self, Hot.self,
             Nodes.self, Shards.self, Transfer.self, AddNode.self, RemoveNode.self, ReplaceNode.self,
-            LabelNode.self, Placement.self, Plan.self, Relays.self,
+            LabelNode.self, Placement.self, Plan.self, SplitShard.self, Relays.self,
             NewKey.self, Media.self, Retention.self, Erasure.self,
         ])
 
@@ -56,7 +56,14 @@ struct Admin: AsyncParsableCommand {
             abstract: "All shards, as the asked node has them.")
         @OptionGroup var target: Target
 
-        func run() async throws { try await target.show(ShardList.self, .shards) }
+        @Flag(help: "Show which slots each shard owns instead.") var slots = false
+
+        func run() async throws {
+            guard slots, !target.json else { return try await target.show(ShardList.self, .shards) }
+            for line in try ShardList(body: await target.access.find().ask(.shards)).slotLines {
+                print(line)
+            }
+        }
     }
 
     /// Hands a shard's leadership over.
@@ -140,6 +147,15 @@ extension ShardList: ShownAnswer {
         }
         return ["shard role       term  leader commit     applied    lag    voters   learners"]
             + rows
+    }
+
+    fileprivate var slotLines: [String] {
+        let runs = shards.compactMap { shard in shard.slots.map { (slots: $0, shard: shard.shard) }
+        }
+        return ["slots        shard"]
+            + runs.sorted { $0.slots.lexicographicallyPrecedes($1.slots) }.map {
+                column($0.slots.map(\.description).joined(separator: "-"), 13) + "\($0.shard)"
+            }
     }
 }
 

@@ -19,10 +19,7 @@ extension Admin {
 
         /// An older server would ignore these options, and give a standby a vote.
         func requireSupport(by target: Target) async throws {
-            guard change != SiteChange(),
-                try await target.access.find().answer(.plan(without: nil)).status == 404
-            else { return }
-            throw CommandFailure("this server's release knows no zones: upgrade all nodes first")
+            if change != SiteChange() { try await target.requireFeature("zones") }
         }
     }
 
@@ -95,6 +92,10 @@ extension Admin {
             help: "How long a node is left alone after its start; at first 10min.",
             transform: TimeSpan.init)
         var warmup: TimeSpan?
+        @Option(
+            help: "Megabytes of rows above which a shard splits; at first 50000.",
+            transform: Self.megabytes)
+        var shardSize: UInt64?
         @Flag(help: "Let the planner move the leaders that were chosen with transfer.")
         var unpin = false
 
@@ -106,6 +107,16 @@ extension Admin {
             return count
         }
 
+        private static func megabytes(_ text: String) throws -> UInt64 {
+            guard let match = text.lowercased().wholeMatch(of: /([0-9]+) ?(mb?|gb?)?(\/s)?/),
+                let count = UInt32(match.1)
+            else {
+                throw ValidationError(
+                    "expected whole megabytes, such as 500, or gigabytes, such as 20GB")
+            }
+            return UInt64(count) * (match.2?.first == "g" ? 1_000_000_000 : 1_000_000)
+        }
+
         private var change: PlacementChange {
             var change = PlacementChange()
             change.survive = survive
@@ -115,6 +126,7 @@ extension Admin {
             change.sustainMs = sustain?.milliseconds
             change.cooldownMs = cooldown?.milliseconds
             change.warmupMs = warmup?.milliseconds
+            change.shardBytes = shardSize
             change.unpins = unpin
             return change
         }

@@ -35,7 +35,7 @@ import Testing
             limits.textBytes = 16
             limits.dedupMs = 400
         }
-        world.lists = ListCache(shards: ShardMap(dataShards: 1), bytesMax: 1 << 16)
+        world.lists = ListCache(shards: ShardMap(only: 3), bytesMax: 1 << 16)
         for file in CommandSource.files {
             let record = BlobRecord(
                 blob: file.blob, contentHash: [1], uploader: Make.user(99), type: "a/b", size: 1)

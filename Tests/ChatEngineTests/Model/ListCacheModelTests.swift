@@ -66,7 +66,7 @@ private struct Story {
     }
 
     func ask(_ rows: MemoryRows, _ lists: ListCache? = nil) -> ChatQueries<MemoryRows> {
-        ChatQueries(rows, limits: limits, lists: lists) { [map] in UInt16(map.shard(of: $0)) }
+        ChatQueries(rows, limits: limits, lists: lists, shards: map)
     }
 
     mutating func oneIn(_ count: UInt64) -> Bool { random.next() % count == 0 }

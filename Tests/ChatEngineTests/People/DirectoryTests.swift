@@ -15,7 +15,7 @@ import Testing
             try run((1...count).map { .createAccount(Make.account($0, shownAs: "A")) })
         }
 
-        var ask: ChatQueries<Shards> { ChatQueries(self) { [map] in UInt16(map.shard(of: $0)) } }
+        var ask: ChatQueries<Shards> { ChatQueries(self, shards: map) }
 
         func run(_ commands: [Command]) throws {
             let batches = Dictionary(grouping: commands) { map.shard(of: $0.slot) }

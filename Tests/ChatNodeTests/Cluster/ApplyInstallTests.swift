@@ -26,7 +26,11 @@ import Testing
 
     private func pin(_ bench: FetchBench) -> (Snapshot, ShardPosition)? {
         let answer = Box<(Snapshot, ShardPosition)?>(nil)
-        bench.loop.take([.pin(Self.shard) { pinned in answer.change { $0 = pinned } }])
+        bench.loop.take([
+            .pin(Self.shard) { pinned in
+                answer.change { $0 = pinned.map { ($0.rows, $0.position) } }
+            }
+        ])
         return answer.value
     }
 

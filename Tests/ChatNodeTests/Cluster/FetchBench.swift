@@ -83,7 +83,7 @@ final class FetchBench {
         store.consensusBox.open { _ in }
         let receiver = Box<SnapshotFetcher?>(nil)
         let source = SnapshotSource(
-            shards: node.store.shards, keyspaces: KeySchema.all, clock: sender.clock,
+            owners: node.store.owners, keyspaces: KeySchema.all, clock: sender.clock,
             lane: sender.scheduler.lane("source"), firstExport: 7,
             pin: { shard, answer in
                 pins.pass { node.store.applyBox.putCompletion(.pin(shard, answer: answer)) }
@@ -95,15 +95,16 @@ final class FetchBench {
             takesStream: { _ in isStreamed },
             failed: { _ in })
         fetcher = SnapshotFetcher(
-            tree: store.tree, shards: node.store.shards, keyspaces: KeySchema.all,
+            tree: store.tree, owners: node.store.owners, keyspaces: KeySchema.all,
             clock: sender.clock, lane: sender.scheduler.lane("fetcher"),
             ask: { cursor, _ in
                 record.change { $0.asked.append(cursor) }
                 source.ask(cursor, from: 2)
             },
-            install: { [store] position, ingest, answer in
+            install: { [store] position, ingest, offspring, answer in
                 installs.pass {
-                    store.applyBox.putCompletion(.install(position, ingest, answer: answer))
+                    store.applyBox.putCompletion(
+                        .install(position, ingest, offspring, answer: answer))
                 }
             },
             notice: { text in record.change { $0.notices.append(text) } },
@@ -147,7 +148,7 @@ final class FetchBench {
             meters: StoreMeters(), leadership: store.leadership,
             machine: ChatMachine(
                 store: store, rows: parts.shards, tails: TailCache(), touches: touches,
-                innerTimes: InnerTimes(shards: 2), leases: AccountLeases(),
+                innerTimes: InnerTimes(), leases: AccountLeases(),
                 signingKey: parts.signingKey, workers: parts.machine.workers,
                 configuration: configuration, meters: NodeMeters(),
                 shares: WorkShares(Limits(), clock: clock)),

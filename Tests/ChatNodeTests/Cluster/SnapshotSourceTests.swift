@@ -17,11 +17,14 @@ import Testing
     private func source(_ world: SimulatedNode) throws -> SnapshotSource {
         let node = try #require(world.node)
         return SnapshotSource(
-            shards: node.store.shards, keyspaces: KeySchema.all, clock: world.clock,
+            owners: node.store.owners, keyspaces: KeySchema.all, clock: world.clock,
             lane: world.scheduler.lane("source"), firstExport: 7,
             pin: { [gate] shard, answer in
                 gate.pass {
-                    answer(node.store.position(of: shard).map { (node.store.tree.snapshot(), $0) })
+                    answer(
+                        node.store.position(of: shard).map {
+                            PinnedShard(rows: node.store.tree.snapshot(), position: $0)
+                        })
                 }
             },
             send: { [said] frame, _ in said.change { $0.append(frame) } }, failed: { _ in })

@@ -89,7 +89,13 @@ package final class ReplicaChecker: @unchecked Sendable {
     /// The next process of a node has recovered.
     package func recovered(_ node: UInt16, _ replicas: [UInt32: Replica]) {
         for promise in promises.removeValue(forKey: node) ?? [] {
-            guard let replica = replicas[promise.shard] else { continue }
+            guard let replica = replicas[promise.shard] else {
+                // A child has the name of its parent.
+                if replicas.values.contains(where: { $0.id == promise.replica }) {
+                    verdict.fail(.recovery, "node \(node) has forgotten its shard \(promise.shard)")
+                }
+                continue
+            }
             if let broken = promise.broken(by: replica) {
                 verdict.fail(.recovery, "node \(node), shard \(promise.shard): \(broken)")
             }

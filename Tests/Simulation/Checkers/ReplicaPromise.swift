@@ -5,7 +5,7 @@ package struct ReplicaPromise: Sendable {
     /// Its shard.
     package let shard: UInt32
     /// Who it was.
-    private let replica: ReplicaID
+    let replica: ReplicaID
     private let hardState: HardState
     private let index: LogIndex
     private let term: Term?

@@ -31,10 +31,13 @@ final class Nemesis: @unchecked Sendable {
         let mean = world.options.faultSeconds * 1_000
         world.later(ms: mean / 4 + world.around(ms: mean * 3 / 4)) { [self] in
             guard world.isStormy else { return }
-            if let kind = draw() { strike(kind) }
+            strike()
             next()
         }
     }
+
+    /// Strikes with one of the run's faults.
+    func strike() { if world.isStormy, let kind = draw() { strike(kind) } }
 
     private func draw() -> FaultKind? {
         var rest = world.generator.next() % max(1, weight)

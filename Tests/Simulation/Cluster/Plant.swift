@@ -40,6 +40,11 @@ package enum Plant: String, Sendable, Codable, CaseIterable {
     case positionOvertakes = "position-overtakes"
     case relayKeepsRevoked = "relay-keeps-revoked"
     case cacheSkipsCheck = "cache-skips-check"
+    case writeBehindSplit = "write-behind-split"
+    case childBeforeCut = "child-before-cut"
+    case barrierOnParent = "barrier-on-parent"
+    case wideSnapshot = "wide-snapshot"
+    case shortDueList = "short-due-list"
 
     /// What is wrong with it.
     package var summary: String {
@@ -77,6 +82,11 @@ package enum Plant: String, Sendable, Codable, CaseIterable {
         case .positionOvertakes: "a feed position passes the events that wait for a relay"
         case .relayKeepsRevoked: "a node leaves it to a relay to end a signed-out socket"
         case .cacheSkipsCheck: "a relay serves a cached file without asking its node"
+        case .writeBehindSplit: "a parent applies commands for the slots of its child"
+        case .childBeforeCut: "a child votes before a durable cut names it"
+        case .barrierOnParent: "a barrier on the parent counts for its child"
+        case .wideSnapshot: "a parent's snapshot covers the slots of its children"
+        case .shortDueList: "a file is deleted by due times that omit a child"
         }
     }
 
@@ -134,6 +144,11 @@ package enum Plant: String, Sendable, Codable, CaseIterable {
             case .positionOvertakes: .positionOvertakes
             case .relayKeepsRevoked: .relayKeepsRevoked
             case .cacheSkipsCheck: .cacheSkipsCheck
+            case .writeBehindSplit: .writeBehindSplit
+            case .childBeforeCut: .childBeforeCut
+            case .barrierOnParent: .barrierOnParent
+            case .wideSnapshot: .wideSnapshot
+            case .shortDueList: .shortDueList
             }
         }
     #endif

@@ -7,12 +7,11 @@ import ShardStore
 extension SimulatedWorld {
     /// Each node must answer a client's resume and list from memory as a plain scan does.
     func checkLists(of user: UserID, since position: FeedPosition) {
-        let map = ShardMap(dataShards: options.dataShards)
         for member in serving {
             guard let node = member.node, node.store.tree.isQuiet else { continue }
             let rows = ChatQueries(
                 node.store.tree.snapshot(), lists: node.lists,
-                shard: { UInt16(map.shard(of: $0)) })
+                shards: node.store.owners.map)
             if let problem = try? rows.cacheProblem(of: user, since: position) {
                 verdict.fail(.streams, "node \(member.number): \(problem)")
             }

@@ -15,7 +15,7 @@ extension SimulatedWorld {
     private static let segmentsMax = 32
 
     /// The shards of the cluster.
-    var shards: [GroupID] { Array(0...options.dataShards) }
+    var shards: [GroupID] { map.all }
 
     /// Looks at all replicas, again and again.
     func startProbing() {
@@ -60,6 +60,7 @@ extension SimulatedWorld {
         guard let node = member.node else { return }
         let store = node.store
         ownership.goes(member.number, by: node.reports.clusterMap)
+        noteSplits(of: member)
         if member.isCorrupt, member.isServing, votesEverywhere(store) { member.isCorrupt = false }
         if store.tree.memtableBytes > options.memtableBytesMax {
             verdict.fail(
@@ -90,9 +91,25 @@ extension SimulatedWorld {
         }
     }
 
+    /// All nodes must divide the slots in the same way, in whatever order.
+    func noteSplits(of member: SimulatedMember) {
+        guard let store = member.node?.store else { return }
+        for split in store.owners.map.splits where split.isFinished {
+            if store.position(of: split.child)?.index == 0 { marks.reach(.childFetched) }
+            if map.splits.contains(split) { continue }
+            map = map.with(map.splits + [split])
+            marks.reach(.shardSplit)
+            trace.note("node \(member.number) has finished \(split)")
+            if !map.splits.contains(split) {
+                verdict.fail(.ownership, "node \(member.number) has \(split) beside \(map.splits)")
+            }
+        }
+    }
+
     /// What a member's replicas have on disk by their own account.
     func promises(of member: SimulatedMember) -> [ReplicaPromise] {
         guard let store = member.node?.store else { return [] }
+        noteSplits(of: member)
         return shards.compactMap { shard in
             store.replicator.replica(of: shard).map { ReplicaPromise(shard: shard, $0) }
         }
@@ -193,7 +210,8 @@ extension SimulatedWorld {
                 // While a snapshot is being installed, the position is ahead of the rows.
                 guard let store = member.node?.store, store.tree.isQuiet,
                     let position = store.position(of: shard), position.index > 0,
-                    let digests = digests(store.tree.snapshot(), shard, horizon)
+                    let digests = digests(
+                        store.tree.snapshot(), store.owners.map.ranges(of: shard), horizon)
                 else { continue }
                 guard let other = seen[position.index] else {
                     seen[position.index] = (member.number, digests)
@@ -228,11 +246,11 @@ extension SimulatedWorld {
 
     /// A digest of a shard's rows in every keyspace; nil when they cannot be read now.
     private func digests(
-        _ snapshot: Snapshot, _ shard: GroupID, _ horizon: UInt64
+        _ snapshot: Snapshot, _ ranges: [KeyRange], _ horizon: UInt64
     ) -> [UInt64]? {
         try? KeySchema.all.map { keyspace in
             var digest: UInt64 = 0
-            for bounds in bounds(of: shard) {
+            for bounds in ranges {
                 let rows = try snapshot.makeIterator(
                     keyspace.keyspace, lower: bounds.lower, upper: bounds.upper)
                 try rows.seekToFirst()
@@ -255,13 +273,14 @@ extension SimulatedWorld {
         return expiry == 0 || expiry > horizon
     }
 
-    private func bounds(of shard: GroupID) -> [(lower: [UInt8], upper: [UInt8])] {
-        let own = KeySchema.bounds(shard: UInt16(shard))
-        if shard == 0 { return [own] }
-        let (count, shards) = (UInt32(Slot.count), options.dataShards)
-        let first = ((shard - 1) * count + shards - 1) / shards
-        let next = (shard * count + shards - 1) / shards
-        let slots = Slot(rawValue: UInt16(first))...Slot(rawValue: UInt16(next - 1))
-        return [KeySchema.bounds(slots: slots), own]
+}
+
+extension ChatNode {
+    /// Whether it has learnt of a child from a snapshot, and has not fetched it yet.
+    var awaitsChild: Bool {
+        store.owners.map.splits.contains { store.position(of: $0.child)?.index == 0 }
     }
+
+    /// The rows as they are now. While the tree is not quiet, their table of slots may be ahead.
+    var rows: ChatQueries<Snapshot> { ChatQueries(store.tree.snapshot(), shards: store.owners.map) }
 }

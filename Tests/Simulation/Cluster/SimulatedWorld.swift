@@ -26,6 +26,9 @@ final class SimulatedWorld: @unchecked Sendable {
     private(set) lazy var huddle = Huddle(world: self)
     private(set) lazy var backups = Backups(world: self)
     private(set) lazy var zones = options.zoneDelayMs.map { Zones(world: self, delayMs: $0) }
+    private(set) lazy var splitter = Splitter(world: self)
+    /// The table with every split that some node has finished.
+    var map: ShardMap
     private(set) lazy var relays = (0..<options.relays).map { _ in SimulatedRelay(world: self) }
     /// The lane of clients, of the operator, and of fate.
     let lane: any Lane
@@ -48,6 +51,7 @@ final class SimulatedWorld: @unchecked Sendable {
     init(_ options: SimulationOptions) {
         self.options = options
         isMixed = options.isMixed
+        map = ShardMap(dataShards: options.dataShards)
         clock = SimulatedClock()
         scheduler = SimulatedScheduler(seed: options.seed, clock: clock)
         trace = SimulationTrace(clock: clock)

@@ -14,6 +14,8 @@ package struct SimulationOptions: Sendable, CustomStringConvertible {
     package var relays = 0
     /// Shards besides the meta shard.
     package var dataShards: UInt32 = 2
+    /// Splits that an operator asks for while faults strike.
+    package var splits = 0
     /// Milliseconds of a tick of the consensus lane.
     package var tickMs = 100
     /// Bytes of a log segment.
@@ -101,6 +103,7 @@ package struct SimulationOptions: Sendable, CustomStringConvertible {
             faults += [.zoneLoss, .voterChange]
             isMixed = false
         }
+        if seed % 3 == 0 { splits = 4 - Int(dataShards) }
         if seed % 5 == 2 {
             relays = 2
             faults.append(.relayTrouble)
@@ -121,7 +124,8 @@ package struct SimulationOptions: Sendable, CustomStringConvertible {
             segments \(segmentBytes >> 10) KiB, memory \(memoryBudget >> 10) KiB, \
             search tail \(searchTailEvents), \
             \(isMixed ? "older programs too" : "one program")
-              \(zoneDelayMs.map { "zones \($0) ms apart" } ?? "no zones"), \(relays) relays
+              \(zoneDelayMs.map { "zones \($0) ms apart" } ?? "no zones"), \(relays) relays, \
+            \(splits) splits
               people \(users), more devices \(extraDevices), groups \(groups), \
             think \(thinkMs) ms, safety phase \(seconds) s
               network: \(network)

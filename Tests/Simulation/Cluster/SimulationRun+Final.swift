@@ -1,3 +1,4 @@
+import ChatEngine
 import ChatModel
 import ChatNode
 import Session
@@ -61,11 +62,15 @@ extension SimulationRun {
 
     /// All nodes come to the same rows, and those of different partitions agree.
     func checkRows() {
-        guard settle(ms: 60_000, until: { world.isLevel }) else {
+        guard settle(ms: 60_000, until: { world.splitter.isAtRest && world.isLevel }) else {
             explain()
             return world.verdict.fail(.liveness, "the nodes do not come to the same index")
         }
         world.compareRows()
+        for member in world.members {
+            guard let row = try? member.node?.rows.misplacedTableRow() else { continue }
+            world.verdict.fail(.ownership, "node \(member.number): \(row)")
+        }
         checkMaps()
         guard settle(ms: 60_000, until: { world.feedProblem(of: town.people) == nil }) else {
             let problem = world.feedProblem(of: town.people) ?? ""

@@ -8,8 +8,7 @@ extension SimulationRun {
     /// Somebody says something everywhere, until it stands by the newest rules: so every clock that
     /// was put right has been heard. False when that takes longer than a minute.
     func speakLast() -> Bool {
-        let map = ShardMap(dataShards: world.options.dataShards)
-        let shards = Set(town.rooms.map { map.shard(of: $0.id.slot) })
+        let shards = Set(town.rooms.map { world.map.shard(of: $0.id.slot) })
         for _ in 0..<12 {
             for room in town.rooms {
                 clients.first { room.residents.contains($0.user) }?.send(to: room)

@@ -94,6 +94,7 @@ package final class SimulationRun {
         world.network.setProfile(world.options.network)
         let nemesis = Nemesis(world: world)
         nemesis.start()
+        world.splitter.start(with: nemesis)
         episodes.start()
         world.album.start()
         world.diary.start()
@@ -207,6 +208,7 @@ package final class SimulationRun {
         if world.verdict.violation == nil { checkRelay() }
         if world.verdict.violation == nil { restartOwnerOfPresence() }
         if world.verdict.violation == nil { promoteEmptyNode() }
+        if world.verdict.violation == nil { splitBehindNode() }
     }
 
     private func finishEpisodes() {

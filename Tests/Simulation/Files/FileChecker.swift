@@ -33,6 +33,8 @@ final class FileChecker: @unchecked Sendable {
     /// day.
     private var strays: Set<UInt64> = []
     private var backups: [UInt16: Backup] = [:]
+    /// The step at which a file had due times that omit a shard.
+    private var shortlyDated: [BlobID: UInt64] = [:]
 
     init(world: SimulatedWorld) { self.world = world }
 
@@ -72,7 +74,7 @@ final class FileChecker: @unchecked Sendable {
         return blobs.first { blob in
             let name = BlobName.file(blob).hash
             return node.blobs.contains(name) && member.node?.blobs.contains(name) != true
-                && (try? rows(of: node).fate(blob))?.isKept == true
+                && (try? node.rows.fate(blob))?.isKept == true
         }
     }
 
@@ -131,11 +133,11 @@ final class FileChecker: @unchecked Sendable {
     /// A backup takes the rows first and the volumes later. So the bytes of a file that the rows
     /// called kept must stay until the grace has passed, whatever is erased meanwhile.
     func followBackup(on member: SimulatedMember) {
-        guard let node = member.node, node.store.tree.isQuiet else { return }
-        let rows = rows(of: node)
+        guard let node = member.node, node.store.tree.isQuiet, !node.awaitsChild else { return }
+        let rows = node.rows
         guard let times = try? rows.innerTimes() else { return }
-        let map = ShardMap(dataShards: world.options.dataShards)
-        func nowMs(_ blob: BlobID) -> Milliseconds { times[Int(map.shard(of: blob.slot)) - 1] }
+        followDueFiles(rows, times)
+        func nowMs(_ blob: BlobID) -> Milliseconds { times[rows.shards.place(of: blob.slot)] }
         let stored = Set(node.blobs.hashes)
         var backup =
             backups[member.number].flatMap { $0.life == member.lives ? $0 : nil }
@@ -155,9 +157,21 @@ final class FileChecker: @unchecked Sendable {
         backups[member.number] = backup
     }
 
-    private func rows(of node: ChatNode) -> ChatQueries<Snapshot> {
-        let map = ShardMap(dataShards: world.options.dataShards)
-        return ChatQueries(node.store.tree.snapshot(), shard: { UInt16(map.shard(of: $0)) })
+    /// A late send may land in a child that a file's due times do not name. So if a split comes before
+    /// any of those times, the file's next step must not be its deletion.
+    private func followDueFiles(_ rows: ChatQueries<Snapshot>, _ times: [Milliseconds]) {
+        if rows.shards.splits.isEmpty { return }
+        for blob in blobs.suffix(16) {
+            guard let fate = try? rows.fate(blob) else { continue }
+            if case .due(let dueMs) = fate.state, dueMs.count < times.count,
+                times.max() ?? 0 < dueMs.min() ?? 0
+            {
+                shortlyDated[blob] = fate.step
+                world.marks.reach(.fileDatedAgain)
+            } else if fate.state == .deleted, shortlyDated[blob] == fate.step - 1 {
+                world.verdict.fail(.files, "\(blob) was deleted without waiting for a new shard")
+            }
+        }
     }
 
     // MARK: The end
@@ -183,8 +197,8 @@ final class FileChecker: @unchecked Sendable {
                 }
                 let isOnDisk = marks.contains(content.number) && !needed.contains(content.number)
                 guard bytes != nil || isOnDisk else { continue }
-                let fate = (try? rows(of: node).fate(blob)).map { "\($0.state)" } ?? "unknown"
-                let times = (try? rows(of: node).innerTimes()) ?? []
+                let fate = (try? node.rows.fate(blob)).map { "\($0.state)" } ?? "unknown"
+                let times = (try? node.rows.innerTimes()) ?? []
                 return Violation(
                     invariant: .erasure,
                     text: "nothing shows \(blob), but its bytes stay on node \(member.number); "
@@ -197,7 +211,7 @@ final class FileChecker: @unchecked Sendable {
     /// Counts what the rows say has happened to files.
     func noteFates() {
         guard let node = world.members.first?.node else { return }
-        let rows = rows(of: node)
+        let rows = node.rows
         for fate in blobs.compactMap({ try? rows.fate($0) }) {
             if fate.state == .deleted { world.marks.reach(.fileDeleted) }
             if fate.step > (fate.isKept ? 1 : 4) { world.marks.reach(.filePardoned) }

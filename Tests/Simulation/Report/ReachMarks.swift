@@ -91,6 +91,13 @@ package enum ReachMark: String, Sendable, CaseIterable {
     case relayCrashed = "a relay crashed"
     case relayStalled = "a relay's link stalled"
     case cacheHit = "a relay served a file from its cache"
+    case shardSplit = "a shard was split"
+    case struckReserved = "a fault struck when a split was reserved"
+    case struckMoving = "a fault struck while a split moved rows"
+    case struckUnborn = "a fault struck between a split and the start of its child"
+    case struckNewborn = "a fault struck when a child had just started"
+    case childFetched = "a node that had missed a split waited for the child"
+    case fileDatedAgain = "a split came while a file was due"
     case coreOnly = "a majority alone finished everything"
 }
 

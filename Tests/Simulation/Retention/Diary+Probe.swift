@@ -13,8 +13,8 @@ extension Diary {
     func look(at member: SimulatedMember) -> [[ChatModel.Entry]]? {
         guard let rows = rows(of: member), let times = try? rows.innerTimes() else { return nil }
         return try? rooms.map { room in
-            let shard = self.shard(of: room)
-            let innerMs = times[Int(shard) - 1]
+            let shard = rows.shards.shard(of: room.slot)
+            let innerMs = times[rows.shards.place(of: room.slot)]
             var log: [ChatModel.Entry] = []
             try rows.view.scan(
                 .entries, from: KeySchema.entry(room, 0), to: KeySchema.entry(room, .max),
@@ -37,8 +37,9 @@ extension Diary {
 
     /// The newest inner time that a replica of a conversation's shard has applied.
     func innerMs(of room: ConversationID) -> Milliseconds {
-        let place = Int(shard(of: room)) - 1
-        return world.members.compactMap { try? rows(of: $0)?.innerTimes()[place] }.max() ?? 0
+        world.members.compactMap(rows).compactMap {
+            try? $0.innerTimes()[$0.shards.place(of: room.slot)]
+        }.max() ?? 0
     }
 
     /// The stamp can leap when a clock jumps or is put right, and from then on with each leader.
@@ -53,12 +54,11 @@ extension Diary {
     }
 
     func shard(of room: ConversationID) -> GroupID {
-        ShardMap(dataShards: world.options.dataShards).shard(of: room.slot)
+        world.map.shard(of: room.slot)
     }
 
     private func rows(of member: SimulatedMember) -> ChatQueries<Snapshot>? {
-        guard let tree = member.node?.store.tree, tree.isQuiet else { return nil }
-        let map = ShardMap(dataShards: world.options.dataShards)
-        return ChatQueries(tree.snapshot(), shard: { UInt16(map.shard(of: $0)) })
+        guard let node = member.node, node.store.tree.isQuiet, !node.awaitsChild else { return nil }
+        return node.rows
     }
 }

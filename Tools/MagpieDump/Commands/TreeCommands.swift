@@ -9,7 +9,7 @@ struct TreeCommands: ParsableCommand {
             examples: "db check ./data", "db space ./data --by conversation --top 10"),
         subcommands: [
             Check.self, Props.self, Levels.self, Find.self, Space.self, Positions.self,
-            Export.self, Verify.self, Repair.self,
+            Slots.self, Export.self, Verify.self, Repair.self,
         ])
 
     struct Check: ParsableCommand {

@@ -12,7 +12,7 @@ final class TableRows: RowView {
 
     private let places: Places
     private let directory: String
-    private let shards: ShardMap
+    private(set) var shards = ShardMap.unknown
     private let tables: [UInt8: [TableSummary]]
     private let cache = BlockCache(budgetBytes: 64 << 20, shardsMax: 1)
     private var readers: [UInt64: TableReader] = [:]
@@ -28,11 +28,12 @@ final class TableRows: RowView {
         let shape = try manifest.uncheckedShape()
         tables = Dictionary(grouping: shape.tables.map(\.summary), by: \.keyspace)
         let positions = (try? shape.state.map(CutStateFormat.decode)) ?? []
-        shards = ShardMap(dataShards: UInt32(min(max(positions.count - 1, 1), 1_024)))
+        shards = try ShardMap(
+            of: self, presentShards: UInt32(min(max(positions.count - 1, 1), 1_024)))
     }
 
     var queries: ChatQueries<TableRows> {
-        ChatQueries(self, shard: { [shards] in UInt16(shards.shard(of: $0)) })
+        ChatQueries(self, shards: shards)
     }
 
     /// The account with a user name. Directories of the first release have no index of them.

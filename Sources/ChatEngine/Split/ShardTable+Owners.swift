@@ -1,0 +1,75 @@
+package import ChatModel
+import LSMTree
+
+/// Which rows of a shard as a whole go with a slot when the shard is split.
+extension ShardTable {
+    /// Where a row names the user or conversation whose commands write it.
+    private enum Owner { case endOfKey, startOfKey, value }
+
+    private var owner: Owner? {
+        switch self {
+        case .changedProfiles, .usernames, .userTerms, .groupTitles, .groupTerms, .chores, .grants,
+            .guests, .retained, .exempt, .joined, .bots, .botSeats:
+            .endOfKey
+        case .webhooks: .startOfKey
+        case .friends, .blocks, .unanswered: .value
+        // Usage counts only as a wrapping sum over all shards, so a child may go below zero.
+        case .usage, .pushCursor, .mentionCursor, .splits: nil
+        case .invitations, .invitationMakers, .invitationEnds, .invitationUses, .reports,
+            .membersMayInvite, .defaultGroups, .subjects, .retentionPolicy, .retentionDelay,
+            .reportCopies, .invitationRequired:
+            nil
+        }
+    }
+
+    private static func owner(of key: [UInt8]) -> Owner? {
+        key.dropFirst(KeySchema.partitionBytes).first.flatMap(ShardTable.init)?.owner
+    }
+
+    /// Whether the row of a key in `meta` belongs to a slot.
+    static func followsSlot(_ key: [UInt8]) -> Bool { owner(of: key) != nil }
+
+    /// The slot that a row in `meta` belongs to, if any.
+    static func slot(of key: [UInt8], value: [UInt8]) -> Slot? {
+        let id: ArraySlice<UInt8>? =
+            switch owner(of: key) {
+            case .endOfKey: key.suffix(16)
+            case .startOfKey: key.dropFirst(KeySchema.partitionBytes + 1).prefix(16)
+            case .value: value.suffix(16)
+            case nil: nil
+            }
+        return id.flatMap { Identifier<Never>(bytes: $0) }?.slot
+    }
+
+    /// The key of the same row in the tables of another shard.
+    static func key(_ key: [UInt8], movedTo shard: UInt16) -> [UInt8] {
+        KeySchema.bounds(shard: shard).lower + key.dropFirst(2)
+    }
+}
+
+extension ChatQueries {
+    /// Whether a conversation has changed in a turn that its shard has not taken, for checkers.
+    package func isAheadOfShard(_ conversation: ConversationID) throws -> Bool {
+        try view.head(conversation)?.turn ?? 0 > turn(of: shard(conversation.slot))
+    }
+
+    /// Describes a row of the shard tables that stands in another shard than its slot's, for
+    /// checkers.
+    package func misplacedTableRow() throws -> String? {
+        var found: String?
+        for shard in shards.dataShards {
+            let bounds = KeySchema.bounds(shard: UInt16(shard))
+            try view.scan(.meta, from: bounds.lower, to: bounds.upper, isReversed: false) {
+                key, value in
+                if let slot = ShardTable.slot(of: [UInt8](key), value: [UInt8](value)),
+                    shards.shard(of: slot) != shard
+                {
+                    found =
+                        "table \(key[KeySchema.partitionBytes]) of shard \(shard) has a row of slot \(slot.rawValue)"
+                }
+                return found == nil
+            }
+        }
+        return found
+    }
+}

@@ -1,0 +1,85 @@
+import Bytes
+package import ChatModel
+package import LSMTree
+
+/// The splits of one shard. These rows are the truth about who owns a slot. The row of the meta
+/// shard holds the split that was reserved last.
+struct SplitsRow: StoredRow {
+    /// Only the last may be unfinished.
+    var splits: [Split] = []
+    /// While rows of the shard's tables are being moved: the rest of the next one's key.
+    var cursor: [UInt8]?
+
+    var unfinished: Split? { splits.last.flatMap { $0.isFinished ? nil : $0 } }
+
+    static func read(_ reader: inout ByteReader) throws -> Self {
+        SplitsRow(
+            splits: try [Split](reading: &reader),
+            cursor: try reader.readFlag() ? try reader.readPrefixedBytes() : nil)
+    }
+
+    func write(to writer: inout ByteWriter) {
+        splits.write(to: &writer)
+        writer.write(flag: cursor != nil)
+        if let cursor { writer.write(prefixed: cursor) }
+    }
+}
+
+extension RowView {
+    func splits(of shard: UInt16) throws -> SplitsRow {
+        try row(.meta, ShardTable.splits.key(in: shard)) ?? SplitsRow()
+    }
+}
+
+extension ShardMap {
+    /// The map of the same cluster as some rows have it.
+    package func read(in view: some RowView) throws -> ShardMap {
+        var (map, shard): (ShardMap, UInt32) = (with([]), 1)
+        // A child's number is above its parent's.
+        while shard < map.nextShard {
+            let own = try view.splits(of: UInt16(shard)).splits
+            if !own.isEmpty { map = map.with(own, of: shard) }
+            shard += 1
+        }
+        return map
+    }
+
+    /// The map of rows that have so many data shards now, whatever they were founded with.
+    package init(of view: some RowView, presentShards count: UInt32) throws {
+        let children = try (1...Self.dataShardsMax).flatMap {
+            try view.splits(of: UInt16($0)).splits
+        }
+        let born = UInt32(children.count(where: \.isFinished))
+        self = ShardMap(dataShards: count > born ? count - born : 1).with(children)
+    }
+
+    /// The ranges of keys that are a shard's, ascending, and the same in every keyspace.
+    package func ranges(of shard: UInt32) -> [KeyRange] {
+        let rows = slots(of: shard).map { [KeySchema.bounds(slots: $0)] } ?? []
+        return (rows + tablePrefixes(of: shard).map(KeySchema.bounds(shard:))).map {
+            KeyRange(lower: $0.lower, upper: $0.upper)
+        }
+    }
+
+    /// The numbers under which a shard keeps its ``ShardTable``s: its own, and during a split the
+    /// child's.
+    func tablePrefixes(of shard: UInt32) -> [UInt16] {
+        [UInt16(shard)]
+            + splits.filter { $0.parent == shard && !$0.isFinished }.map { UInt16($0.child) }
+    }
+}
+
+extension ChatQueries {
+    /// The split that is reserved or under way, with its next step.
+    package func nextSplitStep() throws -> (step: Split.Step, split: Split)? {
+        if let split = shards.splits.first(where: { !$0.isFinished }) {
+            return (
+                try view.splits(of: UInt16(split.parent)).cursor == nil ? .finish : .moveRows, split
+            )
+        }
+        guard let reserved = try view.splits(of: UInt16(ShardMap.meta)).unfinished,
+            reserved.child >= shards.nextShard
+        else { return nil }
+        return (.begin, reserved)
+    }
+}

@@ -1,0 +1,146 @@
+import ChatEngine
+package import ChatModel
+import LSMTree
+import Platform
+import ShardStore
+import Synchronization
+
+/// Divides shards: when an operator asks, and in a cluster when one grows above the policy's size.
+///
+/// One split runs at a time. Any node can reserve it, and the leader of the meta shard then proposes
+/// its steps. Only the rows say how far it is, so another leader goes on after a crash.
+package final class Splits: Sendable {
+    /// Clients of the child wait for the cut behind the last step. So cuts are made before it until
+    /// one is this quick, but no more than ``cutsMax``.
+    private static let quickCutMs: Milliseconds = 100
+    private static let cutsMax = 4
+    private static let sizeCheckTicks = 5
+
+    private let shards: Shards
+    private let store: ShardStore
+    private let notice: @Sendable (String) -> Void
+    private let isWorking = Atomic(false)
+    private let ticks = Atomic(0)
+
+    init(shards: Shards, store: ShardStore, notice: @escaping @Sendable (String) -> Void) {
+        self.shards = shards
+        self.store = store
+        self.notice = notice
+    }
+
+    /// The split whose first step this node has applied, and not yet its last.
+    var underWay: Split? { shards.map.splits.first { !$0.isFinished } }
+
+    /// Begins a split, by default where it halves the shard's bytes. From the answer on it finishes
+    /// by itself.
+    package func split(_ shard: UInt32, at slot: UInt64?, answer: @escaping Answer<Split>) {
+        guard shards.level.splitsShards else { return shards.refuse(answer, .olderNodes) }
+        shards.read(.all, for: .node, orRefuse: answer) { [self] queries in
+            if let other = try queries.nextSplitStep()?.split {
+                throw ServiceError(
+                    .conflict, "shard \(other.parent) is still being split: try again in a moment")
+            }
+            return try plan(shard, at: slot, in: queries.shards)
+        } then: { [self] split in
+            shards.propose(.split(.reserve, split), orRefuse: answer) { _ in answer(.success(split))
+            }
+        }
+    }
+
+    private func plan(_ shard: ShardID, at slot: UInt64?, in map: ShardMap) throws -> Split {
+        guard let slots = map.slots(of: shard) else {
+            throw ServiceError(
+                shard == ShardMap.meta ? .invalidArgument : .notFound,
+                "shard: no shard \(shard) owns slots; 'magpie admin shards' lists those that do")
+        }
+        guard map.nextShard <= ShardMap.dataShardsMax else {
+            throw ServiceError(
+                .invalidArgument, "no split goes beyond \(ShardMap.dataShardsMax) shards, the limit"
+            )
+        }
+        let (first, last) = (slots.lowerBound.rawValue, slots.upperBound.rawValue)
+        guard first < last else {
+            throw ServiceError(
+                .invalidArgument, "shard \(shard) owns only slot \(first), and a slot is not split")
+        }
+        let slot = slot ?? UInt64(median(of: slots)?.rawValue ?? (first + last + 1) / 2)
+        guard slot > first, slot <= last else {
+            throw ServiceError(
+                .invalidArgument,
+                "slot: shard \(shard) owns the slots \(first) to \(last), so the new shard can "
+                    + "begin at \(first + 1) to \(last)")
+        }
+        return Split(parent: shard, child: map.nextShard, slot: Slot(rawValue: UInt16(slot)))
+    }
+
+    private func median(of slots: ClosedRange<Slot>) -> Slot? { slots.median(by: tableBytes) }
+
+    private func tableBytes(of slots: ClosedRange<Slot>) -> UInt64 {
+        let (lower, upper) = KeySchema.bounds(slots: slots)
+        return store.tree.estimatedBytes(in: [KeyRange(lower: lower, upper: upper)])
+    }
+
+    // MARK: The leader of the meta shard
+
+    /// The node calls it each second.
+    func tick() {
+        guard shards.isCaughtUp, shards.level.splitsShards, shards.leads(ShardMap.meta),
+            !isWorking.exchange(true, ordering: .acquiring)
+        else { return }
+        advance(cutsLeft: Self.cutsMax)
+    }
+
+    /// Whatever went wrong is tried again with the next tick.
+    @Sendable private func rest(_: Result<Void, ServiceError> = .success(())) {
+        isWorking.store(false, ordering: .releasing)
+    }
+
+    private func advance(cutsLeft: Int) {
+        shards.read(.any, for: .node, orRefuse: rest) {
+            try $0.nextSplitStep()
+        } then: { [self] next in
+            guard let (step, split) = next else { return splitLargeShard() }
+            let propose: @Sendable (Split.Step, Int) -> Void = { [self] step, cutsLeft in
+                shards.propose(.split(step, split), orRefuse: rest) { [self] _ in
+                    guard step == .finish else { return advance(cutsLeft: cutsLeft) }
+                    notice(
+                        "shard \(split.parent) is split: shard \(split.child) has its slots from "
+                            + "\(split.slot.rawValue) on")
+                    rest()
+                }
+            }
+            guard step == .finish else { return propose(step, cutsLeft) }
+            awaitCuts { [shards, startMs = shards.monotonicMs] in
+                // The first wait proves nothing: the last cut may be long ago.
+                let isQuick =
+                    cutsLeft < Self.cutsMax && shards.monotonicMs - startMs <= Self.quickCutMs
+                // With no rows left to move, that step only has every node make a cut.
+                propose(isQuick || cutsLeft == 0 ? .finish : .moveRows, cutsLeft - 1)
+            }
+        }
+    }
+
+    private func awaitCuts(_ next: @escaping @Sendable () -> Void) {
+        shards.later(after: .milliseconds(20)) { [self] in
+            if store.tree.isCutting { awaitCuts(next) } else { next() }
+        }
+    }
+
+    private func splitLargeShard() {
+        let (policy, map) = (store.cluster.layout.policy, shards.map)
+        guard !shards.isAlone, !policy.isPaused, map.nextShard <= ShardMap.dataShardsMax,
+            ticks.add(1, ordering: .relaxed).newValue.isMultiple(of: Self.sizeCheckTicks)
+        else { return rest() }
+        // Only tables are measured, and a memtable may be larger than a small limit.
+        if store.tree.memtableBytes > policy.shardBytes / 2 {
+            _ = store.run { [store] in store.cut() }
+        }
+        for shard in map.dataShards {
+            guard let slots = map.slots(of: shard), tableBytes(of: slots) > policy.shardBytes,
+                let slot = median(of: slots)
+            else { continue }
+            return split(shard, at: UInt64(slot.rawValue)) { [self] _ in rest() }
+        }
+        rest()
+    }
+}

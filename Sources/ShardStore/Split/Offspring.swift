@@ -1,0 +1,56 @@
+import Bytes
+import ChatModel
+import LSMTree
+
+/// What the snapshot of a shard says of its children, from which both sides derive its ranges.
+///
+/// A receiver that has missed a split fetches the child later, from the child's leader. But a child
+/// that has not committed anything may exist on the sender's disk alone, so its rows come along.
+struct Offspring: Equatable, Sendable {
+    /// The shard's own splits.
+    var splits: [Split] = []
+    /// The children that have applied no entry, ascending.
+    var newborns: [ShardPosition] = []
+
+    /// The ranges of the snapshot, ascending, each with the shard that owns it.
+    func ranges(of shard: ShardID, _ owners: SlotOwners) -> [(shard: ShardID, keys: KeyRange)] {
+        // What the children have done since is no part of the snapshot.
+        let unsplit = owners.map.with([], of: shard)
+        #if PlantedBugs
+            if PlantedBug.wideSnapshot.isOn, newborns.isEmpty, splits.allSatisfy(\.isFinished) {
+                return owners.scheme.ranges(unsplit, shard).map { (shard, $0) }
+            }
+        #endif
+        let map = unsplit.with(splits, of: shard)
+        return ([shard] + newborns.map(\.shard))
+            .flatMap { owner in owners.scheme.ranges(map, owner).map { (shard: owner, keys: $0) } }
+            .sorted { $0.keys.lower.lexicographicallyPrecedes($1.keys.lower) }
+    }
+}
+
+extension Offspring {
+    /// Takes what ``write(to:)`` appended at the end of a frame.
+    init(of shard: ShardID, from reader: inout ByteReader) throws {
+        if reader.remaining == 0 { return }
+        let start = reader.offset
+        splits = try [Split](reading: &reader)
+        newborns = try CutStateFormat.decode(try reader.readPrefixedBytes())
+        let children = splits.filter(\.isFinished).map(\.child)
+        guard !splits.isEmpty, splits.allSatisfy({ $0.parent == shard }),
+            newborns.map(\.shard).allSatisfy(children.contains)
+        else { throw DecodeError.invalid(offset: start, what: "children of a shard") }
+    }
+
+    func write(to writer: inout ByteWriter) {
+        if splits.isEmpty { return }
+        splits.write(to: &writer)
+        writer.write(prefixed: CutStateFormat.encode(newborns))
+    }
+}
+
+/// The rows of a shard at one entry, for another node.
+struct PinnedShard: Sendable {
+    let rows: Snapshot
+    let position: ShardPosition
+    var offspring = Offspring()
+}

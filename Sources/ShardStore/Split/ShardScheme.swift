@@ -1,0 +1,22 @@
+package import ChatModel
+package import LSMTree
+
+/// What a store must know of its service's rows in order to copy and split shards.
+package struct ShardScheme: Sendable {
+    let read: @Sendable (Snapshot) throws -> ShardMap
+    let ranges: @Sendable (ShardMap, ShardID) -> [KeyRange]
+
+    /// - Parameters:
+    ///   - read: finds the table of slots in the rows.
+    ///   - ranges: the keys of a shard under such a table, the same in every keyspace.
+    package init(
+        read: @escaping @Sendable (Snapshot) throws -> ShardMap,
+        ranges: @escaping @Sendable (ShardMap, ShardID) -> [KeyRange]
+    ) {
+        self.read = read
+        self.ranges = ranges
+    }
+
+    /// For a store whose shards are neither copied nor split.
+    package static let fixed = ShardScheme(read: { _ in .unknown }, ranges: { _, _ in [] })
+}

@@ -1,0 +1,49 @@
+import ArgumentParser
+import Foundation
+import Gateway
+import MagpieServer
+
+extension Admin {
+    /// `magpie admin split` divides a shard, and waits until the new one has a leader.
+    struct SplitShard: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "split", abstract: "Divide a shard in two, while people go on chatting.",
+            discussion: """
+                A new shard takes the upper slots. No message is copied. A cluster does this by \
+                itself for shards above the size of "placement set --shard-size". Shards cannot \
+                be merged again, and each costs some throughput. The split goes on if you \
+                interrupt this command.
+
+                Examples:
+                  magpie admin shards --slots
+                  magpie admin split --shard 1
+                  magpie admin split --shard 1 --slot 8192
+                """)
+        @OptionGroup var target: Target
+        @Option(help: "The shard to divide.") var shard: UInt32
+        @Option(help: "The first slot of the new shard; without it, where the bytes are halved.")
+        var slot: UInt64?
+
+        func run() async throws {
+            try await target.requireFeature("splits")
+            let server = try await target.access.find()
+            let body = try await server.ask(.split(shard: shard, slot: slot))
+            let child = try NewShard(body: body)
+            FileHandle.standardError.show("splitting shard \(shard) at slot \(child.firstSlot)\n")
+            for turn in 1... {
+                let shards = try ShardList(body: await server.ask(.shards)).shards
+                if shards.contains(where: { $0.shard == child.shard && $0.leader != nil }) { break }
+                try await ContinuousClock().sleep(for: .milliseconds(250))
+                guard turn.isMultiple(of: 40) else { continue }
+                FileHandle.standardError.show(
+                    "still splitting after \(turn / 4) s; it needs a majority of the nodes, "
+                        + "and room on their disks\n")
+            }
+            try target.print(NewShard.self, body)
+        }
+    }
+}
+
+extension NewShard: ShownAnswer {
+    var lines: [String] { ["the new shard \(shard) begins at slot \(firstSlot)"] }
+}
