@@ -14,6 +14,7 @@
         case learnerCounts, votersInOneZone, promoteWithoutFiles, ownerStartsEmpty
         case positionOvertakes, relayKeepsRevoked, cacheSkipsCheck
         case writeBehindSplit, childBeforeCut, barrierOnParent, wideSnapshot, shortDueList
+        case dropBeforeConfirmed, confirmOldEpoch
 
         private static let active = Atomic<UInt8>(0)
 

@@ -31,6 +31,8 @@ final class Copier: @unchecked Sendable {
     private let copied: @Sendable (BlobRecord) -> Void
     private var pace: Pace
     private var lacks: [BlobID: Lack] = [:]
+    /// Their sums by slot.
+    private var slotLacks: [Slot: StockReport.Lack] = [:]
     private var queue: ArraySlice<BlobID> = []
     /// Tried in vain; they are queued again after a pause.
     private var resting: [BlobID] = []
@@ -57,6 +59,22 @@ final class Copier: @unchecked Sendable {
 
     /// The file is here, or deleted.
     func forget(_ blob: BlobID) { set(nil, of: blob) }
+
+    /// Forgets the files that this node no longer has to keep.
+    func forgetOthers() {
+        for blob in lacks.keys.filter({ !site.holds($0) }) { forget(blob) }
+    }
+
+    /// What this node lacks of each replica set.
+    func lacks(in sets: [ReplicaSet]) -> [StockReport.Lack] {
+        var sums = sets.map { _ in StockReport.Lack() }
+        for (slot, lack) in slotLacks {
+            guard let place = sets.place(of: slot) else { continue }
+            sums[place].files += lack.files
+            sums[place].bytes += lack.bytes
+        }
+        return sums
+    }
 
     /// Another node waits for this one to copy an upload.
     func take(offer record: BlobRecord, from node: NodeNumber) {
@@ -120,7 +138,9 @@ final class Copier: @unchecked Sendable {
         if site.blobs.contains(record.name) { return ended(blob, .held) }
         guard site.hooks.hasRoom(record.size) else { return ended(blob, .noRoom) }
         Copy(record, from: source, site, reader) { [self] bytes in
-            running[blob] == .some(nil) ? pace.wait(for: bytes, nowNs: site.nowNs) : .zero
+            pace.bytesPerSecond = site.cluster.layout.policy.moveRate(
+                or: site.options.bytesPerSecond)
+            return running[blob] == .some(nil) ? pace.wait(for: bytes, nowNs: site.nowNs) : .zero
         } done: { [self] outcome in
             if outcome == .held { copied(record) }
             ended(blob, outcome)
@@ -163,6 +183,10 @@ final class Copier: @unchecked Sendable {
     private func set(_ lack: Lack?, of blob: BlobID) {
         let before = lacks[blob]
         lacks[blob] = lack
+        var sum = slotLacks[blob.slot] ?? StockReport.Lack()
+        sum.files = sum.files + (lack == nil ? 0 : 1) - (before == nil ? 0 : 1)
+        sum.bytes = sum.bytes + (lack?.size ?? 0) - (before?.size ?? 0)
+        slotLacks[blob.slot] = sum.files > 0 ? sum : nil
         if lack?.isLost == true, before?.isLost != true {
             site.hooks.notice("no node can read file \(blob): restore it from a backup")
         }

@@ -17,6 +17,11 @@ package enum MediaFrame: Equatable, Sendable {
     case report(MediaReport)
     /// An operator wants every file read.
     case verify
+    case stock(StockReport)
+    /// The sender wants to drop these files, by the map of an epoch.
+    case inquiry(number: UInt64, epoch: UInt64, [BlobRecord])
+    /// The answer: those that the sender has, and must keep under that map.
+    case confirmation(number: UInt64, epoch: UInt64, [BlobID])
 
     /// What a node says to an offer.
     package enum Reply: UInt8, Sendable {
@@ -29,6 +34,8 @@ package enum MediaFrame: Equatable, Sendable {
 
     /// The most bytes that one frame asks for.
     static let pieceBytes: UInt64 = 1 << 20
+    /// The most files of one inquiry.
+    static let filesMax = 256
     private static let namesMax = 3
 
     /// Its bytes.
@@ -58,6 +65,20 @@ package enum MediaFrame: Equatable, Sendable {
             writer.write(UInt8(36))
             report.write(to: &writer)
         case .verify: writer.write(UInt8(37))
+        case .stock(let report):
+            writer.write(UInt8(39))
+            report.write(to: &writer)
+        case .inquiry(let number, let epoch, let records):
+            writer.write(UInt8(40))
+            writer.write(fixed: number)
+            writer.write(varint: epoch)
+            writer.write(varint: UInt64(records.count))
+            for record in records { CommandCodec.write(record, to: &writer) }
+        case .confirmation(let number, let epoch, let blobs):
+            writer.write(UInt8(41))
+            writer.write(fixed: number)
+            writer.write(varint: epoch)
+            writer.write(ids: blobs)
         }
         return writer.bytes
     }
@@ -75,6 +96,17 @@ package enum MediaFrame: Equatable, Sendable {
             case 35: .reply(try reader.readID(), try reader.readCase())
             case 36: .report(try MediaReport(from: &reader))
             case 37: .verify
+            case 39: .stock(try StockReport(from: &reader))
+            case 40:
+                .inquiry(
+                    number: try reader.readFixed(), epoch: try reader.readCounter(),
+                    try (0..<reader.readCount(max: filesMax)).map { _ in
+                        try CommandCodec.readBlob(&reader)
+                    })
+            case 41:
+                .confirmation(
+                    number: try reader.readFixed(), epoch: try reader.readCounter(),
+                    try reader.readIDs())
             default: throw DecodeError.invalid(offset: 0, what: "kind of a frame about files")
             }
         }

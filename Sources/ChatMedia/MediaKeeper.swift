@@ -14,12 +14,15 @@ import Synchronization
 ///          │               └─ deleted ──▶ the store's garbage ──▶ Compactor
 ///          └─▶ Reclaimer ── condemns, pardons, deletes ──▶ the log
 ///
-/// Every node holds every file, as it holds every shard. All methods are for any thread.
+/// A node holds every file, or with replica sets those of its own sets. All methods are for any
+/// thread.
 package final class MediaKeeper: Sendable {
     /// What the keeper needs from its node.
     package struct Hooks: Sendable {
         /// Whether the disk takes so many more bytes of files.
         let hasRoom: @Sendable (UInt64) -> Bool
+        /// What the files may take in all.
+        let capacityBytes: @Sendable () -> UInt64
         let propose: @Sendable (Command, @escaping Answer<CommandResult>) -> Void
         /// What an operator should know.
         let notice: @Sendable (String) -> Void
@@ -28,11 +31,13 @@ package final class MediaKeeper: Sendable {
 
         package init(
             hasRoom: @escaping @Sendable (UInt64) -> Bool,
+            capacityBytes: @escaping @Sendable () -> UInt64,
             propose: @escaping @Sendable (Command, @escaping Answer<CommandResult>) -> Void,
             notice: @escaping @Sendable (String) -> Void,
             failed: @escaping @Sendable (BlobError) -> Void
         ) {
             self.hasRoom = hasRoom
+            self.capacityBytes = capacityBytes
             self.propose = propose
             self.notice = notice
             self.failed = failed
@@ -47,6 +52,8 @@ package final class MediaKeeper: Sendable {
         .unavailable, "no node that has this file can be reached; try again later",
         retryAfterMs: 2_000)
     private static let framesMax = 8_192
+    private static let drawsMax = 64
+    private static let inquiriesMax = 256
 
     private let site: MediaSite
     private let reader: PeerReader
@@ -56,6 +63,11 @@ package final class MediaKeeper: Sendable {
     private let compactor: Compactor
     private let verifier: Verifier
     private let reclaimer: Reclaimer
+    private let surplus: Surplus
+    private let stockReports = Mutex<[NodeNumber: StockReport]>([:])
+    /// The ``ClusterLinks/holding`` changes for which a comparison was asked.
+    private let seenChanges = Atomic(0)
+    private let waitingInquiries = Atomic(0)
     private let peerReports = Mutex<[NodeNumber: MediaReport]>([:])
 
     /// Nothing runs before ``start(scrubBytesPerSecond:)``.
@@ -66,16 +78,18 @@ package final class MediaKeeper: Sendable {
         site = MediaSite(
             store: store, blobs: blobs, options: options, clock: clock,
             scheduler: scheduler, hooks: hooks)
-        reader = PeerReader(site, firstNumber: random.word())
+        let firstNumber = random.word()
+        reader = PeerReader(site, firstNumber: firstNumber)
         offers = Offers(site)
-        let stock = Stocktaking(site)
+        compactor = Compactor(site)
+        surplus = Surplus(site, compactor, firstNumber: firstNumber)
+        let stock = Stocktaking(site, surplus)
         self.stock = stock
         copier = Copier(site, reader) { [site] record in
             site.upkeep.submit { stock.check(copy: record) }
         }
         stock.copier = copier
         site.stock = stock
-        compactor = Compactor(site)
         verifier = Verifier(site)
         reclaimer = Reclaimer(site)
     }
@@ -89,6 +103,7 @@ package final class MediaKeeper: Sendable {
             for (frame, node) in frames { self?.take(frame, from: node) }
         }
         site.cluster.attachBulk { frames.put(($0, $1)) }
+        seenChanges.store(site.cluster.holding.changes, ordering: .relaxed)
         if !site.cluster.isAlone { tellPeers(last: nil, quietTurns: 0) }
         site.upkeep.submit { [self] in
             stock.start()
@@ -115,6 +130,16 @@ package final class MediaKeeper: Sendable {
         let voters = cluster.voters
         let present = voters.count { $0 == cluster.node || cluster.isConnected($0) }
         return present * 2 > voters.count ? nil : .tooFewCopies
+    }
+
+    /// Draws the id of an upload, if possible in a shard whose files this node keeps.
+    package func newBlobID(_ random: any RandomSource) -> BlobID {
+        var blob = BlobID(hash: random.bytes(16))
+        for _ in 0..<Self.drawsMax {
+            if site.holds(blob) { break }
+            blob = BlobID(hash: random.bytes(16))
+        }
+        return blob
     }
 
     /// Answers once a majority of the voters has synced a file that is durable here.
@@ -167,13 +192,16 @@ package final class MediaKeeper: Sendable {
 
     /// A file's registration or deletion is applied.
     package func note(_ record: BlobRecord, isDeleted: Bool) {
+        site.sizes.withLock { $0?.note(record, isDeleted: isDeleted) }
         if isDeleted {
             site.upkeep.submit { [stock] in stock.remove(record) }
             site.lane.submit { [copier] in copier.forget(record.blob) }
+        } else if !site.holds(record.blob) {
+            site.upkeep.submit { [stock] in stock.noteIfSurplus(record) }
         } else if !site.blobs.contains(record.name) {
             site.lane.submit { [site, copier] in
                 // The log of an earlier release may be replayed over its own files.
-                if site.blobs.name(of: record) == nil {
+                if site.blobs.name(of: record) == nil, site.holds(record.blob) {
                     copier.want(record.blob, size: record.size)
                 }
             }
@@ -190,6 +218,9 @@ package final class MediaKeeper: Sendable {
         var report = site.report.withLock { $0 }
         (report.files, report.bytes) = (UInt64(site.blobs.count), site.blobs.bytes)
         report.garbageBytes = site.blobs.garbageBytes
+        if site.cluster.holding.changes != site.comparedChanges.load(ordering: .relaxed) {
+            report.isCompared = false
+        }
         return report
     }
 
@@ -198,6 +229,12 @@ package final class MediaKeeper: Sendable {
         if node == site.cluster.node { return report }
         return site.cluster.isConnected(node) ? peerReports.withLock { $0[node] } : nil
     }
+
+    /// What the connected nodes said last, this one included; none unless files are spread.
+    package var stocks: [NodeNumber: StockReport] { stockReports.withLock { $0 } }
+
+    /// The bytes of all files of the cluster; nil until they are counted.
+    package var sizes: FileSizes? { site.sizes.withLock { $0 } }
 
     /// Has this node and those that are connected read all their files.
     package func verifyEverywhere() {
@@ -223,8 +260,27 @@ package final class MediaKeeper: Sendable {
         if isTold { site.cluster.tellAll(MediaFrame.report(report).encoded) }
         peerReports.withLock { $0 = $0.filter { site.cluster.isConnected($0.key) } }
         noteFilledNodes()
+        followMap()
         site.lane.submit(after: .seconds(1)) { [weak self] in
             self?.tellPeers(last: report, quietTurns: isTold ? 0 : quietTurns + 1)
+        }
+    }
+
+    /// Compares when this node is to keep other files, and tells the planner how far it is.
+    private func followMap() {
+        let (cluster, (map, changes)) = (site.cluster, site.cluster.holding)
+        if seenChanges.exchange(changes, ordering: .relaxed) != changes { compare() }
+        guard map.layout?.policy.spreadsFiles == true else {
+            return stockReports.withLock { $0 = [:] }
+        }
+        let own = StockReport(
+            epoch: map.epoch, capacityBytes: site.hooks.capacityBytes(),
+            surplusBytes: surplus.bytes.load(ordering: .relaxed),
+            lacks: report.isCompared ? copier.lacks(in: map.replicaSets) : [])
+        cluster.tellAll(MediaFrame.stock(own).encoded)
+        stockReports.withLock { reports in
+            reports = reports.filter { cluster.isConnected($0.key) }
+            reports[cluster.node] = own
         }
     }
 
@@ -241,6 +297,16 @@ package final class MediaKeeper: Sendable {
             filled: Set(reports.filter { $1.isFilled || $1.missingFiles == fewest }.keys))
     }
 
+    /// Frames are dropped while that lane is busy with a long pass; inquiries are repeated.
+    private func onUpkeepLane(_ job: @escaping @Sendable (Surplus) -> Void) {
+        guard waitingInquiries.load(ordering: .relaxed) < Self.inquiriesMax else { return }
+        waitingInquiries.add(1, ordering: .relaxed)
+        site.upkeep.submit { [self] in
+            waitingInquiries.subtract(1, ordering: .relaxed)
+            job(surplus)
+        }
+    }
+
     private func take(_ bytes: [UInt8], from node: NodeNumber) {
         do {
             switch try MediaFrame.decode(bytes) {
@@ -255,6 +321,11 @@ package final class MediaKeeper: Sendable {
             case .reply(let blob, let reply): offers.take(reply, for: blob, from: node)
             case .report(let report): peerReports.withLock { $0[node] = report }
             case .verify: verify()
+            case .stock(let report): stockReports.withLock { $0[node] = report }
+            case .inquiry(let number, let epoch, let records):
+                onUpkeepLane { $0.confirm(records, number: number, epoch: epoch, to: node) }
+            case .confirmation(let number, let epoch, let blobs):
+                onUpkeepLane { $0.take(confirmed: blobs, number: number, epoch: epoch, from: node) }
             }
         } catch {
             site.hooks.notice("node \(node) sent a frame that cannot be read: \(error)")

@@ -23,6 +23,10 @@ final class MediaSite: @unchecked Sendable {
     /// Passes over rows and volumes.
     let upkeep: any Lane
     let report = Mutex(MediaReport())
+    /// The ``ClusterLinks/holding`` changes that the last comparison knew of.
+    let comparedChanges = Atomic(0)
+    /// Nil before the first comparison, and on a node that is alone.
+    let sizes = Mutex<FileSizes?>(nil)
     weak var stock: Stocktaking?
     /// How many more pieces all copies together may fetch ahead.
     let sparePieces = Mutex(7)
@@ -47,6 +51,15 @@ final class MediaSite: @unchecked Sendable {
 
     /// All other nodes of the cluster, connected or not.
     var peers: [NodeNumber] { cluster.map.nodes.map(\.number).filter { $0 != cluster.node } }
+
+    /// Whether this node is to keep a file.
+    func holds(_ blob: BlobID) -> Bool { cluster.map.isHolder(cluster.node, of: blob.slot) }
+
+    /// The other nodes that are.
+    func holders(of blob: BlobID) -> [NodeNumber] {
+        let map = cluster.map
+        return peers.filter { map.isHolder($0, of: blob.slot) }
+    }
 
     var nowNs: UInt64 { clock.monotonicNanoseconds() }
     var nowMs: Milliseconds { nowNs / 1_000_000 }
@@ -111,14 +124,14 @@ final class MediaSite: @unchecked Sendable {
 
 /// Spreads work over time.
 struct Pace {
-    let bytesPerSecond: UInt64
+    var bytesPerSecond: UInt64
     private var freeAtNs: UInt64 = 0
 
-    init(bytesPerSecond: UInt64) { self.bytesPerSecond = max(1, bytesPerSecond) }
+    init(bytesPerSecond: UInt64) { self.bytesPerSecond = bytesPerSecond }
 
     /// Books bytes; how long it is until they are paid for.
     mutating func wait(for bytes: UInt64, nowNs: UInt64) -> Duration {
-        let cost = bytes * 1_000_000_000 / bytesPerSecond
+        let cost = bytes * 1_000_000_000 / max(1, bytesPerSecond)
         // The time that the last bytes took to move counts, too.
         freeAtNs = max(freeAtNs + cost, nowNs)
         return .nanoseconds(freeAtNs - nowNs)

@@ -44,7 +44,7 @@ final class Offers: @unchecked Sendable {
         guard let offer = offers[blob] else { return }
         guard offer.silentTurns < Self.silentTurnsMax else { return end(blob, .tooFewCopies) }
         offers[blob]?.silentTurns += 1
-        for node in site.peers where [nil, .copying].contains(offer.replies[node]) {
+        for node in site.holders(of: blob) where [nil, .copying].contains(offer.replies[node]) {
             site.send(.offer(offer.record), to: node)
         }
         site.lane.submit(after: Self.turn) { [weak self] in self?.turn(blob) }
@@ -52,7 +52,7 @@ final class Offers: @unchecked Sendable {
 
     private func decide(_ blob: BlobID) {
         guard let offer = offers[blob] else { return }
-        let voters = site.cluster.voters
+        let voters = site.cluster.voters(at: blob.slot)
         let needed = voters.count / 2 + 1
         let replies = voters.map { $0 == site.cluster.node ? .held : offer.replies[$0] }
         #if PlantedBugs

@@ -48,8 +48,11 @@ final class PeerReader: @unchecked Sendable {
         _ record: BlobRecord, _ range: Range<UInt64>, preferring first: NodeNumber? = nil,
         done: @escaping (Outcome) -> Void
     ) {
-        let first = first ?? favourite
-        let nodes = site.peers.filter { $0 == first } + site.peers.filter { $0 != first }
+        // Any other node may still have a copy from before a move.
+        let holders = site.holders(of: record.blob)
+        let first = first ?? holders.first { $0 == favourite }
+        let others = holders + site.peers.filter { !holders.contains($0) }
+        let nodes = others.filter { $0 == first } + others.filter { $0 != first }
         let names = [record.name] + record.formerNames
         let read = Read(names: names, range: range, nodes: nodes[...]) { [self] found in
             if case .piece = found { return done(found) }

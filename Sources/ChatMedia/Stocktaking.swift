@@ -8,13 +8,15 @@ import ShardStore
 import Synchronization
 
 /// Rows decide, bytes follow. This compares the two: a record without bytes is fetched, the bytes
-/// of a deleted file go at once, and bytes that no row knows go after a day.
+/// of a deleted file go at once, and bytes that no row knows go after a day. Bytes that belong
+/// on other nodes are ``Surplus``.
 // Confined to the upkeep lane, but for `claim`.
 final class Stocktaking: @unchecked Sendable {
     private static let interval = Duration.seconds(3_600)
     private static let retryInterval = Duration.seconds(2)
 
     private let site: MediaSite
+    private let surplus: Surplus
     /// Hears what the store lacks; set once, before anything runs.
     weak var copier: Copier?
     /// Since when bytes are known to have no record.
@@ -24,7 +26,10 @@ final class Stocktaking: @unchecked Sendable {
     private var isRunning = false
     private var isDue = false
 
-    init(_ site: MediaSite) { self.site = site }
+    init(_ site: MediaSite, _ surplus: Surplus) {
+        self.site = site
+        self.surplus = surplus
+    }
 
     /// Whether the store has a blob for which a record is about to come; if so it is kept for
     /// another day. Any thread.
@@ -50,13 +55,20 @@ final class Stocktaking: @unchecked Sendable {
         compare()
     }
 
-    /// A copy is complete. Its file may have been deleted while it was made.
+    /// A copy is complete. Its file may have been deleted or moved away while it was made.
     func check(copy record: BlobRecord) {
         do {
             if try site.queries.fate(record.blob)?.state == .deleted { remove(record) }
+            noteIfSurplus(record)
         } catch {
             compare()
         }
+    }
+
+    /// A file's record or its bytes have just come.
+    func noteIfSurplus(_ record: BlobRecord) {
+        guard !site.holds(record.blob), site.blobs.contains(record.name) else { return }
+        surplus.add([(record.name, [record.blob])])
     }
 
     /// Compares everything, behind a read barrier that begins after this call.
@@ -89,28 +101,47 @@ final class Stocktaking: @unchecked Sendable {
         let (blobs, queries) = (site.blobs, try site.queries)
         var missing: [(blob: BlobID, size: UInt64)] = []
         var named = Set<BlobHash>()
+        let (map, changes) = site.cluster.holding
+        var sizes = site.cluster.isAlone ? nil : FileSizes()
+        var (foreign, shared): ([Surplus.Item], [BlobHash: [BlobID]]) = ([], [:])
+        func isOwn(_ blob: BlobID) -> Bool { map.isHolder(site.cluster.node, of: blob.slot) }
         try queries.visitBlobs { record in
+            sizes?.note(record)
             if blobs.contains(record.name) { return }
             named.formUnion(record.formerNames)
-            if blobs.name(of: record) == nil { missing.append((record.blob, record.size)) }
+            if let name = blobs.name(of: record) {
+                if !map.replicaSets.isEmpty { shared[name, default: []].append(record.blob) }
+            } else if isOwn(record.blob) {
+                missing.append((record.blob, record.size))
+            }
         }
+        site.sizes.withLock { [sizes] in $0 = sizes }
         var unknown: [BlobHash] = []
         for hash in blobs.hashes {
             switch BlobName(hash) {
             case .file(let blob):
-                if try queries.blob(blob) != nil { continue }
+                if try queries.blob(blob) != nil {
+                    if !isOwn(blob) { foreign.append((hash, [blob])) }
+                    continue
+                }
                 if try queries.fate(blob) == nil { unknown.append(hash) } else { drop(hash) }
             case .part: continue
             case nil:
+                if let files = shared[hash], !files.contains(where: isOwn) {
+                    foreign.append((hash, files))
+                }
                 if named.contains(hash) { continue }
                 let isDone = released.contains(hash) || !blobs.contains(hash)
                 if isDone { drop(hash) } else { unknown.append(hash) }
             }
         }
         released = []
+        surplus.replace(by: foreign)
         if site.options.isReclaiming { age(unknown) }
         site.lane.submit { [self, missing] in
             for file in missing { copier?.want(file.blob, size: file.size) }
+            copier?.forgetOthers()
+            site.comparedChanges.store(changes, ordering: .relaxed)
             site.upkeep.submit { [self] in site.report.withLock { $0.isCompared = !isDue } }
         }
     }

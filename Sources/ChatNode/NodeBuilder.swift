@@ -163,10 +163,12 @@ final class NodeBuilder {
     // MARK: The cluster and its operators
 
     private lazy var maps = MapChanges(shards: shards, store: store)
-    lazy var membership = Membership(maps: maps, media: media)
+    private lazy var fileMoves = FileMoves(maps: maps, splits: splits, media: media, notice: notice)
+    lazy var membership = Membership(maps: maps, media: media, moves: fileMoves)
     lazy var splits = Splits(shards: shards, store: store, notice: notice)
     lazy var placements = Placements(
-        maps: maps, splits: splits, store: store, reports: reports, configuration: configuration,
+        maps: maps, splits: splits, fileMoves: fileMoves, store: store, reports: reports,
+        configuration: configuration,
         notice: notice)
     lazy var participation = Participation(
         shards: shards, store: store, meters: meters, acceptance: acceptance, voters: voters,

@@ -103,7 +103,7 @@ package struct ClusterMap: Equatable, Sendable {
             throw .invalid(offset: reader.offset - 1, what: "layout of a cluster map")
         }
         for place in nodes.indices { self.nodes[place].site = try Site(from: &reader) }
-        layout = try ShardLayout(from: &reader, nodes: staying)
+        layout = try ShardLayout(from: &reader, of: self)
     }
 }
 

@@ -18,6 +18,12 @@ package struct PlacementChange: Equatable, Sendable {
     package var isPaused: Bool?
     /// See ``PlacementPolicy/shardBytes``.
     package var shardBytes: UInt64?
+    /// See ``PlacementPolicy/spreadsFiles``.
+    package var spreadsFiles: Bool?
+    /// See ``PlacementPolicy/moveBytesPerSecond``.
+    package var moveBytesPerSecond: UInt64?
+    /// See ``PlacementPolicy/replaceAfterMs``.
+    package var replaceAfterMs: UInt64?
     /// Gives the leaders that an operator has chosen back to the planner.
     package var unpins = false
 
@@ -34,6 +40,10 @@ package struct PlacementChange: Equatable, Sendable {
         if let warmupMs { layout.policy.warmupMs = warmupMs }
         if let isPaused { layout.policy.isPaused = isPaused }
         if let shardBytes { layout.policy.shardBytes = shardBytes }
+        if let spreadsFiles { layout.policy.spreadsFiles = spreadsFiles }
+        if let moveBytesPerSecond { layout.policy.moveBytesPerSecond = moveBytesPerSecond }
+        if let replaceAfterMs { layout.policy.replaceAfterMs = replaceAfterMs }
+        if spreadsFiles == false { layout.sets = [] }
         if unpins { layout.leaders = layout.leaders.map { ShardLayout.Leader(node: $0.node) } }
     }
 }

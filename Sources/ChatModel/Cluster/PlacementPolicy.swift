@@ -27,8 +27,19 @@ package struct PlacementPolicy: Equatable, Codable, Sendable {
     package var isPaused = false
     /// A shard with more bytes of rows is split.
     package var shardBytes: UInt64 = 50_000_000_000
+    /// Each data shard has a ``ReplicaSet``. Otherwise every node keeps every file.
+    package var spreadsFiles = false
+    /// How fast a node fetches the files that it lacks; 0: as its own setting says.
+    package var moveBytesPerSecond: UInt64 = 0
+    /// How long a node may be away before others take its place in its sets.
+    package var replaceAfterMs: UInt64 = 1_800_000
 
     package init() {}
+
+    /// The rate of a node with this setting.
+    package func moveRate(or own: UInt64) -> UInt64 {
+        moveBytesPerSecond > 0 ? moveBytesPerSecond : own
+    }
 
     /// What is wrong with a value, or nil.
     package var objection: String? {
@@ -37,9 +48,11 @@ package struct PlacementPolicy: Equatable, Codable, Sendable {
         }
         if shardBytes < 1_000_000 { return "shard size: at least 1 MB" }
         if !(1...100).contains(gainPercent) { return "gain: 1 to 100 percent" }
-        guard [sustainMs, cooldownMs, warmupMs].allSatisfy((1_000...30 * 86_400_000).contains)
+        guard
+            [sustainMs, cooldownMs, warmupMs, replaceAfterMs].allSatisfy(
+                (1_000...30 * 86_400_000).contains)
         else {
-            return "sustain, cooldown and warmup: between a second and 30 days"
+            return "sustain, cooldown, warmup and replace-after: between a second and 30 days"
         }
         return Site.objection(to: leaderRegion, as: "leader region")
     }
@@ -55,6 +68,9 @@ package struct PlacementPolicy: Equatable, Codable, Sendable {
         warmupMs = try reader.readVarint()
         isPaused = try reader.readFlag()
         shardBytes = try reader.readVarint()
+        spreadsFiles = try reader.readFlag()
+        moveBytesPerSecond = try reader.readVarint()
+        replaceAfterMs = try reader.readVarint()
         guard objection == nil else { throw .invalid(offset: start, what: "placement policy") }
     }
 
@@ -66,5 +82,8 @@ package struct PlacementPolicy: Equatable, Codable, Sendable {
         }
         writer.write(flag: isPaused)
         writer.write(varint: shardBytes)
+        writer.write(flag: spreadsFiles)
+        writer.write(varint: moveBytesPerSecond)
+        writer.write(varint: replaceAfterMs)
     }
 }

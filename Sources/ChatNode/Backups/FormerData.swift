@@ -1,7 +1,7 @@
 import Platform
 
-/// The data directory that a node had before a ``Rollback`` emptied it. It stays until the node has
-/// been filled, because the source may turn out to have nothing.
+/// The data directory that a node had before a ``Rollback`` or a ``Recovery`` emptied it. It stays
+/// until the node has been filled, because the source may turn out to have nothing.
 struct FormerData: Sendable {
     private let directory: String
     private let files: any FileSystem
@@ -17,6 +17,11 @@ struct FormerData: Sendable {
     /// Throws if there is some: a node that waits for a source must not begin an empty cluster.
     func requireNone() throws {
         guard exists else { return }
+        guard try files.exists("\(path)/\(UpgradeCheckpoint.folder)") else {
+            throw StartFailure(
+                "magpie recover --join has emptied this node, and no other node was recovered. "
+                    + "Move what \(path) holds back into \(directory), and recover that")
+        }
         throw StartFailure(
             "magpie rollback has emptied this node, and no other node has data to fill it with. "
                 + "Move \(directory) away, put its folder \(Rollback.keptFolder) in its place, and "
@@ -26,11 +31,10 @@ struct FormerData: Sendable {
     /// Deletes it, unless the node was filled from a server that has nothing to do with it. False
     /// if it stays.
     func remove(filledFrom formation: Formation) throws -> Bool {
-        let superblock = "\(path)/\(UpgradeCheckpoint.folder)/SUPERBLOCK"
-        if try files.exists(superblock),
-            try Superblock.read(superblock, files).formation?.key != formation.key
-        {
-            return false
+        for folder in [path, "\(path)/\(UpgradeCheckpoint.folder)"]
+        where try files.exists(folder + "/SUPERBLOCK") {
+            let former = try Superblock.read(folder + "/SUPERBLOCK", files).formation
+            if let former, former.key != formation.key { return false }
         }
         try files.removeAll(path)
         return true

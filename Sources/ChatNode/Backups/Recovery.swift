@@ -22,6 +22,8 @@ package final class Recovery: @unchecked Sendable {
         package let emptyShardCount: Int
         /// A sentence for each damaged table.
         package let damage: [String]
+        /// It keeps only a part of the files, and other nodes the rest.
+        package let hasPartOfFiles: Bool
         /// Equal for directories that go back to the same server.
         package let ancestry: [UInt8]
     }
@@ -54,7 +56,8 @@ package final class Recovery: @unchecked Sendable {
                     node: image.superblock.number, messageCount: image.messageCount,
                     lastMs: image.lastMs, entryCount: image.replay.entryCount,
                     emptyShardCount: image.replay.emptyShards.count,
-                    damage: try image.damage(progress: progress), ancestry: image.formation.key))
+                    damage: try image.damage(progress: progress),
+                    hasPartOfFiles: image.hasPartOfFiles, ancestry: image.formation.key))
         } catch let error as NodeImage.NoRoom {
             close()
             throw error
@@ -86,6 +89,18 @@ package final class Recovery: @unchecked Sendable {
     package func found() throws -> UInt16 {
         if replacement.isInterrupted { try replacement.finish() } else { try replace() }
         return try Superblock.read(directory + "/SUPERBLOCK", seams.fileSystem).number
+    }
+
+    /// Makes it an empty node that still has its files, for the new cluster to fetch.
+    package func keepOnlyFiles() throws {
+        if replacement.isInterrupted { return try replacement.finish() }
+        image.take()?.close()
+        let (files, path) = (seams.fileSystem, replacement.newPath)
+        let number = try Superblock.read(directory + "/SUPERBLOCK", files).number
+        try files.removeAll(path)
+        try files.makeDirectory(path)
+        try Superblock(number: number, random: seams.random).write(in: path, files)
+        try replacement.commit(keepingOld: true)
     }
 
     private func replace() throws {

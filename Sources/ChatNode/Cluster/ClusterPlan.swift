@@ -12,11 +12,25 @@ package struct ClusterPlan: Codable, Sendable {
         package var bytes: UInt64 = 0
         /// The least time that it will take.
         package var seconds: UInt64 = 0
+        /// How much of a move is done; nil until it has begun.
+        package var percent: Int?
+    }
+
+    /// Where the files of one shard are.
+    package struct Share: Codable, Sendable {
+        /// The shard.
+        package let shard: UInt32
+        /// Its voters, which keep them.
+        package let nodes: [UInt16]
+        /// Their size.
+        package let bytes: UInt64
     }
 
     /// What the operator asked for.
     package let policy: PlacementPolicy
-    /// The nodes that are to vote.
+    /// Empty while every node keeps every file.
+    package let files: [Share]
+    /// The nodes that are to vote in the meta shard, and without ``files`` in all.
     package let voters: [UInt16]
     /// The node that is to lead each shard.
     package let leaders: [UInt16]

@@ -13,29 +13,47 @@ struct ClusterSurvey {
     let rowBytes: UInt64
     let fileBytesPerSecond: UInt64
     let split: Split?
+    let spread: Spread?
     let moves: [Balancer.Move]
     let nowMs: Milliseconds
 
     var plan: ClusterPlan {
-        let survived = FailureDomain.allCases.filter { $0.isSurvived(by: voters) }.map(\.rawValue)
+        let planner = spread?.planner
+        let allVoters =
+            [voters]
+            + (planner?.sets ?? []).map { set in map.nodes.filter { set.voters.contains($0.number) }
+            }
+        let fileSteps =
+            planner.flatMap { spread?.steps(of: $0, bytesPerSecond: fileBytesPerSecond) } ?? []
+        let shortfalls = planner.flatMap { spread?.shortfalls(after: $0) } ?? []
+        let survived = FailureDomain.allCases.filter { allVoters.allSatisfy($0.isSurvived) }.map(
+            \.rawValue)
         let arrivals = map.nodes.filter { !$0.isLeaving }.compactMap(arrival)
         return ClusterPlan(
-            policy: layout.policy, voters: layout.voters, leaders: layout.leaders.map(\.node),
+            policy: layout.policy, files: layout.sets.isEmpty ? [] : spread?.shares ?? [],
+            voters: layout.voters, leaders: layout.leaders.map(\.node),
             pinned: layout.leaders.indices.filter { layout.leaders[$0].isPinned },
             survives: (voters.count >= 3 ? ["node"] : []) + survived,
-            risks: nodeRisks + FailureDomain.allCases.compactMap(risk),
-            steps: splitSteps + arrivals + handOvers + map.nodes.compactMap(departure)
-                + moves.map(step))
+            risks: nodeRisks + shortfalls.map { "N\($0.text.dropFirst())." }
+                + FailureDomain.allCases.compactMap(risk),
+            steps: Array(
+                [
+                    splitSteps.filter { step in !fileSteps.contains { $0.action == step.action } },
+                    arrivals, fileSteps, handOvers, map.nodes.compactMap(departure),
+                    moves.map(step),
+                ].joined()))
     }
 
     private var voters: [ClusterMap.Node] { map.nodes.filter { layout.voters.contains($0.number) } }
 
     private var nodeRisks: [String] {
         let few = "With fewer than three voters, the loss of one stops the service. Add nodes."
-        let away = nodes.filter { !$0.isConnected && layout.voters.contains($0.number) }.map {
-            "Voter \($0.number) cannot be reached, so less is survived now. Start or replace it."
+        let groups = [layout.voters] + layout.sets.map(\.voters)
+        let absent = nodes.filter { !$0.isConnected }.map(\.number)
+        let away = absent.filter(groups.joined().contains).map {
+            "Voter \($0) cannot be reached, so less is survived now. Start or replace it."
         }
-        let spare = (voters.count - 1) / 2 - away.count
+        let spare = groups.map { ($0.count - 1) / 2 - $0.count(where: absent.contains) }.min() ?? 0
         let margin =
             spare < 0
             ? "No majority is left. If the voters are lost for good, see 'magpie recover --help'."
@@ -71,16 +89,25 @@ struct ClusterSurvey {
         return finding + "You would go on from standby \(standby.number), with 'magpie recover'."
     }
 
+    private func shouldVote(_ node: UInt16, in shard: ShardReport) -> Bool {
+        (shard.slots.flatMap { map.replicaSet(at: $0.lowerBound) }?.voters ?? layout.voters)
+            .contains(node)
+    }
+
     private func arrival(of node: ClusterMap.Node) -> Step? {
         let number = node.number
         let report = nodes.first { $0.number == number }
         let lacksVote =
-            layout.voters.contains(number)
-            && shards.contains { !$0.voters.contains(number) || $0.learners.contains(number) }
+            shards.contains {
+                shouldVote(number, in: $0)
+                    && (!$0.voters.contains(number) || $0.learners.contains(number))
+            }
         let isNew = shards.contains { !($0.voters + $0.learners).contains(number) }
         let lacksRows = isNew || report?.isConnected == true && report?.isReady == false
-        let allFiles = nodes.compactMap(\.media?.bytes).max() ?? 0
-        let media = report?.media
+        // What a node fetches for a move is a step of its own.
+        let media = layout.sets.contains { $0.move?.target == number } ? nil : report?.media
+        let allFiles =
+            (layout.sets.isEmpty ? nodes.compactMap(\.media?.bytes).max() : media?.bytes) ?? 0
         guard lacksVote || lacksRows || media?.isFilled == false else { return nil }
         let files =
             media?.isCompared == true ? media?.missingBytes ?? 0 : allFiles - (media?.bytes ?? 0)
@@ -100,11 +127,10 @@ struct ClusterSurvey {
         if node.isLeaving {
             return Step(action: "node \(number) leaves", reason: "an operator removes it")
         }
-        guard !layout.voters.contains(number),
-            shards.contains(where: { $0.voters.contains(number) })
+        guard shards.contains(where: { $0.voters.contains(number) && !shouldVote(number, in: $0) })
         else { return nil }
         return Step(
-            action: "node \(number) stops voting",
+            action: "node \(number) stops voting" + (layout.sets.isEmpty ? "" : " in a shard"),
             reason: node.site.isStandby
                 ? "it is a standby" : "other voters meet the placement better")
     }

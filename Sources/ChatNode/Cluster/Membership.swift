@@ -9,8 +9,10 @@ package import Replication
 package final class Membership: Sendable {
     private let maps: MapChanges
     private let media: MediaKeeper
+    private let moves: FileMoves
 
-    init(maps: MapChanges, media: MediaKeeper) {
+    init(maps: MapChanges, media: MediaKeeper, moves: FileMoves) {
+        self.moves = moves
         self.maps = maps
         self.media = media
     }
@@ -36,7 +38,7 @@ package final class Membership: Sendable {
     package func replaceNode(
         _ node: ClusterMap.Node, site: SiteChange = SiteChange(), answer: @escaping Answer<Void>
     ) {
-        maps.propose(answer) { map in
+        maps.propose(answer, check: moves.check) { map in
             let place = try map.place(of: node.number)
             let known = map.nodes[place]
             let isElsewhere = known.peerAddress != node.peerAddress
@@ -56,6 +58,7 @@ package final class Membership: Sendable {
     {
         maps.propose(answer) {
             try maps.requireMajority(under: $0)
+            try moves.check($0)
         } change: { map in
             let place = try map.place(of: number)
             map.nodes[place].site = site.applied(to: map.nodes[place].site)
@@ -89,6 +92,7 @@ package final class Membership: Sendable {
 
     private func checkRemoval(of number: NodeNumber, leadingTo map: ClusterMap) throws {
         try maps.requireMajority(under: map, "without node \(number)")
+        guard map.replicaSets.isEmpty else { return try moves.check(map) }
         // The node may have the only copy of a file.
         let voters = maps.layout(of: map).voters
         guard
@@ -105,6 +109,9 @@ package final class Membership: Sendable {
     /// Takes a leaving node off the map, once no group has a replica on it.
     func finishLeaving(_ number: NodeNumber) {
         maps.propose({ _ in }) { map in
+            guard !map.replicaSets.contains(where: { $0.nodes.contains(number) }) else {
+                throw ServiceError(.conflict, "node \(number) still keeps files")
+            }
             map.nodes.removeAll { $0.number == number && $0.isLeaving }
         }
     }

@@ -9,6 +9,7 @@ import Synchronization
 package final class Placements: Sendable {
     private let maps: MapChanges
     private let splits: Splits
+    private let fileMoves: FileMoves
     private let store: ShardStore
     private let reports: NodeReports
     private let fileBytesPerSecond: UInt64
@@ -18,12 +19,14 @@ package final class Placements: Sendable {
     private let configuredSite: Mutex<Site?>
 
     init(
-        maps: MapChanges, splits: Splits, store: ShardStore, reports: NodeReports,
+        maps: MapChanges, splits: Splits, fileMoves: FileMoves, store: ShardStore,
+        reports: NodeReports,
         configuration: NodeConfiguration,
         notice: @escaping @Sendable (String) -> Void
     ) {
         self.maps = maps
         self.splits = splits
+        self.fileMoves = fileMoves
         self.store = store
         self.reports = reports
         self.notice = notice
@@ -58,10 +61,11 @@ package final class Placements: Sendable {
                 throw ServiceError(
                     .notFound, "shard: no shard \(shard) here; 'magpie admin shards' lists them")
             }
-            guard layout.voters.contains(node) else {
+            let voters = layout.voters(of: shard)
+            guard voters.contains(node) else {
                 throw ServiceError(
                     .invalidArgument,
-                    "node: \(node) is no voter of shard \(shard); choose one of \(layout.voters)")
+                    "node: \(node) is no voter of shard \(shard); choose one of \(voters)")
             }
             layout.leaders[Int(shard)] = ShardLayout.Leader(node: node, isPinned: true)
         }
@@ -76,6 +80,7 @@ package final class Placements: Sendable {
                     map.nodes[place].isLeaving = true
                 }
             } ?? cluster.map
+        if node != nil { try fileMoves.check(map) }
         let lone = ClusterMap(
             epoch: 1, nodes: [.init(number: cluster.node, peerAddress: "", url: "")])
         let storage = reports.storage()
@@ -86,7 +91,8 @@ package final class Placements: Sendable {
             rowBytes: storage.levels.reduce(UInt64(storage.memtableBytes)) {
                 $0 + UInt64($1.bytes)
             },
-            fileBytesPerSecond: fileBytesPerSecond, split: splits.underWay,
+            fileBytesPerSecond: cluster.layout.policy.moveRate(or: fileBytesPerSecond),
+            split: splits.underWay, spread: fileMoves.spread(under: map),
             moves: node == nil ? balancer.withLock { $0.moves } : [], nowMs: shards.monotonicMs
         ).plan
     }
@@ -103,6 +109,7 @@ package final class Placements: Sendable {
                     + "\(Self.words(map.site(of: cluster.node))). The map counts: change it with "
                     + "'magpie admin label-node'")
         }
+        fileMoves.tick()
         if map.isPlain { return }
         let loads = Dictionary(
             uniqueKeysWithValues: reports.nodes().filter(\.isReady).map { ($0.number, $0.load) })
@@ -135,6 +142,7 @@ package final class Placements: Sendable {
     ) {
         maps.propose(answer) {
             try maps.requireMajority(under: $0)
+            try fileMoves.check($0)
         } change: { map in
             var layout = map.layout ?? cluster.layout
             try change(&layout)

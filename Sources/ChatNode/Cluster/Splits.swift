@@ -58,6 +58,12 @@ package final class Splits: Sendable {
                 .invalidArgument, "no split goes beyond \(ShardMap.dataShardsMax) shards, the limit"
             )
         }
+        if let move = store.cluster.map.replicaSet(at: slots.lowerBound)?.move {
+            throw ServiceError(
+                .conflict,
+                "shard \(shard) is moving to node \(move.target): wait until 'magpie admin plan' "
+                    + "shows that this is done")
+        }
         let (first, last) = (slots.lowerBound.rawValue, slots.upperBound.rawValue)
         guard first < last else {
             throw ServiceError(

@@ -94,6 +94,9 @@ final class DiskWatch: @unchecked Sendable {
         blobs.diskBytes + bytes < blobBytesMax.load(ordering: .relaxed)
     }
 
+    /// What the files may take in all. Any thread.
+    @Sendable func fileCapacityBytes() -> UInt64 { blobBytesMax.load(ordering: .relaxed) }
+
     /// As ``hasRoom(forFile:)``, and the operator hears of a refusal. Any thread.
     func admits(upload bytes: UInt64) -> Bool {
         if hasRoom(forFile: bytes) { return true }

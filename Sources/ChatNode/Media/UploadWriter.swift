@@ -45,7 +45,7 @@ final class UploadWriter: Sendable {
     }
 
     /// An id for a new file.
-    func newBlobID() -> BlobID { BlobID(hash: random.bytes(16)) }
+    func newBlobID() -> BlobID { media.newBlobID(random) }
 
     /// Refuses at once what could not be finished, and reserves the user's quota.
     func admit<Value>(

@@ -96,7 +96,9 @@ package final class NodeReports: Sendable {
                     groupsLed: store.leadership.count, media: media.report)
             ]
         }
-        let (refusals, voters) = (cluster.refusals, cluster.voters)
+        let (refusals, voters) = (
+            cluster.refusals, cluster.voters + cluster.map.replicaSets.flatMap(\.voters)
+        )
         return cluster.map.nodes.map { node in
             let isSelf = node.number == cluster.node
             let peer = cluster.peer(node.number)

@@ -147,7 +147,8 @@ struct NodeOpening {
             store: store, blobs: blobs, options: options, clock: seams.clock,
             scheduler: seams.scheduler, random: seams.random,
             hooks: .init(
-                hasRoom: disk.hasRoom, propose: propose, notice: hooks.incident,
+                hasRoom: disk.hasRoom, capacityBytes: disk.fileCapacityBytes, propose: propose,
+                notice: hooks.incident,
                 failed: { [fail] in fail(.blobs($0)) }))
     }
 

@@ -73,6 +73,9 @@ extension AdminRequest {
                 "cooldownMs": change.cooldownMs?.description,
                 "warmupMs": change.warmupMs?.description, "paused": change.isPaused?.description,
                 "shardBytes": change.shardBytes?.description,
+                "spreadsFiles": change.spreadsFiles?.description,
+                "moveBytesPerSecond": change.moveBytesPerSecond?.description,
+                "replaceAfterMs": change.replaceAfterMs?.description,
                 "unpin": change.unpins ? "true" : nil,
             ])
     }

@@ -74,6 +74,9 @@ extension Routes {
         change.warmupMs = try number(request, "warmupMs")
         change.isPaused = try givenFlag(request, "paused")
         change.shardBytes = try number(request, "shardBytes")
+        change.spreadsFiles = try givenFlag(request, "spreadsFiles")
+        change.moveBytesPerSecond = try number(request, "moveBytesPerSecond")
+        change.replaceAfterMs = try number(request, "replaceAfterMs")
         change.unpins = try flag(request, "unpin")
         return change
     }

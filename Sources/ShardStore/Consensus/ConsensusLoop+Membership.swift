@@ -77,7 +77,8 @@ extension ConsensusLoop {
                     ReplicaName.node(of: $0) == node.number
                 }
             }
-            if !isHeld { events.left(node.number) }
+            let hasFiles = cluster.map.replicaSets.contains { $0.nodes.contains(node.number) }
+            if !isHeld, !hasFiles { events.left(node.number) }
         }
     }
 
@@ -111,7 +112,8 @@ extension ConsensusLoop {
         let kept = map.layout == nil ? configuration.voters.map(ReplicaName.node(of:)) : []
         let wanted = cluster.layout.voters + kept
         let group = GroupKeeper(
-            map: map, wanted: map.staying.filter(wanted.contains), configuration: configuration,
+            map: map, wanted: setVoters(of: shard) ?? map.staying.filter(wanted.contains),
+            configuration: configuration,
             leader: replica.id,
             present: map.staying.compactMap { name(of: $0, in: shard) },
             isUpToDate: { $0 == replica.id || self.isUpToDate($0, replica) },
@@ -124,6 +126,10 @@ extension ConsensusLoop {
             _ = replicator.changeMembership(shard, voters: voters, learners: learners)
             return true
         }
+    }
+
+    private func setVoters(of shard: GroupID) -> [NodeNumber]? {
+        router.map.slots(of: shard).flatMap { cluster.map.replicaSet(at: $0.lowerBound) }?.voters
     }
 
     /// What a node's replica of a shard is called, when the node is here.
@@ -146,7 +152,9 @@ extension ConsensusLoop {
             preferred != cluster.node, tickCount >= membership.moved[shard, default: 0]
         else { return false }
         let region = layout.policy.leaderRegion
-        let near = layout.voters.filter { !region.isEmpty && map.site(of: $0).region == region }
+        let near = layout.voters(of: shard).filter {
+            !region.isEmpty && map.site(of: $0).region == region
+        }
         for node in [preferred] + (near.contains(cluster.node) ? [] : near)
         where cluster.shouldLead(node) {
             let target = replica.configuration.voters.first { ReplicaName.node(of: $0) == node }
@@ -160,7 +168,8 @@ extension ConsensusLoop {
             $0 != replica.id && cluster.isReady(ReplicaName.node(of: $0))
         }
         // Two voters that are both to lose their vote would hand the shard back and forth.
-        let wanted = targets.filter { cluster.layout.voters.contains(ReplicaName.node(of: $0)) }
+        let voters = setVoters(of: shard) ?? cluster.layout.voters
+        let wanted = targets.filter { voters.contains(ReplicaName.node(of: $0)) }
         guard let target = (wanted + targets).first(where: { isUpToDate($0, replica) }) else {
             return false
         }

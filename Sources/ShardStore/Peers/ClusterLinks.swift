@@ -35,6 +35,7 @@ package final class ClusterLinks: Sendable {
         /// The number above those of all shards.
         var shards: Int
         var filled: Set<NodeNumber> = []
+        var holdingChanges = 0
         /// The highest by which a shard goes here.
         var level = ShardLevel.first
     }
@@ -118,6 +119,16 @@ package final class ClusterLinks: Sendable {
         }
     }
 
+    /// The same for the shard of a slot.
+    package func voters(at slot: Slot) -> [NodeNumber] {
+        map.replicaSet(at: slot)?.voters ?? voters
+    }
+
+    /// The map, and how often a map has changed which files this node is to keep.
+    package var holding: (map: ClusterMap, changes: Int) {
+        state.withLock { ($0.map, $0.holdingChanges) }
+    }
+
     /// Notes which shards there are.
     func note(_ shards: ShardMap) {
         state.withLock { state in
@@ -131,11 +142,14 @@ package final class ClusterLinks: Sendable {
     package func note(filled: Set<NodeNumber>) { state.withLock { $0.filled = filled } }
 
     /// Whether a node without a vote may get one. Its zone must not count before it has the files.
+    /// With replica sets, the map itself waits for that.
     func mayBecomeVoter(_ node: NodeNumber) -> Bool {
         #if PlantedBugs
             if PlantedBug.promoteWithoutFiles.isOn { return true }
         #endif
-        return state.withLock { $0.map.isPlain || $0.filled.contains(node) }
+        return state.withLock {
+            $0.map.isPlain || !$0.layout.sets.isEmpty || $0.filled.contains(node)
+        }
     }
 
     /// Whether the programs of this node and of another both know a level, and so its frames.
@@ -149,6 +163,13 @@ package final class ClusterLinks: Sendable {
         if map.epoch > epoch { tellAll(.map(map)) }
         let isNew = state.withLock { state in
             guard map.epoch > state.map.epoch else { return false }
+            let bounds = (state.map.replicaSets + map.replicaSets).map(\.firstSlot)
+            if bounds.contains(where: {
+                state.map.isHolder(own.node, of: $0) != map.isHolder(own.node, of: $0)
+            }) {
+                state.holdingChanges += 1
+            }
+            if state.map.replicaSets.isEmpty != map.replicaSets.isEmpty { state.filled = [] }
             state.map = map
             state.layout = Planner.layout(of: map, shards: state.shards)
             return true

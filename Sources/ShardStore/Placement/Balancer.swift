@@ -40,13 +40,12 @@ package struct Balancer: Sendable {
             moves = []
         }
         let warm = loads.filter { nowMs >= readySinceMs[$0.key, default: nowMs] + policy.warmupMs }
-        let target = warm.filter { node, _ in
-            layout.voters.contains(node)
-                && ["", map.site(of: node).region].contains(policy.leaderRegion)
-        }.min { ($0.value, $0.key) < ($1.value, $1.key) }
+        let near = warm.filter { ["", map.site(of: $0.key).region].contains(policy.leaderRegion) }
         let shards = Array(zip(layout.leaders, rates))
         moves = shards.indices.compactMap { shard in
             let (leader, rate) = shards[shard]
+            let target = near.filter { layout.voters(of: UInt32(shard)).contains($0.key) }
+                .min { ($0.value, $0.key) < ($1.value, $1.key) }
             guard !policy.isPaused, !leader.isPinned, rate >= 1, let target,
                 let load = warm[leader.node],
                 let sinceMs = leaders[shard]?.sinceMs, nowMs >= sinceMs + policy.cooldownMs

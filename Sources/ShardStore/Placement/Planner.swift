@@ -5,7 +5,7 @@ package import Replication
 /// Chooses the voters and leaders for a map. It is a pure function, and changes little.
 ///
 /// Sixteen nodes have fewer than 7,000 sets of up to five, so it scores them all. It runs only when
-/// an operator changes something; ``Balancer`` follows the load.
+/// the map changes; ``Balancer`` follows the load.
 package struct Planner {
     private let map: ClusterMap
     private let present: ShardLayout
@@ -33,6 +33,11 @@ package struct Planner {
             if let objection = node.site.objection { return "\(objection) (node \(node.number))" }
         }
         if candidates.isEmpty { return "only standbys would be left: one node at least must vote" }
+        if policy.spreadsFiles, candidates.count < ReplicaSet.size {
+            return
+                "three copies of each file need three nodes that are no standbys: add one first, "
+                + "or go by 'magpie admin placement set --replicas all'"
+        }
         if !policy.leaderRegion.isEmpty, !candidates.contains(where: isInLeaderRegion) {
             return "no voter would be in the leader region \(policy.leaderRegion): "
                 + "label one with 'magpie admin label-node', or choose another with "
@@ -46,18 +51,26 @@ package struct Planner {
         var layout = present
         let voters = chooseVoters()
         layout.voters = voters.map(\.number)
-        let near = voters.filter(isInLeaderRegion).map(\.number)
-        let eligible = near.isEmpty ? layout.voters : near
-        let spread = Placement(shards: max(shards, present.leaders.count), on: eligible).nodes
+        let spread = Placement(
+            shards: max(shards, present.leaders.count), on: eligible(among: layout.voters)
+        ).nodes
             .compactMap(\.first)
         layout.leaders = spread.enumerated().map { shard, node in
             let kept = present.leaders.dropFirst(shard).first
-            guard let kept, (kept.isPinned ? layout.voters : eligible).contains(kept.node) else {
-                return ShardLayout.Leader(node: node)
-            }
-            return kept
+            let voters = layout.voters(of: UInt32(shard))
+            let eligible = eligible(among: voters)
+            if let kept, (kept.isPinned ? voters : eligible).contains(kept.node) { return kept }
+            return ShardLayout.Leader(
+                node: eligible.contains(node) ? node : eligible[shard % eligible.count])
         }
         return layout
+    }
+
+    /// The voters that may lead.
+    private func eligible(among voters: [NodeNumber]) -> [NodeNumber] {
+        let staying = candidates.filter { voters.contains($0.number) }
+        return [staying.filter(isInLeaderRegion), staying].first { !$0.isEmpty }?.map(\.number)
+            ?? voters
     }
 
     private func chooseVoters() -> [ClusterMap.Node] {

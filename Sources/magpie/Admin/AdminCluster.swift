@@ -80,7 +80,8 @@ extension Admin {
             discussion: """
                 Its replicas leave their groups; then it is no peer any more. If it lives, let it \
                 run until status does not show it, and stop it then. One node at a time; refused \
-                where the others would have no majority, or all still fetch files.
+                where the others would have no majority, all still fetch files, or have no room \
+                for its files.
 
                 Example:
                   magpie admin remove-node --node 4

@@ -56,13 +56,18 @@ extension Admin {
     /// What the planner is asked for.
     struct Placement: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Say what the cluster must survive, and where its leaders belong.",
+            abstract: "Say what the cluster must survive, and where leaders and files belong.",
             discussion: "\"magpie admin plan\" shows what is in force.",
             subcommands: [SetPlacement.self])
     }
 
     /// `magpie admin placement set`.
     struct SetPlacement: AsyncParsableCommand {
+        enum Replicas: String, CaseIterable, ExpressibleByArgument {
+            case three = "3"
+            case all
+        }
+
         static let configuration = CommandConfiguration(
             commandName: "set", abstract: "Change the placement; what you leave out stays.",
             discussion: """
@@ -72,6 +77,8 @@ extension Admin {
                 Examples:
                   magpie admin placement set --survive zone --leader-region eu --round-trip 80
                   magpie admin placement set --gain 20 --sustain 10min --cooldown 6h
+                  magpie admin placement set --replicas 3 --move-rate 32
+                  magpie admin placement set --shard-size 20000
                 """)
         @OptionGroup var target: Target
         @Option(help: "The loss that must leave a majority; auto is a zone where that is possible.")
@@ -96,6 +103,16 @@ extension Admin {
             help: "Megabytes of rows above which a shard splits; at first 50000.",
             transform: Self.megabytes)
         var shardSize: UInt64?
+        @Option(help: "How many nodes keep each file: 3, or as at first, all.") var replicas:
+            Replicas?
+        @Option(
+            help: "Megabytes a second at which a node fetches files; 0 for its mediaRate.",
+            transform: Self.megabytes)
+        var moveRate: UInt64?
+        @Option(
+            help: "How long a node may be away before others take its files; at first 30min.",
+            transform: TimeSpan.init)
+        var replaceAfter: TimeSpan?
         @Flag(help: "Let the planner move the leaders that were chosen with transfer.")
         var unpin = false
 
@@ -127,6 +144,9 @@ extension Admin {
             change.cooldownMs = cooldown?.milliseconds
             change.warmupMs = warmup?.milliseconds
             change.shardBytes = shardSize
+            change.spreadsFiles = replicas.map { $0 == .three }
+            change.moveBytesPerSecond = moveRate
+            change.replaceAfterMs = replaceAfter?.milliseconds
             change.unpins = unpin
             return change
         }

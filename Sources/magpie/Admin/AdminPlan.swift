@@ -11,8 +11,9 @@ extension Admin {
         static let configuration = CommandConfiguration(
             abstract: "Show who should vote and lead, what that survives, and the steps left.",
             discussion: """
-                While the plan is paused, no leader moves because of load. Elections and your own \
-                changes go on.
+                While the plan is paused, no leader moves because of load, no move begins for the \
+                sake of balance, and no shard splits by itself. Elections, the replacement of \
+                a lost node and your own changes go on.
 
                 Examples:
                   magpie admin plan
@@ -20,7 +21,7 @@ extension Admin {
                   magpie admin plan pause
                 """)
         @OptionGroup var target: Target
-        @Argument(help: "Stop moving leaders because of load, or begin again.")
+        @Argument(help: "Stop balancing and splitting, or begin again.")
         var action: Action?
         @Option(help: "Show what removing this node would lead to, and change nothing.")
         var withoutNode: UInt16?
@@ -49,19 +50,43 @@ extension ClusterPlan: ShownAnswer {
         let balancing =
             "gain \(policy.gainPercent) %, sustain \(policy.sustainMs / 1_000) s, "
             + "cooldown \(policy.cooldownMs / 1_000) s, warmup \(policy.warmupMs / 1_000) s"
-        let losses = survives.map { $0 == "node" && voters.count == 5 ? "two nodes" : "one \($0)" }
+        let losses = survives.map {
+            $0 == "node" && voters.count == 5 && !policy.spreadsFiles ? "two nodes" : "one \($0)"
+        }
         let summary = [
             "placement  survive \(policy.survive), leaders in \(region)\(roundTrip)",
             "balancing  " + (policy.isPaused ? "paused" : balancing),
+            "shards     split above \(policy.shardBytes / 1_000_000) MB of rows",
+            "files      " + filePolicy,
             "survives   "
                 + (losses.isEmpty ? "no loss" : "the loss of " + losses.joined(separator: " or "))
                 + (steps.isEmpty ? "" : ", after the steps below"),
         ]
         let parts = [
-            summary, ["voter  should lead shards"] + voters.map(line), risks,
+            summary,
+            ["voter  should lead shards"] + Set(voters + files.flatMap(\.nodes)).sorted().map(line),
+            fileLines, risks,
             steps.isEmpty ? ["Nothing is left to do."] : ["Still to happen:"] + stepLines,
         ]
         return Array(parts.filter { !$0.isEmpty }.joined(separator: [""]))
+    }
+
+    private var filePolicy: String {
+        let rate =
+            policy.moveBytesPerSecond > 0
+            ? ", moved at \(policy.moveBytesPerSecond / 1_000_000) MB/s" : ""
+        guard policy.spreadsFiles else { return "on all nodes" + rate }
+        return
+            "on three nodes\(rate); an absent node is replaced after \(policy.replaceAfterMs / 1_000) s"
+    }
+
+    private var fileLines: [String] {
+        if files.isEmpty { return [] }
+        return ["shard  files       on nodes"]
+            + files.map {
+                column("\($0.shard)", 7) + column(megabytes($0.bytes), 12)
+                    + $0.nodes.map(\.description).joined(separator: ", ")
+            }
     }
 
     private func line(of voter: UInt16) -> String {
@@ -73,9 +98,10 @@ extension ClusterPlan: ShownAnswer {
 
     private var stepLines: [String] {
         steps.enumerated().map { index, step in
+            let done = step.percent.map { "; \($0) % done" } ?? ""
             let size = step.bytes >= 1_000_000 ? "; \(megabytes(step.bytes)) to copy" : ""
             let time = step.seconds > 0 ? "; at least \(step.seconds) s" : ""
-            return "\(index + 1). \(step.action): \(step.reason)\(size)\(time)"
+            return "\(index + 1). \(step.action): \(step.reason)\(done)\(size)\(time)"
         }
     }
 }

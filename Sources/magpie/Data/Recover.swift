@@ -12,11 +12,13 @@ struct Recover: DestroyingCommand {
             Stop all nodes first. If a majority can come back, start those instead: that loses \
             nothing. Of several surviving directories the sound one with the most messages is \
             taken; compare those on other machines with --dry-run, and recover only one. If it is \
-            interrupted, run it again.
+            interrupted, run it again. After "placement set --replicas 3" no node has all \
+            files: run it with --join on each of the other survivors.
 
             Examples:
               magpie recover --data /var/lib/magpie --dry-run
               magpie recover --data /srv/magpie-1 --data /srv/magpie-2
+              magpie recover --data /var/lib/magpie --join
             """)
 
     @Option(help: "The data directory of a surviving node. May be repeated.") var data: [String]
@@ -24,12 +26,16 @@ struct Recover: DestroyingCommand {
     @Flag(help: "Go on with damaged tables, if there is no sound directory and no backup.")
     var acceptDamage = false
 
+    @Flag(help: "Another node was recovered: keep only the files, and bring them to its cluster.")
+    var join = false
+
     @OptionGroup var consent: Consent
 
     private typealias Survivor = (recovery: Recovery, contents: Recovery.Contents)
 
     func validate() throws {
         if data.isEmpty { throw ValidationError("--data is missing: name a surviving directory") }
+        if join, data.count > 1 { throw ValidationError("--join takes one --data at a time") }
     }
 
     func survey() async throws -> Destruction {
@@ -40,7 +46,7 @@ struct Recover: DestroyingCommand {
                 for path in data {
                     all.append(try Recovery(path, seams: .linux) { progress.check($0) })
                 }
-                let (chosen, lines) = try choose(among: all)
+                let (chosen, lines) = try join ? joining(all[0]) : choose(among: all)
                 return (all, chosen, lines)
             } catch {
                 for recovery in all { recovery.close() }
@@ -48,16 +54,49 @@ struct Recover: DestroyingCommand {
             }
         }
         return Destruction(
-            losses: lines, question: "Make \(chosen.directory) the beginning of a new cluster?",
+            losses: lines,
+            question: join
+                ? "Keep only the files of \(chosen.directory)?"
+                : "Make \(chosen.directory) the beginning of a new cluster?",
             unattended: .readsAnswer,
             close: { await WayBack.close(data) { for recovery in all { recovery.close() } } },
             perform: {
+                if join {
+                    try await Blocking.run { try chosen.keepOnlyFiles() }
+                    return print("Done. Start this node once the recovered one runs.")
+                }
                 let node = try await Blocking.run { try chosen.found() }
-                print("Done. Start node \(node), then the other nodes with empty data directories.")
+                print(
+                    "Done. Start node \(node), then the other nodes " + Self.wayIn(beside: chosen))
                 print("If it was a standby, first delete that and the lost nodes from its file.")
                 print("A cluster takes new files once two of its nodes run.")
                 print(WayBack.handOver())
             })
+    }
+
+    private static func wayIn(beside chosen: Recovery) -> String {
+        let join =
+            "run 'magpie recover --join' on each survivor.\n"
+            + "Then repeat 'magpie admin placement set --replicas 3'."
+        return switch chosen.state {
+        case .readable(let contents) where contents.hasPartOfFiles:
+            "without emptying them,\nfor they have files that this one lacks: first " + join
+        case .readable: "with empty data directories."
+        default:
+            "with empty data directories.\nIf the files were spread over the nodes, instead " + join
+        }
+    }
+
+    private func joining(_ recovery: Recovery) -> (Recovery, lines: [String]) {
+        var lines = [
+            "\(recovery.directory) keeps its files, and gets all else from the recovered node."
+        ]
+        if case .readable(let found) = recovery.state {
+            lines.append(
+                "Its \(counted(found.messageCount, "message")) are set aside, and deleted once it is filled."
+            )
+        }
+        return (recovery, lines)
     }
 
     /// The best directory, and what the operator should know of it and the others.
@@ -104,7 +143,9 @@ struct Recover: DestroyingCommand {
         }
         if contents.damage.isEmpty {
             let files = try recovery.missingFileCount()
-            if files > 0 { lines.append("  \(counted(files, "file")) that it had not copied yet") }
+            let cause =
+                contents.hasPartOfFiles ? "other nodes keep: see --join" : "it had not copied yet"
+            if files > 0 { lines.append("  \(counted(files, "file")) that \(cause)") }
         } else {
             lines.append("  all that is damaged; other nodes cannot be filled with those shards")
         }

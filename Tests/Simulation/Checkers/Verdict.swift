@@ -26,7 +26,7 @@ package enum Invariant: String, Sendable, Codable, CaseIterable {
     case streams = "I6 streams without holes and repeats, reads never go back"
     case marks = "I7 marks never decrease, read ≤ delivered ≤ head"
     case search = "I9 a search shows what may be read now, and finds what stands"
-    case files = "I10 a file that is shown is returned intact, and comes to every node"
+    case files = "I10 a file that is shown is returned intact, and comes to its holders"
     case erasure = "I11 the bytes of deleted files leave every disk"
     case recovery = "I12 equal positions have equal rows"
     case ownership = "I13 one owner per slot"

@@ -51,6 +51,7 @@ final class ForwardingWatch: FrameWatch, @unchecked Sendable {
     }
 
     func sends(_ frame: [UInt8], from sender: NodeNumber, to receiver: NodeNumber) {
+        world.moves?.sends(frame, from: sender)
         if case .batch? = ForwardedFrame(frame), world.album.isAmbushed(frame) {
             let nanoseconds = UInt64(1_000 + world.draw(25_000)) * 1_000_000
             world.network.clog(from: sender, to: receiver, nanoseconds: nanoseconds)

@@ -64,7 +64,7 @@ final class Nemesis: @unchecked Sendable {
             case .clientReset: breakSocket()
             case .mapChange: changeMap()
             case .zoneLoss: loseZone()
-            case .voterChange: world.zones?.changeVoters() ?? false
+            case .voterChange: changeVoters()
             case .relayTrouble: world.pick(world.relays)?.strike(forMs: lastingMs) ?? false
             }
         if did { world.faultCount += 1 }
@@ -90,6 +90,20 @@ final class Nemesis: @unchecked Sendable {
             member.node?.membership.replaceNode(node) { result in
                 if case .success = result { world.marks.reach(.mapChanged) }
             }
+        }
+        return true
+    }
+
+    /// An operator makes some node a standby, or lets it vote again. The cluster must refuse what
+    /// would leave it with two zones, or a file with two copies.
+    private func changeVoters() -> Bool {
+        guard let member = world.pick(world.serving), let node = world.pick(world.network.numbers)
+        else { return false }
+        let change = SiteChange(isStandby: world.isDrawn(world.options.spreadsFiles ? 4 : 2))
+        world.trace.note("an operator labels node \(node): standby \(change.isStandby == true)")
+        world.call(member) {
+            member.node?.membership.labelNode(node, change, answer: $1)
+        } done: { (_: SimulatedWorld.Outcome<Void>) in
         }
         return true
     }

@@ -45,6 +45,8 @@ package enum Plant: String, Sendable, Codable, CaseIterable {
     case barrierOnParent = "barrier-on-parent"
     case wideSnapshot = "wide-snapshot"
     case shortDueList = "short-due-list"
+    case dropBeforeConfirmed = "drop-before-confirmed"
+    case confirmOldEpoch = "confirm-old-epoch"
 
     /// What is wrong with it.
     package var summary: String {
@@ -87,6 +89,8 @@ package enum Plant: String, Sendable, Codable, CaseIterable {
         case .barrierOnParent: "a barrier on the parent counts for its child"
         case .wideSnapshot: "a parent's snapshot covers the slots of its children"
         case .shortDueList: "a file is deleted by due times that omit a child"
+        case .dropBeforeConfirmed: "a copy is dropped before all its holders have the file"
+        case .confirmOldEpoch: "a node confirms a file under another map than the asker's"
         }
     }
 
@@ -149,6 +153,8 @@ package enum Plant: String, Sendable, Codable, CaseIterable {
             case .barrierOnParent: .barrierOnParent
             case .wideSnapshot: .wideSnapshot
             case .shortDueList: .shortDueList
+            case .dropBeforeConfirmed: .dropBeforeConfirmed
+            case .confirmOldEpoch: .confirmOldEpoch
             }
         }
     #endif

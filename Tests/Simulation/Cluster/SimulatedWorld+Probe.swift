@@ -149,7 +149,8 @@ extension SimulatedWorld {
             let own = configuration.members.filter {
                 ReplicaName.node(of: $0) == store.cluster.node
             }
-            return own == [replica.id] && (zones != nil || configuration.isVoter(replica.id))
+            return own == [replica.id]
+                && (zones != nil || moves != nil || configuration.isVoter(replica.id))
                 && !configuration.isJoint
                 && replica.configuration(at: replica.commitIndex) == configuration
         }
@@ -174,7 +175,7 @@ extension SimulatedWorld {
             let isSettled =
                 first.members.count == members.count
                 && (members.count == 1
-                    || members.allSatisfy { $0.node?.store.cluster.voters == voters })
+                    || members.allSatisfy { $0.node?.voters(of: shards[shard]) == voters })
             return isSettled && configurations.allSatisfy { $0 == first } && !first.isJoint
         }
     }
@@ -276,6 +277,12 @@ extension SimulatedWorld {
 }
 
 extension ChatNode {
+    /// Who should vote in a shard.
+    func voters(of shard: GroupID) -> [NodeNumber] {
+        store.owners.map.slots(of: shard).map { store.cluster.voters(at: $0.lowerBound) }
+            ?? store.cluster.voters
+    }
+
     /// Whether it has learnt of a child from a snapshot, and has not fetched it yet.
     var awaitsChild: Bool {
         store.owners.map.splits.contains { store.position(of: $0.child)?.index == 0 }

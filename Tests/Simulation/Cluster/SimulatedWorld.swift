@@ -29,6 +29,7 @@ final class SimulatedWorld: @unchecked Sendable {
     private(set) lazy var splitter = Splitter(world: self)
     /// The table with every split that some node has finished.
     var map: ShardMap
+    private(set) lazy var moves = options.spreadsFiles ? MoveChecker(world: self) : nil
     private(set) lazy var relays = (0..<options.relays).map { _ in SimulatedRelay(world: self) }
     /// The lane of clients, of the operator, and of fate.
     let lane: any Lane
@@ -160,7 +161,7 @@ final class SimulatedWorld: @unchecked Sendable {
 
     /// Whether copies on these nodes outlive what the cluster is meant to survive.
     func isDurable(on nodes: [NodeNumber]) -> Bool {
-        guard let zones else { return nodes.count >= majority }
+        guard let zones else { return nodes.count >= (options.spreadsFiles ? 2 : majority) }
         return Set(nodes.map { zones.site(of: $0).zone }).count > 1
     }
 

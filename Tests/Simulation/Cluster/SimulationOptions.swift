@@ -16,6 +16,8 @@ package struct SimulationOptions: Sendable, CustomStringConvertible {
     package var dataShards: UInt32 = 2
     /// Splits that an operator asks for while faults strike.
     package var splits = 0
+    /// Each file is kept by three of the nodes.
+    package var spreadsFiles = false
     /// Milliseconds of a tick of the consensus lane.
     package var tickMs = 100
     /// Bytes of a log segment.
@@ -103,6 +105,12 @@ package struct SimulationOptions: Sendable, CustomStringConvertible {
             faults += [.zoneLoss, .voterChange]
             isMixed = false
         }
+        if count == nil, nodes > 1, seed % 16 == 3 {
+            (nodes, isMixed, spreadsFiles) = ([4, 6][Int(seed / 16 % 2)], false, true)
+            faults.append(.voterChange)
+        } else if count == nil, nodes == 5 || nodes == 6 {
+            spreadsFiles = seed / 96 % 2 == 1
+        }
         if seed % 3 == 0 { splits = 4 - Int(dataShards) }
         if seed % 5 == 2 {
             relays = 2
@@ -125,7 +133,7 @@ package struct SimulationOptions: Sendable, CustomStringConvertible {
             search tail \(searchTailEvents), \
             \(isMixed ? "older programs too" : "one program")
               \(zoneDelayMs.map { "zones \($0) ms apart" } ?? "no zones"), \(relays) relays, \
-            \(splits) splits
+            \(splits) splits, files on \(spreadsFiles ? "three" : "all") nodes
               people \(users), more devices \(extraDevices), groups \(groups), \
             think \(thinkMs) ms, safety phase \(seconds) s
               network: \(network)

@@ -62,7 +62,13 @@ extension SimulationRun {
 
     /// All nodes come to the same rows, and those of different partitions agree.
     func checkRows() {
-        guard settle(ms: 60_000, until: { world.splitter.isAtRest && world.isLevel }) else {
+        guard
+            settle(
+                ms: world.moves == nil ? 60_000 : 300_000,
+                until: {
+                    world.splitter.isAtRest && world.moves?.isAtRest != false && world.isLevel
+                })
+        else {
             explain()
             return world.verdict.fail(.liveness, "the nodes do not come to the same index")
         }

@@ -95,6 +95,7 @@ package final class SimulationRun {
         let nemesis = Nemesis(world: world)
         nemesis.start()
         world.splitter.start(with: nemesis)
+        world.moves?.start(with: nemesis)
         episodes.start()
         world.album.start()
         world.diary.start()
@@ -122,7 +123,9 @@ package final class SimulationRun {
                 member.isGone = true
             }
         } else if world.options.nodes > 1, world.isDrawn(2) {
-            while core.count > world.majority {
+            while core.count
+                > (world.options.spreadsFiles ? world.members.count - 1 : world.majority)
+            {
                 let whole = core.filter { !$0.isUnsound }
                 let spare = core.filter(\.isUnsound)
                 guard let lost = world.pick(spare.isEmpty ? whole : spare) else { break }

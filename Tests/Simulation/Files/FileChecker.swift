@@ -9,7 +9,7 @@ import Session
 import ShardStore
 
 /// I10 and I11 for files: one that a message shows is returned intact, and in the end it is on
-/// every node, while no byte of any other is on any disk.
+/// its holders alone, while no byte of any other is on any disk.
 // Confined to the thread that steps the scheduler.
 final class FileChecker: @unchecked Sendable {
     /// The bytes of a file. Unless it is empty they begin with the mark of its number.
@@ -58,6 +58,11 @@ final class FileChecker: @unchecked Sendable {
         guard !content.bytes.isEmpty, !world.isDurable(on: copies) else { return }
         world.verdict.fail(
             .durability, "file \(blob) is acknowledged, but on the platters of \(copies) only")
+    }
+
+    /// Whether a node that is down may have a file on its disk.
+    func mayHave(_ blob: BlobID, _ member: SimulatedMember) -> Bool {
+        contents[blob].map { $0.bytes.isEmpty || member.platters.held($0.number) } ?? true
     }
 
     /// What was uploaded as an acknowledged file.
@@ -138,6 +143,8 @@ final class FileChecker: @unchecked Sendable {
         guard let times = try? rows.innerTimes() else { return }
         followDueFiles(rows, times)
         func nowMs(_ blob: BlobID) -> Milliseconds { times[rows.shards.place(of: blob.slot)] }
+        // A backup reads a file that has moved from another node.
+        if world.options.spreadsFiles { return }
         let stored = Set(node.blobs.hashes)
         var backup =
             backups[member.number].flatMap { $0.life == member.lives ? $0 : nil }
@@ -190,10 +197,12 @@ final class FileChecker: @unchecked Sendable {
                 guard let content = contents[blob] else { continue }
                 let bytes = try? node.blobs.bytes(BlobName.file(blob).hash)
                 if shown.contains(blob) {
-                    if bytes == content.bytes { continue }
+                    let isHolder = node.reports.clusterMap.isHolder(member.number, of: blob.slot)
+                    if bytes == (isHolder ? content.bytes : nil) { continue }
                     return Violation(
                         invariant: .files,
-                        text: "a message shows \(blob), but node \(member.number) lacks its bytes")
+                        text: "a message shows \(blob), but node \(member.number) "
+                            + (isHolder ? "lacks its bytes" : "keeps a surplus copy"))
                 }
                 let isOnDisk = marks.contains(content.number) && !needed.contains(content.number)
                 guard bytes != nil || isOnDisk else { continue }

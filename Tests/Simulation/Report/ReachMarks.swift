@@ -98,6 +98,10 @@ package enum ReachMark: String, Sendable, CaseIterable {
     case struckNewborn = "a fault struck when a child had just started"
     case childFetched = "a node that had missed a split waited for the child"
     case fileDatedAgain = "a split came while a file was due"
+    case struckMove = "a fault struck when a move had begun or ended"
+    case copyDropped = "a node dropped a copy that three others had"
+    case nodeReplaced = "a move replaced a node that was away"
+    case inquiryRefused = "a node with another map confirmed nothing"
     case coreOnly = "a majority alone finished everything"
 }
 

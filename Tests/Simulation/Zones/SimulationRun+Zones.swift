@@ -5,6 +5,15 @@ import ShardStore
 
 extension SimulationRun {
     func setPlacement() {
+        if world.options.spreadsFiles {
+            var change = PlacementChange()
+            (change.spreadsFiles, change.moveBytesPerSecond) = (true, 10_000)
+            // The replacement for a whole zone would have to stand in another.
+            if world.zones == nil { change.replaceAfterMs = 20_000 }
+            insist("spread the files", on: world.members[0]) { [change] in
+                $0.placements.change(change, answer: $1)
+            }
+        }
         guard let zones = world.zones else { return }
         var change = PlacementChange()
         (change.survive, change.leaderRegion) = (.zone, "near")
@@ -16,7 +25,9 @@ extension SimulationRun {
 
     /// A node with an empty disk and a slow line is to be its zone's only voter.
     func promoteEmptyNode() {
-        guard let zone = world.zones?.members(inZoneOf: 1) else { return }
+        guard !world.options.spreadsFiles, let zone = world.zones?.members(inZoneOf: 1) else {
+            return
+        }
         let (empty, witness) = (zone[0], world.members[1])
         func label(_ members: some Sequence<SimulatedMember>, isStandby: Bool) {
             for member in members {

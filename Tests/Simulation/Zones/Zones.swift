@@ -36,20 +36,6 @@ final class Zones: @unchecked Sendable {
 
     func pickZone() -> [SimulatedMember] { members(inZoneOf: NodeNumber(1 + world.draw(3))) }
 
-    /// An operator makes some node a standby, or lets it vote again. The cluster must refuse what
-    /// would leave it with two zones.
-    func changeVoters() -> Bool {
-        guard let member = world.pick(world.serving), let node = world.pick(world.network.numbers)
-        else { return false }
-        let change = SiteChange(isStandby: world.isDrawn(2))
-        world.trace.note("an operator labels node \(node): standby \(change.isStandby == true)")
-        world.call(member) {
-            member.node?.membership.labelNode(node, change, answer: $1)
-        } done: { (_: SimulatedWorld.Outcome<Void>) in
-        }
-        return true
-    }
-
     /// At no moment does one zone hold half of a shard's votes.
     func check(_ configuration: Configuration, of shard: GroupID) {
         let nodes = configuration.voters.map(ReplicaName.node(of:))

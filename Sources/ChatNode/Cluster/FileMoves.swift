@@ -1,0 +1,180 @@
+import ChatMedia
+import ChatModel
+import Replication
+import ShardStore
+import Synchronization
+
+/// Keeps the replica sets in the cluster's map, as ``SpreadPlanner`` advises.
+///
+///     the map names a target ──▶ it fetches the files ──▶ the map makes it a voter
+///                                  the group follows ◀──┴──▶ the source drops its copies
+///
+/// The leader of the meta shard does it, and only the map says how far a move is.
+final class FileMoves: Sendable {
+    /// Nodes that are added one after the other are planned for together.
+    private static let settleMs: Milliseconds = 10_000
+
+    private struct Watch {
+        var awaySinceMs: [NodeNumber: Milliseconds] = [:]
+        var present: [NodeNumber] = []
+        var changedMs: Milliseconds = 0
+    }
+
+    private let maps: MapChanges
+    private let splits: Splits
+    private let media: MediaKeeper
+    private let notice: @Sendable (String) -> Void
+    private let watch = Mutex(Watch())
+
+    init(
+        maps: MapChanges, splits: Splits, media: MediaKeeper,
+        notice: @escaping @Sendable (String) -> Void
+    ) {
+        self.maps = maps
+        self.splits = splits
+        self.media = media
+        self.notice = notice
+    }
+
+    private var shards: Shards { maps.shards }
+
+    /// How the files stand under a map; nil unless it spreads them and they are counted.
+    func spread(under map: ClusterMap) -> Spread? {
+        guard let layout = map.layout, layout.policy.spreadsFiles, let sizes = media.sizes else {
+            return nil
+        }
+        let away = watch.withLock { $0.awaySinceMs }
+        let rules = SetRules(
+            map,
+            lost: Set(away.filter { shards.monotonicMs >= $1 + layout.policy.replaceAfterMs }.keys))
+        var sets = layout.sets
+        let owners = shards.map
+        if sets.isEmpty {
+            let filled = map.staying.filter(isFilled)
+            guard
+                let voters = rules.bestVoters(by: {
+                    (filled.contains($0) ? 4 : 0) + (layout.voters.contains($0) ? 1 : 0)
+                })
+            else { return nil }
+            sets = [
+                ReplicaSet(
+                    shard: owners.dataShards[0], firstSlot: Slot(rawValue: 0), voters: voters)
+            ]
+        }
+        for shard in owners.dataShards {
+            if let slots = owners.slots(of: shard) { sets.divide(at: slots.lowerBound, for: shard) }
+        }
+        return Spread(map, sets: sets, rules: rules, stocks: media.stocks, sizes: sizes)
+    }
+
+    /// Throws if going over to a map would fill a disk, or leave files with fewer copies.
+    func check(_ next: ClusterMap) throws {
+        let map = maps.store.cluster.map
+        if map.replicaSets.isEmpty { return }
+        guard let present = spread(under: map) else {
+            throw ServiceError(
+                .unavailable, "this node still counts the files: try again in a moment")
+        }
+        let total = present.sizes.bytes(in: Slot(rawValue: 0)...Slot.last)
+        for node in next.staying
+        where !map.site(of: node).isStandby
+            && (next.replicaSets.isEmpty || next.site(of: node).isStandby)
+        {
+            guard let capacity = present.stocks[node]?.capacityBytes, capacity < total else {
+                continue
+            }
+            throw ServiceError(
+                .conflict,
+                "node \(node) would keep all \(total / 1_000_000) MB of files, and has room for "
+                    + "\(capacity / 1_000_000) MB: enlarge its disk, or raise its diskBudget")
+        }
+        let (before, after) = (SetRules(map, lost: []).fitNodes, SetRules(next, lost: []).fitNodes)
+        guard let spread = spread(under: next),
+            let shortfall = spread.shortfalls(after: spread.planner).first(where: {
+                before.contains($0.node) && !after.contains($0.node)
+            })
+        else { return }
+        throw ServiceError(.conflict, shortfall.text)
+    }
+
+    /// Every node watches who is away, each second, so that a new leader can go on.
+    func tick() {
+        let (map, nowMs) = (maps.store.cluster.map, shards.monotonicMs)
+        let present = map.nodes.map(\.number).filter(maps.isPresent)
+        let isSettled = watch.withLock { watch in
+            // A node that reaches no majority may be the one that is away.
+            let away =
+                present.count * 2 < map.nodes.count && !shards.leads(ShardMap.meta)
+                ? [] : map.nodes.map(\.number).filter { !present.contains($0) }
+            watch.awaySinceMs = Dictionary(
+                uniqueKeysWithValues: away.map { ($0, watch.awaySinceMs[$0] ?? nowMs) })
+            if watch.present != present { (watch.present, watch.changedMs) = (present, nowMs) }
+            return nowMs >= watch.changedMs + Self.settleMs
+        }
+        guard shards.isCaughtUp, shards.leads(ShardMap.meta), let spread = spread(under: map) else {
+            return
+        }
+        let mayBalance =
+            map.layout?.policy.isPaused == false && (isSettled || map.replicaSets.isEmpty)
+        let sets = nextSets(spread, mayBalance: mayBalance)
+        if sets != map.replicaSets || canReplaceVoter(in: spread) { store(sets, after: spread) }
+    }
+
+    private func nextSets(_ spread: Spread, mayBalance: Bool) -> [ReplicaSet] {
+        let (stored, ended) = (spread.map.replicaSets, spread.afterFilledMoves)
+        if !stored.isEmpty, ended != stored { return ended }
+        let planner = spread.planner
+        let splitting = splits.underWay?.parent
+        let repairs = planner.steps.filter {
+            $0.isRepair && spread.sets[$0.place].shard != splitting
+        }
+        if !stored.isEmpty, !mayBalance || splitting != nil || !repairs.isEmpty {
+            return spread.beginning(repairs)
+        }
+        if mayBalance, let (shard, slot) = planner.usefulSplit,
+            shards.map.nextShard <= ShardMap.dataShardsMax
+        {
+            splits.split(shard, at: UInt64(slot.rawValue)) { _ in }
+            return stored
+        }
+        guard stored.isEmpty else { return spread.beginning(planner.steps) }
+        guard spread.rules.fitNodes.allSatisfy({ spread.stocks[$0] != nil || !maps.isPresent($0) })
+        else { return [] }
+        // So far every node has kept every file, and those that have them all need not fetch any.
+        return zip(spread.sets, planner.sets).map { $1.voters.allSatisfy(isFilled) ? $1 : $0 }
+    }
+
+    private func isFilled(_ node: NodeNumber) -> Bool { media.report(of: node)?.isFilled == true }
+
+    /// Whether another node can take the vote that a lost one has in the meta shard.
+    private func canReplaceVoter(in spread: Spread) -> Bool {
+        let (voters, lost) = (spread.map.layout?.voters ?? [], spread.rules.lost)
+        guard voters.contains(where: lost.contains),
+            let next = try? maps.preview({ $0.layout?.voters.removeAll(where: lost.contains) })
+                .layout?.voters
+        else { return false }
+        return next.count(where: maps.isPresent) > voters.count(where: maps.isPresent)
+    }
+
+    private func store(_ sets: [ReplicaSet], after spread: Spread) {
+        let (stored, lost) = (
+            spread.map.replicaSets, canReplaceVoter(in: spread) ? spread.rules.lost : []
+        )
+        maps.propose { [notice] result in
+            guard case .success = result else { return }
+            for set in sets where !stored.contains(set) {
+                let move = set.move.map {
+                    "; node \($0.target) fetches them to relieve \($0.source)"
+                }
+                notice(
+                    "the files of shard \(set.shard) are on the nodes \(set.voters)" + (move ?? ""))
+            }
+        } change: { map in
+            guard map.epoch == spread.map.epoch else {
+                throw ServiceError(.conflict, "the map has changed")
+            }
+            map.layout?.sets = sets
+            map.layout?.voters.removeAll(where: lost.contains)
+        }
+    }
+}

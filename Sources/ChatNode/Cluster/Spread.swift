@@ -1,0 +1,90 @@
+import ChatMedia
+import ChatModel
+import Replication
+import ShardStore
+
+/// How a cluster's files are spread at one moment, and what follows from that.
+struct Spread {
+    let map: ClusterMap
+    let rules: SetRules
+    let stocks: [NodeNumber: StockReport]
+    let sizes: FileSizes
+    /// One for each shard, without the moves that cannot end.
+    private(set) var sets: [ReplicaSet]
+
+    init(
+        _ map: ClusterMap, sets: [ReplicaSet], rules: SetRules, stocks: [NodeNumber: StockReport],
+        sizes: FileSizes
+    ) {
+        (self.map, self.sets, self.rules, self.stocks, self.sizes) = (
+            map, sets, rules, stocks, sizes
+        )
+        for (place, set) in sets.enumerated() {
+            guard let target = set.move?.target else { continue }
+            let hasRoom = bytes(on: target) <= stocks[target]?.capacityBytes ?? .max
+            if !hasRoom || !rules.fitNodes.contains(target) { self.sets[place].move = nil }
+        }
+    }
+
+    var planner: SpreadPlanner {
+        SpreadPlanner(
+            sets, rules: rules, capacities: stocks.mapValues(\.capacityBytes),
+            fileBytes: sizes.bytes)
+    }
+
+    func bytes(at place: Int) -> UInt64 { sizes.bytes(in: sets.slots(at: place)) }
+
+    private func bytes(on node: NodeNumber) -> UInt64 {
+        sets.indices.filter { sets[$0].nodes.contains(node) }.map(bytes(at:)).reduce(0, +)
+    }
+
+    /// What a node lacks of a set; nil until it has said so under this map.
+    func lack(of node: NodeNumber, at place: Int) -> StockReport.Lack? {
+        guard let stock = stocks[node], stock.epoch == map.epoch, stock.lacks.count == sets.count
+        else { return nil }
+        return stock.lacks[place]
+    }
+
+    /// The sets with every move ended whose target has all files that can be had.
+    var afterFilledMoves: [ReplicaSet] {
+        sets.enumerated().map { place, set in
+            guard let move = set.move, let lacking = lack(of: move.target, at: place)?.files else {
+                return set
+            }
+            let present = set.voters.filter { stocks[$0] != nil }
+            let unavoidable = present.map { lack(of: $0, at: place)?.files ?? 0 }.min() ?? 0
+            return lacking <= unavoidable ? set.after(move) : set
+        }
+    }
+
+    /// The sets with those steps begun that wait for no other. A node takes part in one move at a
+    /// time, and a lost one in none.
+    func beginning(_ steps: [SpreadPlanner.Step]) -> [ReplicaSet] {
+        var next = sets
+        var busy = Set(sets.compactMap(\.move).flatMap { [$0.source, $0.target] })
+        var waiting = Set(sets.indices.filter { sets[$0].move != nil })
+        for step in steps {
+            let nodes = Set([step.move.source, step.move.target]).subtracting(rules.lost)
+            if waiting.insert(step.place).inserted, busy.isDisjoint(with: nodes) {
+                next[step.place].move = step.move
+            }
+            busy.formUnion(nodes)
+        }
+        return next
+    }
+
+    /// A sentence for each node that should give up files which no other can take.
+    func shortfalls(after planner: SpreadPlanner) -> [(node: NodeNumber, text: String)] {
+        map.nodes.map(\.number).filter { !rules.fitNodes.contains($0) }.compactMap { node in
+            let places = sets.indices.filter { planner.sets[$0].voters.contains(node) }
+            if places.isEmpty { return nil }
+            let megabytes = (places.map(bytes(at:)).reduce(0, +) + 999_999) / 1_000_000
+            let shards = places.map { "\(sets[$0].shard)" }.joined(separator: ", ")
+            return (
+                node,
+                "node \(node) has a third copy of \(megabytes) MB of files (shard \(shards)) for which "
+                    + "no other connected node has room in a fitting zone: add a node, or free disk space"
+            )
+        }
+    }
+}
