@@ -171,7 +171,7 @@ extension Setting {
             "Megabytes of tables and files read again per second to find damage; 0 for none."),
         Setting(
             "shards", flag: "shards", .number(1...64, of: "shards"), \.shards, default: 1,
-            "Data shards of a new server or cluster. One that exists keeps its number."),
+            "Data shards of a new server or cluster. Later only splits add some."),
     ]
 
     private static let files = [

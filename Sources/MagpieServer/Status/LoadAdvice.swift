@@ -68,7 +68,8 @@ struct LoadAdvice {
     private var largeShards: [String] {
         report.shards.filter { nodes.count > 1 && $0.tableBytes > Self.shardBytesMax }.map {
             "Shard \($0.shard) holds \($0.tableBytes / 1_000_000_000) GB, so a new node "
-                + "takes long to copy it. 'magpie admin retention' can limit its growth."
+                + "takes long to copy it. Use 'magpie admin split', unless one conversation "
+                + "fills it: then 'magpie admin retention' can limit its growth."
         }
     }
 }

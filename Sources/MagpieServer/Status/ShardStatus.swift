@@ -69,6 +69,7 @@ package struct ShardStatus: Codable, Sendable {
         try fields.encode(learners, forKey: .learners)
         try fields.encodeIfPresent(lag, forKey: .lag)
         try fields.encodeIfPresent(verified, forKey: .verified)
+        try fields.encodeIfPresent(slots, forKey: .slots)
     }
 
     /// Lines of the Prometheus format.

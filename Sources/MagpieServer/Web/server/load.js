@@ -1,10 +1,11 @@
-// Plots how busy the nodes and the shards are, for the Server page.
+// Plots how busy the nodes and the shards are, and what moves, for the Server page.
 import { ignoreExpected } from "../data/failure.js";
 import { caption, row, rows } from "../parts/controls.js";
 import { el, svg } from "../parts/dom.js";
 import { locale, sizeOf, t } from "../parts/words.js";
 
 const SHARDS_MAX = 5;
+const STEPS_MAX = 8;
 const REFRESH_MS = 5000;
 const HIGH_RATIO = 0.7;
 
@@ -39,11 +40,23 @@ function shardRow({ shard, busyRatio, commandsPerSecond, tableBytes }) {
   return row(caption(t("shardNumber", { shard }), t("shardLoad", figures)), bar(busyRatio));
 }
 
+function stepRow({ action, reason, bytes, percent }) {
+  const title = action[0].toUpperCase() + action.slice(1);
+  const size = bytes > 0 && t("leftToCopy", { size: sizeOf(bytes) });
+  const isRunning = percent !== undefined;
+  const facts = [isRunning && percentOf(percent / 100), size, reason].filter(Boolean);
+  return row(caption(title, facts.join(" · ")), isRunning && bar(percent / 100, false));
+}
+
 // The plot renews itself for as long as it is shown. Without an answer it shows no old figures.
 export async function loadPlot(api) {
-  const plot = rows();
+  const [plot, plan, heading] = [rows(), rows(), el("h3", {}, t("underWay"))];
   const renew = async () => {
-    const load = await api.get("admin/load").catch(ignoreExpected);
+    const ask = (path) => api.get(path).catch(ignoreExpected);
+    const [load, planned] = await Promise.all([ask("admin/load"), ask("admin/plan")]);
+    const steps = planned?.steps ?? [];
+    plan.replaceChildren(...steps.slice(0, STEPS_MAX).map(stepRow));
+    plan.hidden = heading.hidden = steps.length === 0;
     const items = load
       ? [...load.nodes.map(nodeRow), ...load.shards.slice(0, SHARDS_MAX).map(shardRow)]
       : [row(caption(t("notMeasuredYet")))];
@@ -51,5 +64,5 @@ export async function loadPlot(api) {
     setTimeout(() => plot.closest("dialog[open]") && renew(), REFRESH_MS);
   };
   await renew();
-  return [el("h3", {}, t("recentLoad")), plot];
+  return [heading, plan, el("h3", {}, t("recentLoad")), plot];
 }
