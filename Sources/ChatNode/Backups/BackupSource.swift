@@ -127,6 +127,14 @@ package final class BackupSource: BackupPort {
                 }
             }
         shards.onUpkeepLane(.all, complete) { [self] queries in
+            // A parent's snapshot may have come since the barrier, ahead of its child's.
+            for split in queries.shards.splits where split.isFinished {
+                if try Self.unlessCorrupt({ try queries.turn(of: UInt16(split.child)) }) == 0 {
+                    throw ServiceError(
+                        .unavailable,
+                        "this node still fetches shard \(split.child): try again in a moment")
+                }
+            }
             let rows = Salvage(queries.view)
             if let files = try Self.unlessCorrupt({ try queries.livingBlobs() }) {
                 return (rows, files)

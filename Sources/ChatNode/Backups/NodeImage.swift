@@ -80,6 +80,12 @@ final class NodeImage {
     /// of each table.
     func damage(progress: (UInt64) -> Void) throws -> [String] {
         var faults = replay.isLogMissing ? ["\(source)/log is missing"] : []
+        for shard in replay.emptyShards where seed.shards.founder(of: shard) != shard {
+            faults.append(
+                "\(source) missed the split that made shard \(shard), "
+                    + "and has only a part of its rows"
+            )
+        }
         let cache = BlockCache(budgetBytes: 1 << 20)
         for name in tables {
             // A table that is gone was an orphan, or a merge has read it.

@@ -96,10 +96,12 @@ package final class Recovery: @unchecked Sendable {
         if replacement.isInterrupted { return try replacement.finish() }
         image.take()?.close()
         let (files, path) = (seams.fileSystem, replacement.newPath)
-        let number = try Superblock.read(directory + "/SUPERBLOCK", files).number
+        let superblock = try Superblock.read(directory + "/SUPERBLOCK", files)
+        // A second run would put the empty node in the place of the rows that were set aside.
+        guard superblock.formation != nil else { return }
         try files.removeAll(path)
         try files.makeDirectory(path)
-        try Superblock(number: number, random: seams.random).write(in: path, files)
+        try Superblock(number: superblock.number, random: seams.random).write(in: path, files)
         try replacement.commit(keepingOld: true)
     }
 

@@ -93,7 +93,8 @@ struct Recover: DestroyingCommand {
         ]
         if case .readable(let found) = recovery.state {
             lines.append(
-                "Its \(counted(found.messageCount, "message")) are set aside, and deleted once it is filled."
+                "Its \(counted(found.messageCount, "message")) are set aside, "
+                    + "and deleted once it is filled."
             )
         }
         return (recovery, lines)

@@ -10,7 +10,7 @@ extension TreeCommands {
         @Flag(help: "One JSON object a line.") var json = false
 
         func run() throws {
-            let map = try TableRows(around: path, places: Places()).shards
+            let map = try TableRows(around: path, places: Places()).readShards()
             for shard in map.dataShards {
                 guard let slots = map.slots(of: shard) else { continue }
                 show("slots", "owns", shard, slots)

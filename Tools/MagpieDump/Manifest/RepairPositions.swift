@@ -55,8 +55,9 @@ struct RepairPositions {
         stateProblem = problem
         let standing: Standing =
             plan.isFromTables ? .atLeast : (plan.isExact ? .exact : .lacking)
-        // A state names every shard of the node; what else is in the log is none of it.
-        let shards = known.isEmpty ? Set((coverage ?? [:]).keys) : Set(known.keys)
+        // The last state names every shard of the node. An earlier one may be from before a split.
+        let logged = known.isEmpty || plan.isFromTables ? Array((coverage ?? [:]).keys) : []
+        let shards = Set(known.keys).union(logged)
         for shard in shards.sorted() {
             let log = coverage?[shard]
             let isJoined = known[shard].map { log?.missing(above: $0.index) == nil } ?? false

@@ -12,7 +12,8 @@ final class TableRows: RowView {
 
     private let places: Places
     private let directory: String
-    private(set) var shards = ShardMap.unknown
+    private let shardCount: UInt32
+    private var shards = ShardMap.unknown
     private let tables: [UInt8: [TableSummary]]
     private let cache = BlockCache(budgetBytes: 64 << 20, shardsMax: 1)
     private var readers: [UInt64: TableReader] = [:]
@@ -28,9 +29,12 @@ final class TableRows: RowView {
         let shape = try manifest.uncheckedShape()
         tables = Dictionary(grouping: shape.tables.map(\.summary), by: \.keyspace)
         let positions = (try? shape.state.map(CutStateFormat.decode)) ?? []
-        shards = try ShardMap(
-            of: self, presentShards: UInt32(min(max(positions.count - 1, 1), 1_024)))
+        shardCount = UInt32(min(max(positions.count - 1, 1), 1_024))
+        // Conversations and accounts are found without the table of slots.
+        shards = (try? readShards()) ?? ShardMap(dataShards: shardCount)
     }
+
+    func readShards() throws -> ShardMap { try ShardMap(of: self, presentShards: shardCount) }
 
     var queries: ChatQueries<TableRows> {
         ChatQueries(self, shards: shards)
