@@ -8,6 +8,10 @@ package struct StockReport: Equatable, Sendable {
         package var files: UInt64 = 0
         /// Their bytes.
         package var bytes: UInt64 = 0
+
+        package init(files: UInt64 = 0, bytes: UInt64 = 0) {
+            (self.files, self.bytes) = (files, bytes)
+        }
     }
 
     /// The map that ``lacks`` speaks of.
@@ -18,9 +22,12 @@ package struct StockReport: Equatable, Sendable {
     package var surplusBytes: UInt64
     /// For each replica set; empty until the node has compared its files under this map.
     package var lacks: [Lack]
-}
 
-extension StockReport {
+    package init(epoch: UInt64, capacityBytes: UInt64, surplusBytes: UInt64, lacks: [Lack]) {
+        (self.epoch, self.lacks) = (epoch, lacks)
+        (self.capacityBytes, self.surplusBytes) = (capacityBytes, surplusBytes)
+    }
+
     init(from reader: inout ByteReader) throws(DecodeError) {
         self.init(
             epoch: try reader.readCounter(), capacityBytes: try reader.readVarint(),

@@ -1,3 +1,4 @@
+import Bytes
 package import ChatModel
 package import LSMTree
 package import Platform
@@ -242,8 +243,8 @@ package final class ShardStore: Sendable {
         consensusBox.put(.read(ReadBarrier(shards: shards, done: done)))
     }
 
-    /// The same for the shards of some slots, or with nil for all. A barrier may bring a split to light,
-    /// and says nothing of what the child has done since: so the owners are looked up again.
+    /// The same for the shards of some slots, or with nil for all. A barrier may bring a split to
+    /// light, and says nothing of what the child has done since: so the owners are looked up again.
     package func confirm(slots: [Slot]?, done: @escaping @Sendable (ServiceError?) -> Void) -> Bool
     {
         let map = owners.map

@@ -67,14 +67,14 @@ package struct DecidedBatch {
         loop.write(rows, of: self, timeMs: timeMs, isErasing: isErasing)
     }
 
-    /// Tells the store all splits of this shard, as of the rows that `write` writes. The store makes a
-    /// cut, which starts a new child, or else keeps the cut that will do so short.
+    /// Tells the store all splits of this shard, as of the rows that `write` writes. The store
+    /// makes a cut, which starts a new child, or else keeps the cut that will do so short.
     package func split(_ splits: [Split], writing write: () -> Void) {
         loop.split(shard, by: splits, write: write)
     }
 
-    /// Tells whoever gave commands in here what became of them: a result for each command. One whose
-    /// slot has moved is routed again.
+    /// Tells whoever gave commands in here what became of them: a result for each command. One
+    /// whose slot has moved is routed again.
     package func answer(_ results: [CommandResult]) {
         var strays: [Proposal] = []
         defer { if !strays.isEmpty { loop.outlets.strays(strays) } }

@@ -55,7 +55,8 @@ package struct RowMending {
         }
     }
 
-    /// A split whose row is lost is undone, so its child's tables return to the owners of the slots.
+    /// A split whose row is lost is undone, so its child's tables return to the owners of the
+    /// slots.
     private func mendShardTables() throws {
         let known = rows.shards.all
         for orphan in 1...ShardMap.dataShardsMax where !known.contains(orphan) {

@@ -62,8 +62,8 @@ extension ChatQueries {
         try view.anyMember(conversation, user)?.isContact ?? false
     }
 
-    /// Users who have changed their name or picture since a time: the latest of each shard, and about
-    /// `limit` in all.
+    /// Users who have changed their name or picture since a time: the latest of each shard, and
+    /// about `limit` in all.
     package func changedProfiles(since ms: Milliseconds, limit: Int) throws -> [UserID] {
         var found: [UserID] = []
         for shard in tablePrefixes {

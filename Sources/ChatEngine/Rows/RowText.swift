@@ -97,12 +97,19 @@ package struct RowText {
         case (.conversations, 23):
             let row = try DeletionRow(decoding: value)
             return ["deleted at seq \(row.seq)", "purged up to seq \(row.purgedSeq)"]
-        case (.meta, ShardTable.splits.rawValue):
+        case (.meta, _): return try facts(ShardTable(rawValue: field), value)
+        default: return nil
+        }
+    }
+
+    private func facts(_ table: ShardTable?, _ value: [UInt8]) throws -> [String?]? {
+        switch table {
+        case .splits:
             return try SplitsRow(decoding: value).splits.map {
                 "shard \($0.child) from slot \($0.slot.rawValue)"
                     + ($0.isFinished ? " since turn \($0.turn)" : " reserved")
             }
-        case (.meta, ShardTable.reports.rawValue):
+        case .reports:
             let row = try Report(decoding: value)
             let copy = row.copy.map { "copy \(quote($0.text))" }
             return ["by \(row.reporter)", "about \(row.user)", quote(row.reason), copy]

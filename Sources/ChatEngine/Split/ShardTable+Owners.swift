@@ -65,7 +65,8 @@ extension ChatQueries {
                     shards.shard(of: slot) != shard
                 {
                     found =
-                        "table \(key[KeySchema.partitionBytes]) of shard \(shard) has a row of slot \(slot.rawValue)"
+                        "table \(key[KeySchema.partitionBytes]) of shard \(shard) "
+                        + "has a row of slot \(slot.rawValue)"
                 }
                 return found == nil
             }

@@ -2,8 +2,8 @@ import Bytes
 
 /// The three nodes that vote in a data shard and keep its files.
 ///
-/// A set reaches up to the first slot of the next. So the map alone says who keeps a file, also on a
-/// node that has missed a split, and a child has its parent's set until it gets its own.
+/// A set reaches up to the first slot of the next. So the map alone says who keeps a file, also on
+/// a node that has missed a split, and a child has its parent's set until it gets its own.
 package struct ReplicaSet: Equatable, Sendable {
     /// One node fetches the files, in order to take the place of another.
     package struct Move: Equatable, Sendable {

@@ -26,6 +26,7 @@ struct ClusterSurvey {
         let fileSteps =
             planner.flatMap { spread?.steps(of: $0, bytesPerSecond: fileBytesPerSecond) } ?? []
         let shortfalls = planner.flatMap { spread?.shortfalls(after: $0) } ?? []
+        let restoreRisks: [String] = spread?.restoreRisks ?? []
         let survived = FailureDomain.allCases.filter { allVoters.allSatisfy($0.isSurvived) }.map(
             \.rawValue)
         let arrivals = map.nodes.filter { !$0.isLeaving }.compactMap(arrival)
@@ -35,7 +36,7 @@ struct ClusterSurvey {
             pinned: layout.leaders.indices.filter { layout.leaders[$0].isPinned },
             survives: (voters.count >= 3 ? ["node"] : []) + survived,
             risks: nodeRisks + shortfalls.map { "N\($0.text.dropFirst())." }
-                + FailureDomain.allCases.compactMap(risk),
+                + FailureDomain.allCases.compactMap(risk) + restoreRisks,
             steps: Array(
                 [
                     splitSteps.filter { step in !fileSteps.contains { $0.action == step.action } },

@@ -97,6 +97,16 @@ final class FileMoves: Sendable {
         throw ServiceError(.conflict, shortfall.text)
     }
 
+    /// Whether a leaving node is in a set, or may have surplus copies that a set still fetches.
+    func needs(_ node: NodeNumber, under map: ClusterMap) -> Bool {
+        if map.replicaSets.contains(where: { $0.nodes.contains(node) }) { return true }
+        guard !map.replicaSets.isEmpty, maps.isPresent(node) else { return false }
+        guard let spread = spread(under: map) else { return true }
+        return spread.sets.enumerated().contains { place, set in
+            set.voters.count { isFilled($0) || spread.lack(of: $0, at: place)?.files == 0 } < 2
+        }
+    }
+
     /// Every node watches who is away, each second, so that a new leader can go on.
     func tick() {
         let (map, nowMs) = (maps.store.cluster.map, shards.monotonicMs)
@@ -128,6 +138,7 @@ final class FileMoves: Sendable {
         let repairs = planner.steps.filter {
             $0.isRepair && spread.sets[$0.place].shard != splitting
         }
+        if !stored.isEmpty, !repairs.isEmpty, let sets = spread.makingWayForRepairs { return sets }
         if !stored.isEmpty, !mayBalance || splitting != nil || !repairs.isEmpty {
             return spread.beginning(repairs)
         }
@@ -141,7 +152,11 @@ final class FileMoves: Sendable {
         guard spread.rules.fitNodes.allSatisfy({ spread.stocks[$0] != nil || !maps.isPresent($0) })
         else { return [] }
         // So far every node has kept every file, and those that have them all need not fetch any.
-        return zip(spread.sets, planner.sets).map { $1.voters.allSatisfy(isFilled) ? $1 : $0 }
+        guard mayBalance else { return spread.sets }
+        return zip(spread.sets, planner.sets).map { first, planned in
+            planned.voters.allSatisfy(isFilled) || !first.voters.contains(where: isFilled)
+                ? planned : first
+        }
     }
 
     private func isFilled(_ node: NodeNumber) -> Bool { media.report(of: node)?.isFilled == true }

@@ -109,7 +109,7 @@ package final class Membership: Sendable {
     /// Takes a leaving node off the map, once no group has a replica on it.
     func finishLeaving(_ number: NodeNumber) {
         maps.propose({ _ in }) { map in
-            guard !map.replicaSets.contains(where: { $0.nodes.contains(number) }) else {
+            guard !moves.needs(number, under: map) else {
                 throw ServiceError(.conflict, "node \(number) still keeps files")
             }
             map.nodes.removeAll { $0.number == number && $0.isLeaving }

@@ -7,8 +7,8 @@ import Synchronization
 
 /// Divides shards: when an operator asks, and in a cluster when one grows above the policy's size.
 ///
-/// One split runs at a time. Any node can reserve it, and the leader of the meta shard then proposes
-/// its steps. Only the rows say how far it is, so another leader goes on after a crash.
+/// One split runs at a time. Any node can reserve it, and the leader of the meta shard then
+/// proposes its steps. Only the rows say how far it is, so another leader goes on after a crash.
 package final class Splits: Sendable {
     /// Clients of the child wait for the cut behind the last step. So cuts are made before it until
     /// one is this quick, but no more than ``cutsMax``.

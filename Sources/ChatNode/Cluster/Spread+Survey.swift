@@ -17,7 +17,8 @@ extension Spread {
         {
             ClusterPlan.Step(
                 action:
-                    "shard \(sets[place].shard) moves from node \(move.source) to node \(move.target)",
+                    "shard \(sets[place].shard) moves from node \(move.source) "
+                    + "to node \(move.target)",
                 reason: reason(for: move) + note, bytes: left,
                 seconds: left / max(1, bytesPerSecond))
         }
@@ -57,7 +58,8 @@ extension Spread {
             + stocks.sorted { $0.key < $1.key }.filter { $1.surplusBytes > 0 }.map { node, stock in
                 ClusterPlan.Step(
                     action:
-                        "node \(node) drops \((stock.surplusBytes - 1) / 1_000_000 + 1) MB of files",
+                        "node \(node) drops \((stock.surplusBytes - 1) / 1_000_000 + 1) "
+                        + "MB of files",
                     reason: "each goes once its three nodes have confirmed it")
             }
     }

@@ -57,6 +57,29 @@ struct Spread {
         }
     }
 
+    /// The sets without the moves that only balance; nil if there is none, or if repairs need the
+    /// room that they make.
+    var makingWayForRepairs: [ReplicaSet]? {
+        var next = self
+        for (place, set) in sets.enumerated() {
+            guard let move = set.move,
+                rules.flaws(of: set.after(move).voters) >= rules.flaws(of: set.voters)
+            else { continue }
+            next.sets[place].move = nil
+        }
+        return next.sets != sets && next.planner.steps.contains(where: \.isRepair) ? next.sets : nil
+    }
+
+    /// A warning if a restore, which begins on one node, would fit none of the present ones.
+    var restoreRisks: [String] {
+        let total = sizes.bytes(in: Slot(rawValue: 0)...Slot.last)
+        guard total > stocks.values.map(\.capacityBytes).max() ?? .max else { return [] }
+        return [
+            "No node has room for all \(total / 1_000_000) MB of files. To restore a backup, you "
+                + "need one disk that has."
+        ]
+    }
+
     /// The sets with those steps begun that wait for no other. A node takes part in one move at a
     /// time, and a lost one in none.
     func beginning(_ steps: [SpreadPlanner.Step]) -> [ReplicaSet] {
@@ -82,8 +105,9 @@ struct Spread {
             let shards = places.map { "\(sets[$0].shard)" }.joined(separator: ", ")
             return (
                 node,
-                "node \(node) has a third copy of \(megabytes) MB of files (shard \(shards)) for which "
-                    + "no other connected node has room in a fitting zone: add a node, or free disk space"
+                "node \(node) has a third copy of \(megabytes) MB of files "
+                    + "(shard \(shards)) for which no other connected node has room in a "
+                    + "fitting zone: add a node, or free disk space"
             )
         }
     }

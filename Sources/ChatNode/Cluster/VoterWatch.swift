@@ -35,9 +35,11 @@ final class VoterWatch: Sendable {
             // After a failure it is still news at the next tick.
             shards.onUpkeepLane(.any, { _ in }) { [soleVoter] _ in try soleVoter.note(isSole) }
         }
-        let awaitsVote =
-            store.cluster.voters.contains(store.cluster.node)
-            && reports.contains { $0.role == "learner" }
+        let awaitsVote = reports.contains { report in
+            let slot = shards.map.slots(of: report.shard)?.lowerBound
+            let voters = slot.map(store.cluster.voters(at:)) ?? store.cluster.voters
+            return report.role == "learner" && voters.contains(store.cluster.node)
+        }
         let isFilled = shards.isCaughtUp && !awaitsVote
         if isFilled, hasFormerData.exchange(false, ordering: .relaxed) { removeFormerData() }
     }

@@ -130,7 +130,8 @@ final class ChatMachine: StateMachine, PresenceAudience, @unchecked Sendable {
         }
     }
 
-    /// Returns the splits that a shard has finished since the last call, and divides the caches anew.
+    /// Returns the splits that a shard has finished since the last call, and divides the caches
+    /// anew.
     @discardableResult
     private func followSplits(of shard: ShardID) -> [Split] {
         let splits = rows.map.splits(of: shard)

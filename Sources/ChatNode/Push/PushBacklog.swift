@@ -118,8 +118,8 @@ final class PushBacklog: Sendable {
         }
     }
 
-    /// The child takes the bursts of its slots along. It has a gap, for those that the parent's leader
-    /// has taken out and may not finish.
+    /// The child takes the bursts of its slots along. It has a gap, for those that the parent's
+    /// leader has taken out and may not finish.
     func note(_ split: Split, at index: LogIndex) {
         let (bursts, end) = change(split.parent) {
             ($0.remove { $0.conversation.slot >= split.slot }, $0.end)

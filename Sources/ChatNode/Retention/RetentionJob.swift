@@ -40,7 +40,9 @@ final class RetentionJob: Sendable {
     private var ownShards: [ShardID] {
         let cluster = store.cluster
         return store.reports.get().filter { report in
-            let there = report.voters.filter { $0 == cluster.node || cluster.isConnected($0) }
+            let there = report.voters.filter(cluster.map.staying.contains).filter {
+                $0 == cluster.node || cluster.isConnected($0)
+            }
             let followers = there.filter { $0 != report.leader }.sorted()
             let chosen =
                 followers.isEmpty ? report.leader : followers[Int(report.shard) % followers.count]

@@ -234,8 +234,8 @@ final class StoreFiles: @unchecked Sendable {
         splits.filter { $0.isFinished && places[$0.child] == nil }.map(\.child)
     }
 
-    /// Adds a shard whose log and state hash begin at `start`, or that has no rows here yet. Its group
-    /// starts when a durable cut names it.
+    /// Adds a shard whose log and state hash begin at `start`, or that has no rows here yet. Its
+    /// group starts when a durable cut names it.
     func addChild(_ child: ShardID, of parent: ShardPosition, at start: ShardPosition?) {
         let position = ShardPosition(
             shard: child, replica: parent.replica, index: start?.index ?? 0, term: start?.term ?? 0,

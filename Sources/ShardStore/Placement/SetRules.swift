@@ -28,7 +28,7 @@ package struct SetRules {
 
     /// 0 for a good set. A missing copy is worse than two in one zone, which is worse than a node
     /// that should leave, which is worse than a majority outside the leader region.
-    func flaws(of voters: [NodeNumber]) -> Int {
+    package func flaws(of voters: [NodeNumber]) -> Int {
         let counts = [
             voters.count(where: lost.contains),
             domainCount - Set(voters.map { domains[$0] }).count,

@@ -4,8 +4,8 @@ package import Replication
 /// Plans which three nodes keep the files of each shard. It is a pure function.
 ///
 /// First it repairs the sets that break a rule. Then it moves shards from fuller disks to emptier
-/// ones, the most useful move first. Each step is planned on top of those before it, so the room for
-/// all of them is reserved before the first begins.
+/// ones, the most useful move first. Each step is planned on top of those before it, so the room
+/// for all of them is reserved before the first begins.
 package struct SpreadPlanner {
     /// A move that has not begun.
     package struct Step: Equatable, Sendable {

@@ -29,21 +29,21 @@ struct Offspring: Equatable, Sendable {
 }
 
 extension Offspring {
-    /// Takes what ``write(to:)`` appended at the end of a frame.
+    /// Takes what ``write(to:)`` appended.
     init(of shard: ShardID, from reader: inout ByteReader) throws {
-        if reader.remaining == 0 { return }
         let start = reader.offset
         splits = try [Split](reading: &reader)
+        if splits.isEmpty { return }
         newborns = try CutStateFormat.decode(try reader.readPrefixedBytes())
         let children = splits.filter(\.isFinished).map(\.child)
-        guard !splits.isEmpty, splits.allSatisfy({ $0.parent == shard }),
+        guard splits.allSatisfy({ $0.parent == shard }),
             newborns.map(\.shard).allSatisfy(children.contains)
         else { throw DecodeError.invalid(offset: start, what: "children of a shard") }
     }
 
     func write(to writer: inout ByteWriter) {
-        if splits.isEmpty { return }
         splits.write(to: &writer)
+        if splits.isEmpty { return }
         writer.write(prefixed: CutStateFormat.encode(newborns))
     }
 }

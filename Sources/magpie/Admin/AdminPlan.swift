@@ -77,7 +77,8 @@ extension ClusterPlan: ShownAnswer {
             ? ", moved at \(policy.moveBytesPerSecond / 1_000_000) MB/s" : ""
         guard policy.spreadsFiles else { return "on all nodes" + rate }
         return
-            "on three nodes\(rate); an absent node is replaced after \(policy.replaceAfterMs / 1_000) s"
+            "on three nodes\(rate); an absent node "
+            + "is replaced after \(policy.replaceAfterMs / 1_000) s"
     }
 
     private var fileLines: [String] {
