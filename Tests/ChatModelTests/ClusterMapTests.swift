@@ -40,11 +40,22 @@ import Testing
     func layout() throws {
         var map = Samples.zonedMap
         let parts = [
-            "020101000000", "01", "0172017a00", "0000000ae0a71280dddb01c0cf2400", "0101", "010101",
+            "020101000000", "01", "0172017a00", "0000000ae0a71280dddb01c0cf2400",
+            "80e8eda1ba010000c0ee6d", "0101", "00", "010101",
         ]
         #expect(Hex.encode(encode(map)) == parts.joined())
         #expect(try decode(encode(map)) == map)
         map.layout?.voters = [1, 2]
+        #expect(throws: DecodeError.self) { try decode(encode(map)) }
+    }
+
+    @Test("Replica sets follow the voters, and name no stranger")
+    func sets() throws {
+        var map = Samples.spreadMap
+        #expect(
+            Hex.encode(encode(map)).hasSuffix("02" + "010001020300" + "02ac02010203010104" + "00"))
+        #expect(try decode(encode(map)) == map)
+        map.nodes.removeLast()
         #expect(throws: DecodeError.self) { try decode(encode(map)) }
     }
 
@@ -65,7 +76,7 @@ import Testing
     func mutations(seed: UInt64) throws {
         var random = SplitMix64(seed: seed)
         for _ in 0..<2_000 {
-            var bytes = encode(Self.map)
+            var bytes = encode(seed == 1 ? Self.map : Samples.spreadMap)
             for _ in 0...Int.random(in: 0...2, using: &random) {
                 bytes[Int.random(in: 0..<bytes.count, using: &random)] =
                     UInt8.random(in: 0...255, using: &random)

@@ -58,6 +58,23 @@ struct PeerFrameTests {
                         shard: 2, export: 6, index: 7, term: 3, hash: 1, configuration: [],
                         keyspace: 4, range: 1, isFinished: true, rows: [], previousKey: [0x0C])))
         ),
+        (
+            "streamed chunk: with the newborn child 3",
+            .store(
+                .snapshotChunk(
+                    SnapshotChunk(
+                        shard: 2, export: 6, index: 7, term: 3, hash: 1, configuration: [],
+                        keyspace: 4, range: 1, isFinished: true, rows: [], previousKey: [],
+                        offspring: Offspring(
+                            splits: [
+                                Split(parent: 2, child: 3, slot: Slot(rawValue: 300), turn: 9)
+                            ],
+                            newborns: [
+                                ShardPosition(
+                                    shard: 3, replica: 7, index: 5, term: 3,
+                                    configuration: Configuration(voters: [7]))
+                            ]))))
+        ),
     ]
 
     private static let handshakes: [(name: String, frame: AnyFrame)] = [

@@ -25,6 +25,8 @@ extension Samples {
             .ask(number: 7, names: [record.name] + record.formerNames, range: 300..<1_000),
             .piece(number: 7, [1, 2, 3]), .piece(number: 7, nil), .offer(record),
             .reply(id(3), .held), .report(report), .verify,
+            .stock(StockReport(epoch: 2, capacityBytes: 300, surplusBytes: 70, lacks: [.init()])),
+            .inquiry(number: 7, epoch: 2, [record]), .confirmation(number: 7, epoch: 2, [id(3)]),
         ]
     }
 }

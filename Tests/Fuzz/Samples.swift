@@ -22,7 +22,13 @@ package enum Samples {
         chatCommands + peopleCommands + mediaCommands + pushCommands
             + [.setGroupProfile(conversation: id(5), by: id(1), profile)] + keepingCommands
             + encryptionCommands + [.setLastSeenBatch([LastSeenRow(user: id(1), atMs: 300)])]
-            + programCommands + catchingUpCommands.map(Command.people)
+            + programCommands + catchingUpCommands.map(Command.people) + splitCommands
+    }
+
+    private static var splitCommands: [Command] {
+        Split.Step.allCases.map {
+            .split($0, Split(parent: 1, child: 2, slot: Slot(rawValue: 300)))
+        }
     }
 
     private static var programCommands: [Command] {
@@ -47,6 +53,18 @@ package enum Samples {
             epoch: 2,
             nodes: [.init(number: 1, peerAddress: "", url: "", site: Site(region: "r", zone: "z"))],
             layout: ShardLayout(voters: [1], leaders: [.init(node: 1, isPinned: true)]))
+    }
+
+    /// A map whose files are on three of four nodes, with a move under way.
+    package static var spreadMap: ClusterMap {
+        var layout = ShardLayout(voters: [1, 2, 3], leaders: [])
+        layout.policy.spreadsFiles = true
+        layout.sets = [ReplicaSet(shard: 1, firstSlot: Slot(rawValue: 0), voters: [1, 2, 3])]
+        layout.sets.divide(at: Slot(rawValue: 300), for: 2)
+        layout.sets[1].move = ReplicaSet.Move(source: 1, target: 4)
+        return ClusterMap(
+            epoch: 3, nodes: (1...4).map { .init(number: $0, peerAddress: "", url: "") },
+            layout: layout)
     }
 
     /// Texts for 90 days, files until they are received.

@@ -164,8 +164,8 @@ final class FileChecker: @unchecked Sendable {
         backups[member.number] = backup
     }
 
-    /// A late send may land in a child that a file's due times do not name. So if a split comes before
-    /// any of those times, the file's next step must not be its deletion.
+    /// A late send may land in a child that a file's due times do not name. So if a split comes
+    /// before any of those times, the file's next step must not be its deletion.
     private func followDueFiles(_ rows: ChatQueries<Snapshot>, _ times: [Milliseconds]) {
         if rows.shards.splits.isEmpty { return }
         for blob in blobs.suffix(16) {

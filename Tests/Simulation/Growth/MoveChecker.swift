@@ -5,8 +5,8 @@ import ChatModel
 import ChatNode
 import Replication
 
-/// Follows a cluster that keeps each file on three nodes. No copy goes unless three others stay, and
-/// only a holder under the asker's map confirms one. Fate strikes when a move begins or ends.
+/// Follows a cluster that keeps each file on three nodes. No copy goes unless three others stay,
+/// and only a holder under the asker's map confirms one. Fate strikes when a move begins or ends.
 // Confined to the thread that steps the scheduler.
 final class MoveChecker: @unchecked Sendable {
     private unowned let world: SimulatedWorld

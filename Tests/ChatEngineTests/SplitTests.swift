@@ -1,0 +1,183 @@
+import Bytes
+import ChatModel
+import LSMTree
+import Testing
+
+@testable import ChatEngine
+
+/// Rows whose shards are split, beside rows whose shard never is.
+@Suite struct SplitTests {
+    private struct Rows {
+        var rows = MemoryRows()
+        var map = ShardMap(dataShards: 1)
+        var nowMs: Milliseconds = 1_000_000
+        var level = ShardLevel.newest
+
+        var ask: ChatQueries<MemoryRows> { ChatQueries(rows, shards: map) }
+
+        @discardableResult
+        mutating func run(_ command: Command, in shard: UInt32? = nil) throws -> CommandResult {
+            var engine = ChatEngine(
+                shard: UInt16(shard ?? (command.isMeta ? 0 : map.shard(of: command.slot))))
+            let applied = try engine.apply(
+                CommandBatch(stampMs: nowMs, level: level, [command]), view: rows)
+            rows.apply(applied.batch)
+            map = try map.read(in: rows)
+            return applied.results[0]
+        }
+
+        mutating func reserve(at number: UInt16) throws {
+            let slot = Slot(rawValue: number)
+            let split = Split(parent: map.shard(of: slot), child: map.nextShard, slot: slot)
+            #expect(try run(.split(.reserve, split)) == .done)
+        }
+
+        mutating func step() throws -> Split.Step? {
+            guard let (step, split) = try ask.nextSplitStep() else { return nil }
+            try #require(try run(.split(step, split)) == .done)
+            return step
+        }
+
+        mutating func split(at slot: UInt16) throws {
+            try reserve(at: slot)
+            while try step() != nil {}
+        }
+
+        /// The rows of all shard tables, without the numbers of their shards.
+        func tables() throws -> [[UInt8]] {
+            var found: [[UInt8]] = []
+            try rows.scan(.meta, from: [], to: [0xFF], isReversed: false) { key, value in
+                if ShardTable.followsSlot([UInt8](key)) {
+                    found.append(Array(key.dropFirst(18)) + value)
+                }
+                return true
+            }
+            return found.sorted { $0.lexicographicallyPrecedes($1) }
+        }
+    }
+
+    private static func command(_ random: inout SplitMix64) -> Command {
+        let (number, owner) = (1 + random.next() % 40, Make.user(1))
+        let (user, group) = (Make.user(2 + random.next() % 6), Make.conversation(number))
+        let blob = Make.blob(number * 400)
+        let commands: [Command] = [
+            .updateProfile(
+                user: Make.user(number),
+                change: ProfileChange(displayName: "Name \(random.next() % 9)")),
+            .createGroup(
+                NewGroup(conversation: group, creator: owner, members: [user], title: "a b")),
+            .changeMembers(conversation: group, by: owner, users: [user], role: .member),
+            .retention(group, .exempt(random.next() % 2 == 0)),
+            .program(.addWebhook(group, Make.user(900 + number), by: nil)),
+            .people(
+                .relate(
+                    pair: Make.conversation(100 + number), by: owner, peer: Make.user(1 + number),
+                    .block(random.next() % 2 == 0))),
+            .registerBlob(
+                BlobRecord(blob: blob, contentHash: [], uploader: owner, type: "", size: number)),
+            .setFate(blob, BlobFate(step: 2, .deleted)),
+        ]
+        return commands[Int(random.next() % UInt64(commands.count))]
+    }
+
+    @Test(
+        "Tables, lists, usage and old positions are as without splits, at every step",
+        arguments: 1...2 as ClosedRange<UInt64>)
+    func likeUnsplit(seed: UInt64) throws {
+        var (plain, random) = (Rows(), SplitMix64(seed: seed))
+        for number in 1...220 as ClosedRange<UInt64> {
+            try plain.run(.createAccount(Make.account(number, shownAs: "a b c d e f g h")))
+        }
+        var (split, moves, owner) = (plain, 0, Make.user(1))
+        var positions: [(FeedPosition, FeedPosition)] = []
+        for slot in [8_000, 12_000, 3_000] as [UInt16] {
+            try split.reserve(at: slot)
+            while let step = try split.step() {
+                if step == .moveRows { moves += 1 }
+                positions.append(
+                    (
+                        try plain.ask.feedPosition(),
+                        FeedPosition(token: try split.ask.feedPosition().token)
+                    ))
+                for _ in 0..<30 {
+                    let command = Self.command(&random)
+                    try #require(try split.run(command) == plain.run(command))
+                }
+                try #require(try split.tables() == plain.tables())
+                #expect(try split.ask.usage(of: owner) == plain.ask.usage(of: owner))
+                #expect(
+                    try split.ask.conversations(of: owner).items
+                        == plain.ask.conversations(of: owner).items)
+                for (old, new) in positions {
+                    #expect(
+                        try split.ask.changes(for: owner, since: new).changed
+                            == plain.ask.changes(for: owner, since: old).changed)
+                }
+            }
+            #expect(try split.ask.misplacedTableRow() == nil)
+        }
+        #expect(moves > 4 && split.map.dataShards == [1, 4, 2, 3])
+        #expect(try ShardMap(of: split.rows, presentShards: 4) == split.map)
+    }
+
+    @Test("A command that lands in the parent behind the split is refused")
+    func behindSplit() throws {
+        var rows = Rows()
+        try rows.split(at: Make.user(1).slot.rawValue)
+        #expect(try rows.run(.createAccount(Make.account(1)), in: 1) == .refused(.slotMoved))
+        #expect(try rows.run(.createAccount(Make.account(1)), in: 2) == .done)
+        let seen = [2, 1].map { LastSeenRow(user: Make.user($0), atMs: 5) }
+        #expect(try rows.run(.setLastSeenBatch(seen)).code == .conflict)
+    }
+
+    @Test("A step that comes early, late or before level 3 changes nothing")
+    func strayedSteps() throws {
+        var rows = Rows(level: .discreet)
+        let split = Split(parent: 1, child: 2, slot: Slot(rawValue: 9))
+        #expect(try rows.run(.split(.reserve, split)) == .refused(.olderNodes))
+        rows.level = .careful
+        for step in [.reserve, .begin, .moveRows] as [Split.Step] {
+            #expect(try rows.run(.split(.finish, split)).code == .conflict)
+            #expect(try rows.run(.split(step, split)) == .done)
+        }
+        #expect(try rows.step() == .finish)
+        for step in Split.Step.allCases {
+            #expect(try rows.run(.split(step, split)).code == .conflict)
+        }
+    }
+
+    @Test("A position means the same on nodes that applied two splits in different order")
+    func twoOrders() {
+        let first = Split(parent: 1, child: 3, slot: Slot(rawValue: 4_000), turn: 10)
+        let second = Split(parent: 2, child: 4, slot: Slot(rawValue: 12_000), turn: 20)
+        let both = ShardMap(dataShards: 2).with([first, second])
+        var position = FeedPosition(turns: [9, 25])
+        position.set(22, of: 4, in: both.with([second]))
+        #expect(position.token == "9.p..m")
+        #expect(FeedPosition(token: "9.p..m").turns(in: both) == [9, 9, 25, 22])
+        #expect(FeedPosition(turns: [12, 19]).turns(in: both) == [12, 10, 19, 19])
+        #expect(position.turns(in: both.with([first])) == nil)
+    }
+
+    @Test("A file whose due times omit the child is dated again")
+    func dueTimes() throws {
+        var rows = Rows()
+        let record = BlobRecord(
+            blob: Make.blob(1), contentHash: [], uploader: Make.user(1), type: "", size: 1)
+        try rows.run(.registerBlob(record))
+        try rows.run(.setFate(record.blob, BlobFate(step: 2, .due([1]))))
+        #expect(try rows.ask.verdicts(unsentMs: 0).map(\.fate.state) == [.deleted])
+        try rows.split(at: 8_000)
+        #expect(try rows.ask.verdicts(unsentMs: 0).map(\.fate.state) == [.due([])])
+    }
+
+    @Test("The median halves the weight, and there is none beside one huge conversation")
+    func median() {
+        let all = Slot(rawValue: 0)...Slot.last
+        #expect(all.median { UInt64(min($0.upperBound.rawValue + 1, 1_000)) }?.rawValue == 500)
+        #expect(
+            all.median {
+                UInt64($0.upperBound.rawValue) + ($0.contains(Slot(rawValue: 7_000)) ? 1 << 30 : 0)
+            } == nil)
+    }
+}
