@@ -75,8 +75,17 @@ struct GroupKeeper {
         .change(voters: next, learners: configuration.members.filter { !next.contains($0) })
     }
 
+    /// The replica of a lost disk becomes a learner if its node loses the vote, and never returns.
+    private func isSuperseded(_ replica: ReplicaID) -> Bool {
+        present.contains {
+            $0 != replica && node($0) == node(replica) && configuration.members.contains($0)
+        }
+    }
+
     private var departure: Step? {
-        let kept = learners.filter { map.staying.contains(node($0)) || isStillServing(node($0)) }
+        let kept = learners.filter {
+            !isSuperseded($0) && (map.staying.contains(node($0)) || isStillServing(node($0)))
+        }
         return kept == learners ? nil : .change(voters: voters, learners: kept)
     }
 }

@@ -44,6 +44,17 @@ import Testing
         #expect(step("a b c a b", wanted: [2, 3, 4], filled: [4]) == .handOver)
     }
 
+    @Test("The replica of a lost disk does not stay as a learner beside its successor")
+    func superseded() {
+        let (voters, old) = (ids([1, 2, 3]), ReplicaName.replica(of: 1, node: 2, incarnation: 7))
+        let keeper = GroupKeeper(
+            map: ClusterMap(sites: "a b c"), wanted: [1, 2, 3],
+            configuration: Configuration(voters: voters, learners: [old]), leader: voters[0],
+            present: voters, isUpToDate: { $0 != old }, knowsMap: { _ in true },
+            mayBecomeVoter: { _ in true }, isStillServing: { _ in false })
+        #expect(keeper.nextStep == .change(voters: voters, learners: []))
+    }
+
     @Test("No vote is taken away if the rest would have no majority")
     func majority() { #expect(step("a b c a b", wanted: [1, 2], filled: [], dead: [2]) == nil) }
 }
