@@ -51,8 +51,11 @@ struct ClusterSurvey {
         let few = "With fewer than three voters, the loss of one stops the service. Add nodes."
         let groups = [layout.voters] + layout.sets.map(\.voters)
         let absent = nodes.filter { !$0.isConnected }.map(\.number)
-        let away = absent.filter(groups.joined().contains).map {
-            "Voter \($0) cannot be reached, so less is survived now. Start or replace it."
+        let away = absent.filter(groups.joined().contains).map { node in
+            layout.sets.isEmpty || groups.dropFirst().joined().contains(node)
+                ? "Voter \(node) cannot be reached, so less is survived now. Start or replace it."
+                : "Node \(node) cannot be reached. Others have its files, but it still has a vote "
+                    + "in shard 0. Start or remove it."
         }
         let spare = groups.map { ($0.count - 1) / 2 - $0.count(where: absent.contains) }.min() ?? 0
         let margin =

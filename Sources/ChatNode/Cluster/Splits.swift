@@ -51,7 +51,7 @@ package final class Splits: Sendable {
         guard let slots = map.slots(of: shard) else {
             throw ServiceError(
                 shard == ShardMap.meta ? .invalidArgument : .notFound,
-                "shard: no shard \(shard) owns slots; 'magpie admin shards' lists those that do")
+                "shard: no shard \(shard) owns slots; see 'magpie admin shards --slots'")
         }
         guard map.nextShard <= ShardMap.dataShardsMax else {
             throw ServiceError(

@@ -54,6 +54,15 @@ extension Spread {
                 ClusterPlan.Step(
                     action: "each shard gets three nodes", reason: "the placement asks for it"))
         }
+        let absent = rules.fitNodes.filter { node in
+            stocks[node] == nil && map.replicaSets.contains { $0.voters.contains(node) }
+        }
+        steps += absent.map {
+            ClusterPlan.Step(
+                action: "other nodes take the files of node \($0)",
+                reason: "if it stays away for \((map.layout?.policy.replaceAfterMs ?? 0) / 1_000) s"
+            )
+        }
         return steps
             + stocks.sorted { $0.key < $1.key }.filter { $1.surplusBytes > 0 }.map { node, stock in
                 ClusterPlan.Step(

@@ -35,10 +35,10 @@ struct AdminCalls: Sendable {
         case .relays: return .json(status.gateway.relays)
         case .load: return .json(LoadStatus(status.reports.load(), nodes: status.reports.nodes()))
         case .hot: return .json(HotSpots(status.reports.load(), nodes: status.reports.nodes()))
-        case .media: return .json(MediaList(status.reports.nodes()))
+        case .media: return .json(mediaList)
         case .verifyMedia:
             defer { media.verifyEverywhere() }
-            return .json(MediaList(status.reports.nodes()))
+            return .json(mediaList)
         case .transfer(let shard, let number):
             try await answer { placements.transfer(shard: shard, to: number, answer: $0) }
         case .addNode(let number, let peer, let url, let site):
@@ -149,5 +149,9 @@ struct AdminCalls: Sendable {
         try await withCheckedThrowingContinuation { continuation in
             ask { continuation.resume(with: $0.mapError { $0 as any Error }) }
         }
+    }
+
+    private var mediaList: MediaList {
+        MediaList(status.reports.nodes(), isSpread: !status.reports.clusterMap.replicaSets.isEmpty)
     }
 }

@@ -13,8 +13,13 @@ package struct MediaList: Codable, Sendable {
 
     /// All nodes of the cluster.
     package let nodes: [Node]
+    /// Present if each node keeps only a share of the files.
+    package let spread: Bool?
 
-    init(_ reports: [NodeReport]) { nodes = reports.map { Node(node: $0.number, media: $0.media) } }
+    init(_ reports: [NodeReport], isSpread: Bool = false) {
+        nodes = reports.map { Node(node: $0.number, media: $0.media) }
+        spread = isSpread ? true : nil
+    }
 }
 
 /// In JSON a report is `compared` and its ``MediaReport/counts``, under their own names.

@@ -107,9 +107,8 @@ extension ServerStatus: ShownAnswer {
 
     private func summary(of shards: [ShardStatus]) -> [String] {
         let reached = (nodes ?? []).filter(\.connected).map(\.node)
-        if let voters = shards.first?.voters, !voters.isEmpty,
-            voters.count(where: reached.contains) * 2 <= voters.count
-        {
+        for voters in shards.map(\.voters)
+        where !voters.isEmpty && voters.count(where: reached.contains) * 2 <= voters.count {
             return [
                 "no majority of the voters \(list(voters)) can be reached: start them, "
                     + "or see 'magpie recover --help' if they are lost for good"
@@ -120,7 +119,9 @@ extension ServerStatus: ShownAnswer {
             leaderless.isEmpty
             ? "all \(shards.count) shards have a leader"
             : "shards without a leader: \(list(leaderless))"
-        let settled = (nodes ?? []).filter { $0.role != nil && $0.ready }.map(\.node)
+        // With spread files, every node is a learner of some shards for good.
+        let isSpread = shards.dropFirst().allSatisfy { $0.voters.count == 3 }
+        let settled = (nodes ?? []).filter { ($0.role != nil || isSpread) && $0.ready }.map(\.node)
         return [leaders]
             + shards.compactMap { shard in
                 let behind = shard.learners.filter { !settled.contains($0) }

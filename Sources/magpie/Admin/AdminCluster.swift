@@ -1,5 +1,6 @@
 import ArgumentParser
 import ChatModel
+import ChatNode
 import Gateway
 import MagpieServer
 
@@ -98,6 +99,11 @@ extension Admin {
                 "Node \(node) at \(leaving.url), which \(state), gives up its copy of all data.",
                 "Copies stay on \(counted(left, "node")).",
             ]
+            if try await spreadsFiles() {
+                // The server refuses this plan if the node's files fit nowhere.
+                _ = try await target.access.find().ask(.plan(without: node))
+                lines.append("First its share of the files moves, so that each has three copies.")
+            }
             if others.count(where: { !$0.leaving && $0.role != "standby" }) < 3 {
                 lines.append("The cluster then stops whenever one node does.")
             }
@@ -108,6 +114,12 @@ extension Admin {
                     try await target.change(
                         .removeNode(node), saying: "node \(node) leaves; see: magpie admin status")
                 })
+        }
+
+        /// Earlier releases have no plan.
+        private func spreadsFiles() async throws -> Bool {
+            let answer = try await target.access.find().answer(.plan(without: nil))
+            return (try? ClusterPlan(body: answer.body))?.policy.spreadsFiles == true
         }
     }
 

@@ -33,7 +33,7 @@ extension Admin {
                 abstract: "Have every node read all its files, and mend damaged ones.",
                 discussion: """
                     Nodes read at the rate of the setting mediaRate, and go on if you interrupt \
-                    this command. It ends with 0 when every node has every file intact, and with \
+                    this command. It ends with 0 when every node has its files intact, and with \
                     1 otherwise.
 
                     Example:
@@ -86,13 +86,14 @@ extension MediaReport {
 
 extension MediaList: ShownAnswer {
     var lines: [String] {
+        let whole = spread == true ? "has its share" : "has every file"
         let rows = nodes.map { node -> [String] in
             guard let stock = node.media else { return ["\(node.node)", "-", "-", "-", "away"] }
             let left = stock.unverifiedBytes
             let verifying = left > 0 ? "verifies, \(megabytes(left)) left" : nil
             return [
                 "\(node.node)", "\(stock.files)", megabytes(stock.bytes),
-                megabytes(stock.garbageBytes), stock.lack ?? verifying ?? "has every file",
+                megabytes(stock.garbageBytes), stock.lack ?? verifying ?? whole,
             ]
         }
         return ([["node", "files", "stored", "to free", "state"]] + rows).map { cells in

@@ -103,8 +103,8 @@ extension Admin {
             help: "Megabytes of rows above which a shard splits; at first 50000.",
             transform: Self.megabytes)
         var shardSize: UInt64?
-        @Option(help: "How many nodes keep each file: 3, or as at first, all.") var replicas:
-            Replicas?
+        @Option(help: "How many nodes keep each file; at first all. With 3, shards may split.")
+        var replicas: Replicas?
         @Option(
             help: "Megabytes a second at which a node fetches files; 0 for its mediaRate.",
             transform: Self.megabytes)
@@ -129,7 +129,7 @@ extension Admin {
                 let count = UInt32(match.1)
             else {
                 throw ValidationError(
-                    "expected whole megabytes, such as 500, or gigabytes, such as 20GB")
+                    "expected up to nine digits: megabytes such as 500, or gigabytes such as 20GB")
             }
             return UInt64(count) * (match.2?.first == "g" ? 1_000_000_000 : 1_000_000)
         }

@@ -38,7 +38,7 @@ extension Admin {
             var change = PlacementChange()
             change.isPaused = action == .pause
             try await target.change(
-                .placement(change), saying: "moves because of load are \(action)d")
+                .placement(change), saying: "balancing and automatic splits are \(action)d")
         }
     }
 }
@@ -56,7 +56,7 @@ extension ClusterPlan: ShownAnswer {
         let summary = [
             "placement  survive \(policy.survive), leaders in \(region)\(roundTrip)",
             "balancing  " + (policy.isPaused ? "paused" : balancing),
-            "shards     split above \(policy.shardBytes / 1_000_000) MB of rows",
+            "shards     " + shardPolicy,
             "files      " + filePolicy,
             "survives   "
                 + (losses.isEmpty ? "no loss" : "the loss of " + losses.joined(separator: " or "))
@@ -69,6 +69,12 @@ extension ClusterPlan: ShownAnswer {
             steps.isEmpty ? ["Nothing is left to do."] : ["Still to happen:"] + stepLines,
         ]
         return Array(parts.filter { !$0.isEmpty }.joined(separator: [""]))
+    }
+
+    private var shardPolicy: String {
+        "split above \(policy.shardBytes / 1_000_000) MB of rows"
+            + (policy.spreadsFiles
+                ? ", and to spread files" : voters.count > 1 ? "" : ", but only in a cluster")
     }
 
     private var filePolicy: String {
@@ -84,7 +90,7 @@ extension ClusterPlan: ShownAnswer {
     private var fileLines: [String] {
         if files.isEmpty { return [] }
         return ["shard  files       on nodes"]
-            + files.map {
+            + files.sorted { $0.shard < $1.shard }.map {
                 column("\($0.shard)", 7) + column(megabytes($0.bytes), 12)
                     + $0.nodes.map(\.description).joined(separator: ", ")
             }

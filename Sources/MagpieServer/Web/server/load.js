@@ -45,7 +45,8 @@ function stepRow({ action, reason, bytes, percent }) {
   const size = bytes > 0 && t("leftToCopy", { size: sizeOf(bytes) });
   const isRunning = percent !== undefined;
   const facts = [isRunning && percentOf(percent / 100), size, reason].filter(Boolean);
-  return row(caption(title, facts.join(" · ")), isRunning && bar(percent / 100, false));
+  const text = el("span", {}, el("b", {}, title), el("small", {}, facts.join(" · ")));
+  return row(text, isRunning && bar(percent / 100, false));
 }
 
 // The plot renews itself for as long as it is shown. Without an answer it shows no old figures.
