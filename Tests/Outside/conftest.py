@@ -17,6 +17,7 @@ from rooms import Caller
 from screens import Screens
 from servers import Cluster, Program, Server, Service
 from tabs import Tabs
+from zones import Zones
 
 Serve = Callable[..., Server]
 StartNodes = Callable[..., Nodes]
@@ -180,3 +181,11 @@ def screens(request: pytest.FixtureRequest, screenshots: Path) -> Iterator[Scree
     screens = Screens(topic, screenshots if request.config.getoption("--screenshots") else None)
     yield screens
     assert not screens.violations, "\n".join(screens.violations)
+
+
+@pytest.fixture
+def zones(own_folder: Path) -> Iterator[Zones]:
+    """A cluster that has no nodes yet."""
+    zones = Zones(own_folder)
+    yield zones
+    zones.close()

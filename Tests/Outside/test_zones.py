@@ -7,12 +7,9 @@ MAGPIE_RELEASED_BIN names its folder.
 import json
 import os
 import secrets
-import threading
-import uuid
 from collections import Counter
-from collections.abc import Callable, Iterator
-from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, contextmanager
+from collections.abc import Callable
+from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
@@ -21,51 +18,10 @@ from keeping import Chat, admin, magpie
 from people import LiveSocket, Site
 from rooms import Member
 from servers import BINARIES, ROOT, Program, free_port, wait_until
-from zones import PATIENCE_SECONDS, ZoneNode, Zones
+from zones import PATIENCE_SECONDS, ZoneNode, Zones, meanwhile, send
 
 RELEASED = Path(os.environ.get("MAGPIE_RELEASED_BIN", ROOT / ".build-35c5ef4" / "programs"))
 PLACEMENT = ["placement", "set", "--survive", "zone", "--leader-region", "eu"]
-
-
-@pytest.fixture
-def zones(own_folder: Path) -> Iterator[Zones]:
-    """A cluster that has no nodes yet."""
-    zones = Zones(own_folder)
-    yield zones
-    zones.close()
-
-
-@contextmanager
-def meanwhile(step: Callable[[], None]) -> Iterator[None]:
-    """Repeats a step in another thread, up to ten times a second."""
-    over = threading.Event()
-
-    def repeat() -> None:
-        step()
-        while not over.wait(0.1):
-            step()
-
-    with ThreadPoolExecutor(1) as pool:
-        repeating = pool.submit(repeat)
-        try:
-            yield
-        finally:
-            over.set()
-        repeating.result()
-
-
-def send(chat: Chat, node: ZoneNode) -> None:
-    """Sends a message as clients do: again with the same cid while a shard has no leader."""
-    body = {"cid": str(uuid.uuid4()), "text": secrets.token_hex(8)}
-
-    def is_sent() -> bool:
-        path = f"/v1/conversations/{chat.room}/entries"
-        answer = node.site.call("POST", path, body, token=chat.ada.token)
-        assert answer.status in (200, 201, 503, 504), answer
-        return answer.status < 300
-
-    wait_until(is_sent, "a message is acknowledged")
-    chat.sent[body["text"]] = None
 
 
 def check(chat: Chat, nodes: list[ZoneNode]) -> None:

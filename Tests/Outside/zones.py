@@ -2,12 +2,18 @@
 
 import json
 import re
+import secrets
 import shutil
 import subprocess
+import threading
+import uuid
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
-from keeping import admin
+from keeping import Chat, admin
 from nodes import Node
 from rooms import Caller
 from servers import BINARIES, wait_until
@@ -44,10 +50,14 @@ class ZoneNode(Node):
         assert self.process.wait(60) == 0
         self.process = None
 
+    @property
+    def operator(self) -> Caller:
+        """Whoever has its operator token."""
+        return Caller(self.site, (self.data / "operator-token").read_text().strip())
+
     def ask(self, topic: str) -> Any:
         """Its list of "nodes" or "shards"."""
-        operator = Caller(self.site, (self.data / "operator-token").read_text().strip())
-        return operator.get(f"/admin/{topic}")[topic]
+        return self.operator.get(f"/admin/{topic}")[topic]
 
     def plan(self, *options: str) -> Any:
         """What `magpie admin plan` says there."""
@@ -135,3 +145,36 @@ class Zones:
         for node in self._made:
             node.kill()
             shutil.rmtree(node.data, ignore_errors=True)
+
+
+@contextmanager
+def meanwhile(step: Callable[[], None]) -> Iterator[None]:
+    """Repeats a step in another thread, up to ten times a second."""
+    over = threading.Event()
+
+    def repeat() -> None:
+        step()
+        while not over.wait(0.1):
+            step()
+
+    with ThreadPoolExecutor(1) as pool:
+        repeating = pool.submit(repeat)
+        try:
+            yield
+        finally:
+            over.set()
+        repeating.result()
+
+
+def send(chat: Chat, node: ZoneNode) -> None:
+    """Sends a message as clients do: again with the same cid while a shard has no leader."""
+    body = {"cid": str(uuid.uuid4()), "text": secrets.token_hex(8)}
+
+    def is_sent() -> bool:
+        path = f"/v1/conversations/{chat.room}/entries"
+        answer = node.site.call("POST", path, body, token=chat.ada.token)
+        assert answer.status in (200, 201, 503, 504), answer
+        return answer.status < 300
+
+    wait_until(is_sent, "a message is acknowledged")
+    chat.sent[body["text"]] = None
