@@ -11,6 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from bots import Bot, EventServer
 from keeping import Chat, admin, back_up, magpie, texts
+from keyholders import Keyholder
 from push_service import PushService
 from rooms import Member
 from servers import BINARIES, wait_until
@@ -100,6 +101,21 @@ def test_positions_cids_search_push_and_bots_carry_over(zones, count):
     assert "shard 2 owns the slots 8192 to 16383" in run("magpie-dump", "db", "slots", node.data)
     assert "After sorrow" in run("magpie-dump", "db", "export", node.data, "--user", away.name)
     run("magpie-dump", "db", "check", node.data)
+
+
+@pytest.mark.slow
+def test_key_epochs_carry_over(zones):
+    [node] = found(zones, 1)
+    ann, bob = (Keyholder(node.site).set_up() for _ in range(2))
+    while not is_upper(room := ann.encrypted_group(bob)):
+        pass
+    ann.tell(room, "Before")
+    first = ann.newest(room)
+    split(node)
+    assert bob.renew(room).epoch.number == 2
+    assert ann.post(room, first.send(ann.keys, "Late")).json()["code"] == "stale_key_epoch"
+    ann.tell(room, "After")
+    assert bob.texts(room) == ["Before", "After"]
 
 
 @pytest.mark.slow
