@@ -119,6 +119,24 @@ import Testing
         #expect(records.allSatisfy { holders(of: $0).suffix(3) == [2, 3, 4] })
     }
 
+    @Test("A move for balance makes way for a repair, and a repair goes on")
+    func repairsFirst() throws {
+        let node = try #require(world.node(2))
+        let map = node.reports.clusterMap
+        let stock = StockReport(
+            epoch: map.epoch, capacityBytes: 1 << 30, surplusBytes: 0, lacks: [])
+        func cleared(source: NodeNumber) -> [ReplicaSet]? {
+            var sets = map.replicaSets
+            sets[0].move = ReplicaSet.Move(source: source, target: 4)
+            return Spread(
+                map, sets: sets, rules: SetRules(map, lost: [3]),
+                stocks: [1: stock, 2: stock, 4: stock], sizes: FileSizes()
+            ).makingWayForRepairs
+        }
+        #expect(cleared(source: 1) == map.replicaSets)
+        #expect(cleared(source: 3) == nil)
+    }
+
     @Test("A change that would fill a disk or leave two copies is refused")
     func refusals() throws {
         _ = try add(1, on: [1, 2, 3])
