@@ -1,6 +1,7 @@
 """Files on three of N nodes, with the commands of docs/GROWING.md."""
 
 import random
+import shutil
 import time
 from collections import Counter
 
@@ -168,3 +169,22 @@ def test_spread_files_are_backed_up_and_recovered(zones, own_folder):
     zones.start()
     await_copies(album, zones.nodes, 2)
     album.read_all(second.site)
+    wait_until(lambda: not (second.data / "before-rollback").exists(), "its former rows go")
+
+
+def test_a_survivor_brings_the_files_that_the_recovered_node_lacks(zones):
+    album = filled(zones, 6, 100_000)
+    first, second, lost = nodes = list(zones.nodes)
+    admin(first, "placement", "set", "--replicas", "all")
+    await_copies(album, nodes, 3)
+    for node in nodes:
+        node.kill()
+    shutil.rmtree(first.data / "blobs")
+    zones.delist(lost)
+    said = magpie("recover", "--data", first.data, "--yes")
+    assert "6 files" in said and "--join" in said and "empty data directories" not in said
+    assert "empty data directories" in magpie("recover", "--data", lost.data, "--yes")
+    magpie("recover", "--data", second.data, "--join", "--yes")
+    zones.start()
+    await_copies(album, zones.nodes, 2)
+    album.read_all(first.site)

@@ -12,8 +12,8 @@ struct Recover: DestroyingCommand {
             Stop all nodes first. If a majority can come back, start those instead: that loses \
             nothing. Of several surviving directories the sound one with the most messages is \
             taken; compare those on other machines with --dry-run, and recover only one. If it is \
-            interrupted, run it again. After "placement set --replicas 3" no node has all \
-            files: run it with --join on each of the other survivors.
+            interrupted, run it again. If the node lacks files, as after "placement set \
+            --replicas 3", run it with --join on each of the other survivors.
 
             Examples:
               magpie recover --data /var/lib/magpie --dry-run
@@ -65,26 +65,26 @@ struct Recover: DestroyingCommand {
                     try await Blocking.run { try chosen.keepOnlyFiles() }
                     return print("Done. Start this node once the recovered one runs.")
                 }
+                let wayIn = try await Blocking.run { try Self.wayIn(beside: chosen) }
                 let node = try await Blocking.run { try chosen.found() }
-                print(
-                    "Done. Start node \(node), then the other nodes " + Self.wayIn(beside: chosen))
+                print("Done. Start node \(node), then the other nodes " + wayIn)
                 print("If it was a standby, first delete that and the lost nodes from its file.")
                 print("A cluster takes new files once two of its nodes run.")
                 print(WayBack.handOver())
             })
     }
 
-    private static func wayIn(beside chosen: Recovery) -> String {
+    /// Survivors are emptied only when the chosen node is known to have every file.
+    private static func wayIn(beside chosen: Recovery) throws -> String {
         let join =
-            "run 'magpie recover --join' on each survivor.\n"
-            + "Then repeat 'magpie admin placement set --replicas 3'."
-        return switch chosen.state {
-        case .readable(let contents) where contents.hasPartOfFiles:
-            "without emptying them,\nfor they have files that this one lacks: first " + join
-        case .readable: "with empty data directories."
-        default:
-            "with empty data directories.\nIf the files were spread over the nodes, instead " + join
+            "without emptying them,\nfor they may have files that this one lacks: "
+            + "first run 'magpie recover --join' on each survivor."
+        guard case .readable(let contents) = chosen.state else { return join }
+        if contents.hasPartOfFiles {
+            return join + "\nThen repeat 'magpie admin placement set --replicas 3'."
         }
+        let hasAllFiles = try contents.damage.isEmpty && chosen.missingFileCount() == 0
+        return hasAllFiles ? "with empty data directories." : join
     }
 
     private func joining(_ recovery: Recovery) -> (Recovery, lines: [String]) {
