@@ -58,7 +58,7 @@ package final class Splits: Sendable {
                 .invalidArgument, "no split goes beyond \(ShardMap.dataShardsMax) shards, the limit"
             )
         }
-        if let move = store.cluster.map.replicaSet(at: slots.lowerBound)?.move {
+        if let move = move(of: slots) {
             throw ServiceError(
                 .conflict,
                 "shard \(shard) is moving to node \(move.target): wait until 'magpie admin plan' "
@@ -77,6 +77,10 @@ package final class Splits: Sendable {
                     + "begin at \(first + 1) to \(last)")
         }
         return Split(parent: shard, child: map.nextShard, slot: Slot(rawValue: UInt16(slot)))
+    }
+
+    private func move(of slots: ClosedRange<Slot>) -> ReplicaSet.Move? {
+        store.cluster.map.replicaSet(at: slots.lowerBound)?.move
     }
 
     private func median(of slots: ClosedRange<Slot>) -> Slot? { slots.median(by: tableBytes) }
@@ -141,12 +145,19 @@ package final class Splits: Sendable {
         if store.tree.memtableBytes > policy.shardBytes / 2 {
             _ = store.run { [store] in store.cut() }
         }
+        guard let (shard, slot) = largeShard else { return rest() }
+        split(shard, at: UInt64(slot.rawValue)) { [self] _ in rest() }
+    }
+
+    /// The first shard above the policy's size that can be split now, and its middle.
+    var largeShard: (shard: ShardID, slot: Slot)? {
+        let (limit, map) = (store.cluster.layout.policy.shardBytes, shards.map)
         for shard in map.dataShards {
-            guard let slots = map.slots(of: shard), tableBytes(of: slots) > policy.shardBytes,
-                let slot = median(of: slots)
+            guard let slots = map.slots(of: shard), tableBytes(of: slots) > limit,
+                move(of: slots) == nil, let slot = median(of: slots)
             else { continue }
-            return split(shard, at: UInt64(slot.rawValue)) { [self] _ in rest() }
+            return (shard, slot)
         }
-        rest()
+        return nil
     }
 }

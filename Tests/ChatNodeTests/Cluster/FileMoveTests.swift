@@ -30,11 +30,13 @@ import Testing
     private var set: ReplicaSet? { world.node(2)?.reports.clusterMap.replicaSets.first }
 
     /// Registers a file whose bytes are on these nodes.
-    private func add(_ number: UInt64, on nodes: [NodeNumber]) throws -> BlobRecord {
+    private func add(_ number: UInt64, on nodes: [NodeNumber], type: String = "") throws
+        -> BlobRecord
+    {
         let bytes = SimulatedRandom(seed: number).bytes(5_000)
         let record = BlobRecord(
             blob: BlobID(high: number << 50, low: 1), contentHash: SHA256.hash(bytes),
-            uploader: .server, type: "", size: 5_000)
+            uploader: .server, type: type, size: 5_000)
         for node in nodes {
             let writer = try #require(world.node(node)).blobs.begin()
             try writer.append(bytes)
@@ -117,6 +119,28 @@ import Testing
         world.boot(4)
         #expect(world.run { world.node(2)?.reports.clusterMap.nodes.count == 3 })
         #expect(records.allSatisfy { holders(of: $0).suffix(3) == [2, 3, 4] })
+    }
+
+    @Test("A large shard that moves does not keep another from being split")
+    func splitBesideMove() throws {
+        _ = try #require(world.call(1) { $0.splits.split(1, at: 8_192, answer: $1) }).get()
+        // Types of random letters make the rows large, also when they are compressed.
+        for number in 0..<64 as Range<UInt64> {
+            let letters = SimulatedRandom(seed: number).bytes(40_000).map { 97 + $0 % 26 }
+            _ = try add(number << 8, on: [1, 2, 3], type: String(decoding: letters, as: UTF8.self))
+        }
+        var change = PlacementChange()
+        change.shardBytes = 1_000_000
+        try world.call(1) { $0.placements.change(change, answer: $1) }?.get()
+        let node = try #require(world.node(2))
+        _ = node.store.run { node.store.cut() }
+        world.pass(seconds: 10)
+        #expect(node.splits.largeShard?.shard == 1)
+
+        try world.call(2) { $0.membership.removeNode(1, answer: $1) }?.get()
+        try #require(world.run { set?.move != nil })
+        try #require(node.reports.clusterMap.replicaSets.last?.move == nil)
+        #expect(node.splits.largeShard?.shard == 2)
     }
 
     @Test("A move for balance makes way for a repair, and a repair goes on")
