@@ -11,11 +11,8 @@ enum WebClient {
     static let files = embedded.merging(["/files.js": list(embedded)]) { $1 }
 
     private static let embedded = Dictionary(
-        uniqueKeysWithValues: encoded.map { path, base64 in
-            guard let bytes = Data(base64Encoded: base64) else {
-                preconditionFailure("the build embeds files in Base64")
-            }
-            return ("/" + path, file(path, [UInt8](bytes)))
+        uniqueKeysWithValues: encoded.map { path, plain, gzip in
+            ("/" + path, file(path, decode(plain), gzip: decode(gzip)))
         })
 
     /// The latest answer of ``files(naming:)``.
@@ -51,8 +48,15 @@ enum WebClient {
         return file("files.js", [UInt8]("self.FILES = {\(tags.joined(separator: ","))};".utf8))
     }
 
-    private static func file(_ path: String, _ bytes: [UInt8]) -> StaticFile {
-        let gzip = Gzip.compress(bytes).flatMap { $0.count < bytes.count ? $0 : nil }
+    private static func decode(_ base64: String) -> [UInt8] {
+        guard let bytes = Data(base64Encoded: base64) else {
+            preconditionFailure("the build embeds files in Base64")
+        }
+        return [UInt8](bytes)
+    }
+
+    private static func file(_ path: String, _ bytes: [UInt8], gzip: [UInt8]? = nil) -> StaticFile {
+        let gzip = (gzip ?? Gzip.compress(bytes)).flatMap { $0.count < bytes.count ? $0 : nil }
         return StaticFile(
             bytes: ByteBuffer(bytes: bytes), gzip: gzip.map { ByteBuffer(bytes: $0) },
             type: type(of: path), tag: String(Checksum.xxh3(bytes), radix: 36))

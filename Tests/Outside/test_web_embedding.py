@@ -4,6 +4,7 @@ Chromium reads each sample as it was written and as it is served, and must see t
 """
 
 import base64
+import gzip
 import json
 import re
 import subprocess
@@ -151,8 +152,10 @@ def served(folder: Path, files: dict[str, str]) -> dict[str, str]:
     """What the program would serve for them."""
     done = embed(folder, files)
     assert done.returncode == 0, done.stderr
-    pairs = re.findall(r'\("(.*)", "(.*)"\)', (folder / "out").read_text())
-    return {name: base64.b64decode(encoded).decode() for name, encoded in pairs}
+    rows = re.findall(r'\("(.*)", "(.*)", "(.*)"\)', (folder / "out").read_text())
+    for _, plain, compressed in rows:
+        assert gzip.decompress(base64.b64decode(compressed)) == base64.b64decode(plain)
+    return {name: base64.b64decode(plain).decode() for name, plain, _ in rows}
 
 
 @pytest.fixture(scope="module")

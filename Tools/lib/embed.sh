@@ -2,7 +2,9 @@
 #
 # Comments and spaces would be a fifth of what a browser loads, so they are left out. Each language
 # has a scanner that copies strings byte for byte. Where a scanner cannot be sure what is a string,
-# it stops the build and names the file and the line. Only sh, sed and awk are needed.
+# it stops the build and names the file and the line. Only sh, sed, awk and gzip are needed.
+#
+# Each file is also embedded compressed, which spares a server that work at each start.
 #
 # If the folder has a joined.js, the modules that it imports, directly or not, are served inside it.
 set -eu
@@ -346,12 +348,12 @@ served() {
 }
 
 export folder exports="$output.exports"
-trap 'rm -f "$output.new" "$output.file" "$output.joined" "$exports"' EXIT
+trap 'rm -f "$output.new" "$output.file" "$output.file.gz" "$output.joined" "$exports"' EXIT
 : >"$exports"
 join_modules >"$output.joined"
 {
     echo 'extension WebClient {'
-    echo '    static let encoded: [(path: String, base64: String)] = ['
+    echo '    static let encoded: [(path: String, plain: String, gzip: String)] = ['
     for path; do
         case $path in
         *[!A-Za-z0-9._/@-]*)
@@ -361,7 +363,9 @@ join_modules >"$output.joined"
         */*.css) continue ;; # It is served as a part of the style sheet that imports it.
         esac
         served "$folder/$path" >"$output.file"
-        printf '        ("%s", "%s"),\n' "$path" "$(base64 -w0 "$output.file")"
+        gzip -9n <"$output.file" >"$output.file.gz"
+        printf '        ("%s", "%s", "%s"),\n' "$path" "$(base64 -w0 "$output.file")" \
+            "$(base64 -w0 "$output.file.gz")"
     done
     echo '    ]'
     echo '}'
