@@ -17,10 +17,12 @@ let optimized: [SwiftSetting] = [
         ["-enable-testing", "-assert-config", "Debug", "-enforce-exclusivity=checked"],
         .when(traits: ["Testable"])),
 ]
+/// Without the second flag, a release build would check the types of an unoptimized module twice.
+let noOptimization = ["-Onone", "-no-emit-module-separately-wmo"]
 /// For tests, and for targets with no hot loop: optimizing them takes longer than it saves.
-let unoptimized = optimized + [.unsafeFlags(["-Onone"])]
+let unoptimized = optimized + [.unsafeFlags(noOptimization)]
 /// For large tools whose speed matters to people, but not to their tests.
-let unoptimizedInTests = optimized + [.unsafeFlags(["-Onone"], .when(traits: ["Testable"]))]
+let unoptimizedInTests = optimized + [.unsafeFlags(noOptimization, .when(traits: ["Testable"]))]
 
 let asyncHTTPClient = Target.Dependency.product(
     name: "AsyncHTTPClient", package: "async-http-client")
