@@ -86,7 +86,8 @@ swift_in() {
     [ "$1" = debug ] || [ "${DEBUG_INFO:-}" = true ] || flags+=(-debug-info-format none)
     # Tests and programs share one build: optimized, with all assertions.
     [ "${TESTABLE:-}" != true ] || flags+=(--traits Testable)
-    swift "$2" "${flags[@]}" "${@:3}"
+    # SwiftPM plans anew for half a minute when a variable differs, so those of the scripts stay out.
+    env -u _ -u OLDPWD -u SHLVL -u SECONDS_BEFORE swift "$2" "${flags[@]}" "${@:3}"
 }
 
 # Says twice a minute that the build goes on, for as long as the script lives. The compiler is silent
