@@ -1,5 +1,6 @@
 """What the tests share: servers that end with the test, a certificate, a browser."""
 
+import gc
 import os
 import re
 import tempfile
@@ -29,6 +30,11 @@ one_node = pytest.mark.parametrize("service", ["server"], ids=["one node"], indi
 def pytest_configure() -> None:
     """Spares the servers a quarter of a second for each of thousands of accounts."""
     os.environ["MAGPIE_PASSWORD_HASHING"] = "weak"
+
+
+def pytest_collection_finish() -> None:
+    """Spares the garbage collector its walks through all the imported libraries."""
+    gc.freeze()
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:

@@ -5,10 +5,12 @@
 need_environment() {
     local folder=$root/.venv-$1 list=$2
     cmp -s "$list" "$folder/installed.txt" && return 0
-    command -v python3 >/dev/null && python3 -c 'import ensurepip' 2>/dev/null ||
-        install_packages python3 python3-venv
+    install_packages python3 python3-venv
+    # Debian's Python is built with a profile, and takes a third less time than a plain build.
+    local python=python3
+    [ ! -f /etc/debian_version ] || python=/usr/bin/python3
     say "Installing Python packages into ${folder##*/}"
-    python3 -m venv --clear "$folder" || fail "there is no virtual environment; see the message above"
+    "$python" -m venv --clear "$folder" || fail "there is no virtual environment; see the message above"
     "$folder/bin/python" -m pip install --quiet --disable-pip-version-check -r "$list" >&2 ||
         fail "pip could not install what $list names; see the message above"
     cp "$list" "$folder/installed.txt"
