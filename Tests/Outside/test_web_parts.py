@@ -10,6 +10,7 @@ import random
 import re
 import string
 import subprocess
+from collections import Counter
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Any
@@ -108,8 +109,8 @@ def words(language: str, folders: Iterable[str] = FOLDERS) -> dict[str, Any]:
     """The texts of a language, none of which is given twice."""
 
     def once(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
-        keys = [key for key, _ in pairs]
-        assert [key for key in keys if keys.count(key) > 1] == []
+        counts = Counter(key for key, _ in pairs)
+        assert [key for key, count in counts.items() if count > 1] == []
         return dict(pairs)
 
     files = [WEB / "words" / folder / f"{language}.json" for folder in folders]

@@ -19,7 +19,7 @@ final class LogWorld {
         let length = Int(generator.next() % 400)
         var writer = ByteWriter()
         writer.write(fixed: number)
-        writer.write(raw: (0..<length).map { _ in UInt8(truncatingIfNeeded: generator.next()) })
+        writer.write(raw: SimulatedRandom(seed: generator.next()).bytes(length))
         return writer.bytes
     }
 

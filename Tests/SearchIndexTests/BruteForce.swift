@@ -60,21 +60,23 @@ struct BruteForce {
     }
 
     /// BM25 as written in the books; right when nothing is dead.
-    func score(_ message: Message, _ words: [[UInt8]]) -> Double {
-        let average =
-            Double(messages.reduce(0) { $0 + $1.length }) / Double(messages.count)
-        var sum = 0.0
-        for word in words {
-            let text = String(decoding: word, as: UTF8.self)
-            let frequency = Double(message.positions(of: text).count)
-            if frequency == 0 { continue }
-            let count = Double(messages.filter { $0.words.contains(text) }.count)
-            let rarity = NaturalLogarithm.of(
-                1 + (Double(messages.count) - count + 0.5) / (count + 0.5))
-            let length = Double(message.length) / (average > 0 ? average : 1)
-            sum += rarity * 2.2 * frequency / (frequency + 1.2 * (0.25 + 0.75 * length))
+    func scorer(of words: [[UInt8]]) -> (Message) -> Double {
+        let total = Double(messages.count)
+        let average = Double(messages.reduce(0) { $0 + $1.length }) / total
+        let texts = words.map { String(decoding: $0, as: UTF8.self) }
+        let rarities = texts.map { text in
+            let count = Double(messages.count { $0.words.contains(text) })
+            return NaturalLogarithm.of(1 + (total - count + 0.5) / (count + 0.5))
         }
-        return sum
+        return { message in
+            let length = Double(message.length) / (average > 0 ? average : 1)
+            var sum = 0.0
+            for (text, rarity) in zip(texts, rarities) {
+                let frequency = Double(message.positions(of: text).count)
+                sum += rarity * 2.2 * frequency / (frequency + 1.2 * (0.25 + 0.75 * length))
+            }
+            return sum
+        }
     }
 }
 

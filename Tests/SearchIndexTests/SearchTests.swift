@@ -159,7 +159,8 @@ struct SearchTests {
             filter.spans = spans
             let request = SearchRequest(
                 isAll ? .all(parts) : .any(parts), filter: filter, order: .relevance, limit: 10)
-            let scored = brute.matches(request).map { ($0, brute.score($0, words)) }
+            let score = brute.scorer(of: words)
+            let scored = brute.matches(request).map { ($0, score($0)) }
             let expected = scored.sorted { left, right in
                 abs(left.1 - right.1) > 1e-9
                     ? left.1 > right.1 : BruteForce.isNewer(left.0, right.0)
