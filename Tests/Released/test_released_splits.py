@@ -8,6 +8,7 @@ from collections import defaultdict
 from contextlib import ExitStack, suppress
 
 import pytest
+import released_people
 import released_story
 from people import LiveSocket, Site
 from released_client import User, new_cid, request
@@ -101,10 +102,13 @@ class Upgraded:
 @pytest.mark.parametrize("version", VERSIONS)
 def test_stored_data_is_split(version, name, tmp_path):
     then = json.loads(lzma.decompress((HERE / version / f"{name}.json.xz").read_bytes()))
-    then.pop("_people", None)
 
     def check(url):
-        assert list(differences(then, released_story.read(url), name)) == []
+        now = released_story.read(url)
+        if "_people" in then:
+            now["_people"] = released_people.read(url)
+            now["_people"]["accounts"].remove([writer.user.name, False])
+        assert list(differences(then, now, name)) == []
 
     require_free_cluster_ports()
     unpack(version, name, tmp_path)
