@@ -25,6 +25,7 @@ from cores import Core
 from encrypting import phrase_of
 from json_socket import JSON_FRAMES
 from keyholders import Body, Keyholder, new_cid
+from pairs import await_decrypting_worker
 from playwright.sync_api import expect, sync_playwright
 from servers import Server
 from tabs import Tabs, row
@@ -78,9 +79,7 @@ def unlocked(tabs: Tabs, person: Keyholder) -> Core:
     core = Core.of(tabs, person)
     core.unlock(phrase_of(person.keys.secret))
     # Unlocking replaces the worker, whose downloads would disturb the measurement.
-    worker = "navigator.serviceWorker.controller"
-    is_final = f"{worker}?.scriptURL.includes('decrypting') && {worker}.state === 'activated'"
-    core.until(is_final, seconds=120)
+    await_decrypting_worker(core.page)
     return core
 
 

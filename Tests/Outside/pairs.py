@@ -10,7 +10,7 @@ from keyholders import Keyholder
 from people import Site
 from playwright.sync_api import Locator, Page, expect
 from servers import wait_until
-from tabs import Tabs
+from tabs import Tabs, await_worker
 
 # The page's requests with a body, and its frames. Playwright does not tell the bytes of a Blob.
 NOTE_REQUESTS = """() => {
@@ -39,8 +39,7 @@ def has_loaded(picture: Locator) -> None:
 
 def await_decrypting_worker(page: Page) -> None:
     """Waits until that service worker serves the page."""
-    script = "navigator.serviceWorker.controller?.scriptURL ?? ''"
-    wait_until(lambda: "decrypting" in page.evaluate(script), "the worker that decrypts", 90)
+    await_worker(page, "/decrypting-worker.js")
 
 
 def saved(page: Page, link: Locator) -> tuple[str, bytes]:

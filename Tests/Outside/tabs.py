@@ -1,5 +1,6 @@
 """The web client in browser tabs, and what people do there."""
 
+import time
 from collections.abc import Callable
 from contextlib import suppress
 
@@ -8,6 +9,14 @@ from playwright.sync_api import Browser, Error, Locator, Page, Request, expect
 from servers import wait_until
 
 OnRequest = Callable[[Request], None] | None
+IDLE_WORKER_SECONDS = 3
+WORKER_STATE = """async (script) => {
+  const workers = navigator.serviceWorker;
+  const { installing, waiting, active } = (await workers?.getRegistration()) ?? {};
+  if (waiting) return "waiting";
+  if (installing || active?.state === "activating") return "changing";
+  return (workers?.controller?.scriptURL ?? "").endsWith(script) ? "settled" : "another";
+}"""
 
 
 class Tabs:
@@ -73,15 +82,50 @@ def has_its_files(page: Page) -> None:
     wait_until(lambda: page.evaluate("!!navigator.serviceWorker.controller"), "the worker", 120)
 
 
+def await_worker(page: Page, script: str = "") -> None:
+    """Waits until no service worker is about to take over, and the active one runs `script`.
+
+    Chromium stops the old worker for the new one, but a request at that moment starts it again.
+    It would stop after 30 idle seconds, unless a debugger is attached, as Playwright is. Then the
+    new worker waits for five minutes (`kMaxLameDuckTime`), so this stops the old one.
+    """
+    since = time.monotonic()
+
+    def has_taken_over() -> bool:
+        nonlocal since
+        state = page.evaluate(WORKER_STATE, script)
+        if state != "waiting":
+            since = time.monotonic()
+        elif time.monotonic() > since + IDLE_WORKER_SECONDS:
+            _stop_active_worker(page)
+        return bool(state == "settled")
+
+    wait_until(has_taken_over, "the change of worker", 120)
+
+
+def _stop_active_worker(page: Page) -> None:
+    session = page.context.new_cdp_session(page)
+    versions: dict[str, str] = {}
+    session.on(
+        "ServiceWorker.workerVersionUpdated",
+        lambda event: versions.update({v["versionId"]: v["status"] for v in event["versions"]}),
+    )
+    session.send("ServiceWorker.enable")
+    wait_until(lambda: page.evaluate("true") and bool(versions), "the list of workers")
+    # The new worker may have taken over meanwhile, and must go on.
+    ids = {status: version for version, status in versions.items()}
+    if "installed" in ids and "activated" in ids:
+        session.send("ServiceWorker.stopWorker", {"versionId": ids["activated"]})
+    session.detach()
+
+
 def reload(page: Page) -> None:
     """Loads the page anew, once no service worker is about to take over.
 
     Chromium can hang a load that meets a change of worker while a debugger is attached to the
     workers, as Playwright is. A device changes its worker when it first meets encryption.
     """
-    is_changing = """navigator.serviceWorker?.getRegistration().then((one) =>
-        Boolean(one?.installing || one?.waiting))"""
-    wait_until(lambda: not page.evaluate(is_changing), "the change of worker", 120)
+    await_worker(page)
     page.reload()
 
 

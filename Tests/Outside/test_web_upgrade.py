@@ -12,7 +12,7 @@ from playwright.sync_api import Page, expect
 from proxies import Nginx
 from rooms import Member
 from servers import ROOT, Server, free_port, wait_until
-from tabs import Tabs, enter, is_listed, press, row, write
+from tabs import Tabs, await_worker, enter, is_listed, press, row, write
 from week import STORED
 
 RELEASE = "35c5ef4"
@@ -43,11 +43,6 @@ LOSE_THE_ANSWER = """() => {
 RENEW_THE_WORKER = """async () => {
   const registration = await navigator.serviceWorker.ready;
   await registration.update();
-}"""
-# Chromium keeps an old worker for as long as requests reach it, so this makes none.
-HAS_ONE_WORKER = """async () => {
-  const { installing, waiting, active } = await navigator.serviceWorker.ready;
-  return !installing && !waiting && active.state === "activated";
 }"""
 # The worker answers this request from its cache.
 KEPT_APP = "async () => navigator.serviceWorker.controller && (await fetch('app.js')).text()"
@@ -141,7 +136,7 @@ def test_unsent_messages_and_drafts_outlive_an_upgrade(
     between.evaluate(RENEW_THE_WORKER)
     new_app = site.call("GET", "/app.js").body.decode()
     assert new_app != old_app
-    wait_until(lambda: between.evaluate(HAS_ONE_WORKER), "today's worker takes over", 90)
+    await_worker(between)
     assert between.evaluate(KEPT_APP) == new_app
     between.close()
     assert texts(ben, garden) == ["Arrived"]
