@@ -48,10 +48,12 @@ function isOptional(name) {
   return !self.decryptedBody && OF_ENCRYPTION.test(name);
 }
 
+// The other script of this version, or an attempt that broke off, may have kept some files already.
 async function keepFiles() {
   const cache = await caches.open(CACHE);
+  const kept = new Set((await cache.keys()).map(({ url }) => url));
   for (const name of Object.keys(FILES))
-    if (!isOptional(name) || (await caches.match(name)))
+    if (!kept.has(SCOPE + name) && (!isOptional(name) || (await caches.match(name))))
       await cache.put(name, await fetchFile(name));
   await skipWaiting();
 }
