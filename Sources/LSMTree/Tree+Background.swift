@@ -151,7 +151,9 @@ extension Tree {
             }
             var frozenLeft = old.frozen
             if frozen != nil { frozenLeft.removeLast() }
-            show(View(active: old.active, frozen: frozenLeft, keyspaces: keyspaces), in: &state)
+            show(
+                View(active: old.active, frozen: frozenLeft, keyspaces: keyspaces, held: old.held),
+                in: &state)
             if let frozen {
                 state.installedState = frozen.state
                 // The new tables may make a compaction due, so the tree is not quiet yet.

@@ -94,7 +94,7 @@ extension Tree {
                     show(
                         View(
                             active: live, frozen: [frozen] + state.view.frozen.dropFirst(),
-                            keyspaces: state.view.keyspaces), in: &state)
+                            keyspaces: state.view.keyspaces, held: state.view.held), in: &state)
                     state.openIngest = nil
                     published.store(newest, ordering: .releasing)
                     return
@@ -103,7 +103,7 @@ extension Tree {
             show(
                 View(
                     active: fresh, frozen: [frozen] + state.view.frozen,
-                    keyspaces: state.view.keyspaces), in: &state)
+                    keyspaces: state.view.keyspaces, held: state.view.held), in: &state)
             state.openIngest = nil
             published.store(newest, ordering: .releasing)
         }

@@ -33,7 +33,9 @@ extension Tree {
                 return false
             }
             show(
-                View(active: old.active, frozen: old.frozen, keyspaces: old.keyspaces),
+                View(
+                    active: old.active, frozen: old.frozen, keyspaces: old.keyspaces, held: old.held
+                ),
                 in: &state)
             return true
         }

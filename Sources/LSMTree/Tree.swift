@@ -93,7 +93,7 @@ package final class Tree: Sendable {
         spares = SpareChunks(bytesMax: options.memtableBytes)
         published = Atomic(recovered.lastSequence)
         let memtable = Memtable(options, firstSequence: recovered.lastSequence + 1, spares: spares)
-        let view = View(active: memtable, frozen: [], keyspaces: recovered.keyspaces)
+        let view = View(active: memtable, frozen: [], keyspaces: recovered.keyspaces, held: nil)
         let debt = CompactionPicker(options: options, horizon: 0)
             .debt(recovered.keyspaces.map(\.shape))
         shown = Atomic(Self.address(of: view))
@@ -175,7 +175,7 @@ package final class Tree: Sendable {
         show(
             View(
                 active: next, frozen: [frozen] + state.view.frozen,
-                keyspaces: state.view.keyspaces), in: &state)
+                keyspaces: state.view.keyspaces, held: state.view.held), in: &state)
         state.counters.cuts += 1
     }
 
@@ -193,6 +193,19 @@ package final class Tree: Sendable {
             expiryHorizon: horizon.load(ordering: .relaxed), tree: context)
         store.cache.gate.leave(epochGuard)
         return snapshot
+    }
+
+    /// Says which keys later readers may ask for; nil allows all, as after opening. Give a range up
+    /// before its rows are deleted, and take one on after its rows have come.
+    package func hold(_ ranges: HeldRanges?) {
+        state.withLock { state in
+            let old = state.view
+            show(
+                View(
+                    active: old.active, frozen: old.frozen, keyspaces: old.keyspaces, held: ranges),
+                in: &state)
+        }
+        dropRetiredViews()
     }
 
     /// Has readers take `view` from now on. The one before stays until those who took it have left

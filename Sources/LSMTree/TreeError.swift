@@ -9,6 +9,8 @@ package enum TreeError: DiskErrorCarrier, Equatable, Sendable, CustomStringConve
     case corrupt(file: String, offset: UInt64, expected: String, found: String)
     /// The tables on disk name a keyspace that the options do not.
     case unknownKeyspace(UInt8)
+    /// A read reached a key outside the ``HeldRanges``.
+    case notHeld(keyspace: UInt8, key: [UInt8])
 
     init(_ error: TableError) {
         switch error {
@@ -34,6 +36,8 @@ package enum TreeError: DiskErrorCarrier, Equatable, Sendable, CustomStringConve
             "corrupt \(file) at offset \(offset): expected \(expected), found \(found)"
         case .unknownKeyspace(let number):
             "the tables hold keyspace \(number), which the options do not know"
+        case .notHeld(let keyspace, let key):
+            "the rows of keyspace \(keyspace) from key \(key) on are not held here"
         }
     }
 }

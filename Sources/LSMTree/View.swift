@@ -15,8 +15,13 @@ final class View: Sendable {
     /// The same for look-ups: as many.
     // Filled by init, freed by deinit.
     nonisolated(unsafe) let plans: UnsafeMutablePointer<ReadPlan>
+    /// Nil when the tree holds all keys.
+    let held: HeldRanges?
 
-    init(active: Memtable, frozen: [FrozenMemtable], keyspaces: [KeyspaceLevels]) {
+    init(
+        active: Memtable, frozen: [FrozenMemtable], keyspaces: [KeyspaceLevels], held: HeldRanges?
+    ) {
+        self.held = held
         self.active = active
         self.frozen = frozen
         self.keyspaces = keyspaces

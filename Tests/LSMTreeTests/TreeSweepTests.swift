@@ -255,7 +255,7 @@ struct SweptTree {
             #expect(file.hasSuffix(damaged) || isGone, "\(comment): \(error)")
         case .disk(let disk):
             #expect(disk.path.hasSuffix(damaged), "\(comment): \(error)")
-        case .unknownKeyspace:
+        case .unknownKeyspace, .notHeld:
             Issue.record("\(comment): \(error)")
         }
     }

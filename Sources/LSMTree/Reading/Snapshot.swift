@@ -5,7 +5,7 @@ package import SortedTable
 /// The tree at one sequence. It never changes, whatever is written, cut or compacted meanwhile;
 /// it keeps the files it can see on disk, so it must not live for hours.
 ///
-/// Use from any thread, several at once.
+/// A read beyond the ``HeldRanges`` of that moment throws. Use from any thread, several at once.
 package final class Snapshot: Sendable {
     let view: View
     /// Rows up to this sequence are visible.
@@ -54,6 +54,7 @@ package final class Snapshot: Sendable {
     private func find(
         _ keyspace: Keyspace, _ key: UnsafeRawBufferPointer, _ epochGuard: EpochGate.Guard
     ) throws(TreeError) -> UnsafeRawBufferPointer? {
+        try view.held?.require(keyspace, key)
         do throws(TableError) {
             return try view.plans[tree.places[keyspace]].find(key, at: sequence, epochGuard)
         } catch {
@@ -66,6 +67,7 @@ package final class Snapshot: Sendable {
     package func makeIterator(
         _ keyspace: Keyspace, lower: [UInt8] = [], upper: [UInt8]? = nil
     ) throws(TreeError) -> TreeIterator {
+        try view.held?.require(keyspace, from: lower, to: upper)
         let place = tree.places[keyspace]
         let prefix = filterPrefix(place, lower, upper)
         do throws(TableError) {
@@ -86,7 +88,8 @@ package final class Snapshot: Sendable {
         var keyspaces = view.keyspaces
         keyspaces[tree.places[keyspace]] = tables
         return Snapshot(
-            view: View(active: view.active, frozen: view.frozen, keyspaces: keyspaces),
+            view: View(
+                active: view.active, frozen: view.frozen, keyspaces: keyspaces, held: view.held),
             sequence: sequence, expiryHorizon: expiryHorizon, tree: tree)
     }
 

@@ -36,6 +36,7 @@ package struct TreeReader: ~Copyable {
     package borrowing func value(
         of key: UnsafeRawBufferPointer, in keyspace: Keyspace
     ) throws(TreeError) -> UnsafeRawBufferPointer? {
+        try view._withUnsafeGuaranteedRef { $0.held }?.require(keyspace, key)
         let place = places._withUnsafeGuaranteedRef { $0[keyspace] }
         let plan = view._withUnsafeGuaranteedRef { $0.plans + place }
         do throws(TableError) {

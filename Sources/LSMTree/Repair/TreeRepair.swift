@@ -252,7 +252,7 @@ extension TreeError {
         switch self {
         case .corrupt: true
         case .disk(let error): error.reason == .inputOutput
-        case .unknownKeyspace: false
+        case .unknownKeyspace, .notHeld: false
         }
     }
 }
