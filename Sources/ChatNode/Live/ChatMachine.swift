@@ -96,7 +96,12 @@ final class ChatMachine: StateMachine, PresenceAudience, @unchecked Sendable {
 
     func apply(_ entry: DecidedBatch) throws {
         let before = tree.snapshot()
-        let outcome = try engines[Int(entry.shard)].apply(entry.batch, view: before)
+        #if DEBUG || Testable
+            let view = OwnRows(before, of: entry.shard, in: shards)
+        #else
+            let view = before
+        #endif
+        let outcome = try engines[Int(entry.shard)].apply(entry.batch, view: view)
         var isErasing = false
         for event in outcome.events {
             switch event {
