@@ -2,7 +2,8 @@ import Bytes
 import ChatModel
 package import LSMTree
 
-/// The rows as they stand at one moment: a snapshot of the tree, or a transaction over one.
+/// The rows as they stand at one moment: a snapshot of the tree, or a transaction over one. An
+/// absent row does not exist anywhere: a read of keys that the view does not hold throws.
 package protocol RowView {
     /// The value of `key`, or nil.
     func get(_ keyspace: Keyspace, _ key: [UInt8]) throws -> [UInt8]?

@@ -209,6 +209,8 @@ final class Shards: Sendable {
             return .success(try body(queries))
         } catch let error as ServiceError {
             return .failure(error)
+        } catch TreeError.notHeld {
+            return .failure(.notHeld)
         } catch {
             let incident = report(error)
             return .failure(ServiceError(.internal, "see the server's log, incident \(incident)"))
