@@ -100,7 +100,7 @@ def await_worker(page: Page, script: str = "") -> None:
             _stop_active_worker(page)
         return bool(state == "settled")
 
-    wait_until(has_taken_over, "the change of worker", 120)
+    wait_until(has_taken_over, "the change of worker", 90)
 
 
 def _stop_active_worker(page: Page) -> None:
