@@ -18,7 +18,6 @@ from cores import Core, unlocked
 from encrypting import message, phrase_of, unlock
 from json_socket import JSONSocket
 from keyholders import Keyholder, new_cid
-from pairs import await_decrypting_worker
 from people import Person, Site
 from playwright.sync_api import Browser, Locator, Page, expect
 from push_service import PushService
@@ -537,7 +536,7 @@ def test_the_list_is_usable_within_a_second(
 ) -> None:
     """From opening the only tab until the server's list is painted; the median of five."""
     page = tabs.sign_in(absence.ann)
-    await_decrypting_worker(page)  # A device that was away for a week has all its files.
+    has_its_files(page)
     page.context.add_init_script("""
       window.listed = new Promise((resolve) => new MutationObserver(() => {
         if (document.querySelector("#list[aria-busy=false] .row"))
