@@ -79,12 +79,17 @@ extension ChatMachine {
         presence.show(users, answer: answer)
     }
 
-    /// Watchers hear of a change. Not everybody wants to be seen, which the rows know: so it goes
-    /// by a read lane first.
+    /// Watchers hear of a change.
     func announce(_ changes: [PresenceView], then next: @escaping @Sendable () -> Void) {
         let watched = changes.filter { hub.isWatched($0.user) }
         if watched.isEmpty { return next() }
-        workers.lookUps.shown(among: watched) { [self] shown in
+        publishShown(among: presenceBarrier.hold(watched), then: next)
+    }
+
+    /// Not everybody wants to be seen, which the rows know: so changes go by a read lane first.
+    func publishShown(among changes: [PresenceView], then next: @escaping @Sendable () -> Void) {
+        if changes.isEmpty { return next() }
+        workers.lookUps.shown(among: changes) { [self] shown in
             for change in shown { publishIfStill(change) }
             next()
         }

@@ -52,6 +52,7 @@ final class ChatMachine: StateMachine, PresenceAudience, @unchecked Sendable {
     var hub = Hub()
     var busyConversations = BusyConversations()
     let presence: PresenceStore
+    let presenceBarrier: PresenceBarrier
     /// Sockets that signed in with a key below this number are closed.
     private(set) var keyNumber: UInt64 = 0
 
@@ -78,7 +79,9 @@ final class ChatMachine: StateMachine, PresenceAudience, @unchecked Sendable {
         self.configuration = configuration
         engines = Self.engines(for: shards, configuration)
         presence = PresenceStore(shards: rows, store: store, limits: limits)
+        presenceBarrier = PresenceBarrier(shards: rows, store: store)
         presence.audience = self
+        presenceBarrier.release = { [weak self] in self?.publishShown(among: $0) {} }
         for shard in shards.dataShards { note(turn: Self.turn(of: shard, tree), of: shard) }
     }
 
@@ -243,6 +246,7 @@ final class ChatMachine: StateMachine, PresenceAudience, @unchecked Sendable {
         dismissSignedOut(
             leases.recentlyClosed(nowMs: Self.moment(clock).nowMs).filter(hub.isOnline))
         presence.tick()
+        presenceBarrier.tick()
         meters.presenceRecords.store(presence.recordCount, ordering: .relaxed)
         meters.sockets.store(hub.endpointCount, ordering: .relaxed)
         meters.deliveries.store(Int(hub.deliveredCount), ordering: .relaxed)

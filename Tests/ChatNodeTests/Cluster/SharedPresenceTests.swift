@@ -60,6 +60,42 @@ import Testing
         }
     }
 
+    @Test("Presence overtakes neither a block nor the wish to hide", arguments: [true, false])
+    func laggingNode(blocks: Bool) throws {
+        let cluster = SimulatedCluster.started(seed: 4)
+        let ann = try join("ann", cluster)
+        let (bob, cleo) = (try join("bob", cluster), try join("cleo", cluster))
+        let (home, far) = (try #require(cluster.node(1)), try #require(cluster.node(3)))
+        for (slot, watcher) in [(UInt16(1), bob), (2, cleo)] {
+            cluster.send("hi", to: watcher, by: ann, cid: UInt64(slot), at: 1)
+            far.ports.sockets.tell(.attach(watcher), from: socket(slot))
+            far.ports.sockets.ask(
+                .watch(conversations: [], users: [ann.user], watcher), from: socket(slot)
+            ) { _ in }
+        }
+        cluster.pass(seconds: 3)
+        home.ports.sockets.tell(.attach(ann), from: socket(9))
+        cluster.pass(seconds: 1)
+        cluster.peers.delayLog(to: 3) {
+            cluster.pass(seconds: 10)
+            if blocks {
+                _ = cluster.call(1) {
+                    $0.ports.people.people(.relate(bob.user, .block(true)), by: ann, answer: $1)
+                }
+            } else {
+                let hide = ProfileRequest(isLastSeenVisible: false)
+                _ = cluster.call(1) { $0.ports.profiles.updateProfile(ann, hide, answer: $1) }
+            }
+            home.ports.sockets.tell(.refreshPresence(isActive: false), from: socket(9))
+            // The first barrier gives up within this time.
+            cluster.pass(seconds: 15)
+            #expect(states(at: 1) == [.online])
+        }
+        cluster.pass(seconds: 5)
+        #expect(states(at: 1) == [.online, .offline])
+        #expect(states(at: 2) == [.online, blocks ? .away : .offline])
+    }
+
     @Test("A restarted node knows at once who is connected elsewhere")
     func restart() throws {
         let cluster = SimulatedCluster.started(seed: 2)

@@ -18,6 +18,7 @@ final class MemoryPeers: Sendable {
     private struct State {
         var endpoints: [NodeNumber: Endpoint] = [:]
         var channels: [Channel] = []
+        var delayed: [NodeNumber: [(channel: Channel, frame: [UInt8])]] = [:]
     }
 
     /// One process's end.
@@ -86,6 +87,14 @@ final class MemoryPeers: Sendable {
         return endpoint
     }
 
+    /// While `body` runs, a node hears nothing but presence. Then it gets what it has missed.
+    func delayLog(to node: NodeNumber, while body: () -> Void) {
+        state.withLock { $0.delayed[node] = [] }
+        body()
+        let missed = state.withLock { $0.delayed.removeValue(forKey: node) ?? [] }
+        for (channel, frame) in missed { channel.to.tell(.frame(from: channel.hello, frame)) }
+    }
+
     fileprivate func connect(_ endpoint: Endpoint) {
         let others = state.withLock { $0.endpoints.values.filter { $0 !== endpoint } }
         for other in others.sorted(by: { $0.number < $1.number }) {
@@ -110,7 +119,13 @@ final class MemoryPeers: Sendable {
             state.channels.first { $0.from === from && $0.to.number == node }
         }
         guard let channel else { return false }
-        channel.to.tell(.frame(from: channel.hello, frame))
+        let isDelayed = state.withLock { state in
+            guard state.delayed[node] != nil, frame.first != NodeFrame.presence([]).encoded().first
+            else { return false }
+            state.delayed[node]?.append((channel, frame))
+            return true
+        }
+        if !isDelayed { channel.to.tell(.frame(from: channel.hello, frame)) }
         return true
     }
 

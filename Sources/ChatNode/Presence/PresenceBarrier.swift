@@ -1,0 +1,52 @@
+import ChatModel
+import ShardStore
+
+/// Holds changes of presence back until this node's rows are as new as they are.
+///
+/// Presence travels beside the log, so it can overtake a block or a wish to be hidden that was
+/// acknowledged before it. One read barrier is under way at a time, and only the last change of
+/// each user waits for the next.
+// Confined to the apply lane.
+final class PresenceBarrier: @unchecked Sendable {
+    /// Gets the changes that may be told.
+    var release: ([PresenceView]) -> Void = { _ in }
+
+    private let shards: Shards
+    private let store: ShardStore
+    private var waiting: [UserID: PresenceView] = [:]
+    private var isAsking = false
+
+    init(shards: Shards, store: ShardStore) {
+        self.shards = shards
+        self.store = store
+    }
+
+    /// Keeps the changes that must wait, and returns the others. That somebody is offline is no
+    /// secret, and must be told without a quorum, too.
+    func hold(_ changes: [PresenceView]) -> [PresenceView] {
+        if shards.isAlone { return changes }
+        for change in changes { waiting[change.user] = change.state == .offline ? nil : change }
+        ask()
+        return changes.filter { $0.state == .offline }
+    }
+
+    /// Tries again after a barrier has failed. The machine calls this each second.
+    func tick() { ask() }
+
+    private func ask() {
+        if isAsking || waiting.isEmpty { return }
+        isAsking = true
+        let asked = exchange(&waiting, with: [:])
+        // A block lies in the shard of its pair, which differs from watcher to watcher.
+        shards.confirm(.all) { [self] error in
+            store.runCompletion { self.finish(asked, isConfirmed: error == nil) }
+        }
+    }
+
+    private func finish(_ asked: [UserID: PresenceView], isConfirmed: Bool) {
+        isAsking = false
+        guard isConfirmed else { return waiting.merge(asked) { newer, _ in newer } }
+        release(asked.values.filter { waiting[$0.user] == nil }.sorted { $0.user < $1.user })
+        ask()
+    }
+}
