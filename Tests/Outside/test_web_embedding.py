@@ -126,9 +126,18 @@ export const later = () =>
     "parts/effect.js": 'ran.push("effect");',
     "rare/late.js": """import { count } from "../parts/count.js";
 import { one } from "./one.js";
-export const again = () => [count(), one];
+export const again = async () => [count(), one, (await import("./last.js")).last];
 """,
     "rare/one.js": "export const one = 1;",
+    "rare/last.js": """import { count } from "../parts/count.js";
+import { two } from "../other/two.js";
+export const last = [count(), two];
+""",
+    "other/two.js": "export const two = 2;",
+}
+JOINED_FOLDERS = {
+    "rare/joined.js": 'import "./late.js";',
+    "other/joined.js": 'import "./two.js";',
 }
 USE_MODULES = """async () => {
   self.ran = [];
@@ -201,6 +210,19 @@ def test_joined_modules_do_what_they_did_alone(own_folder: Path, browser: Browse
     assert result == use(MODULES)[0]
     assert result[1:3] == [["count"], ["count", "effect", "app"]]
     assert "joined.js" in asked and "parts/effect.js" not in asked
+    assert {"rare/one.js", "other/two.js"} <= set(asked)
+
+    in_folders, asked = use(served(own_folder, MODULES | JOINED_FOLDERS))
+    assert in_folders == result
+    assert set(JOINED_FOLDERS) <= set(asked) and not {"rare/one.js", "other/two.js"} & set(asked)
+
+
+@pytest.mark.parametrize("other", [{}, {"other/joined.js": 'import "./two.js";'}])
+def test_a_folder_joins_nothing_of_another(own_folder: Path, other: dict[str, str]) -> None:
+    """Whoever wants that module would otherwise load the whole folder."""
+    done = embed(own_folder, MODULES | other | {"rare/joined.js": 'import "./last.js";'})
+    assert done.returncode != 0
+    assert done.stderr.startswith(f"{own_folder / 'rare/last.js'}:2: error: other/two.js is ")
 
 
 @pytest.mark.parametrize(

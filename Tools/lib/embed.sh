@@ -7,6 +7,7 @@
 # Each file is also embedded compressed, which spares a server that work at each start.
 #
 # If the folder has a joined.js, the modules that it imports, directly or not, are served inside it.
+# A joined.js one folder down takes those of its own folder that are left.
 set -eu
 export LC_ALL=C
 output=$1 folder=$2
@@ -138,35 +139,40 @@ function resolve(from, path) {
 AWK
 )
 
-# Lists what joined.js imports, each module after those that it imports itself.
+# Lists what the joined.js in `home` imports from there, each module after those that it imports itself.
 members=$(
     cat <<'AWK'
 function visit(module,    file, line, status, count, imported, i) {
-    if (seen[module]++) return
+    if (seen[module]++ || substr(module, 1, length(home)) != home) return
     file = ENVIRON["folder"] "/" module
     while ((status = (getline line <file)) > 0)
         if (line ~ /^(import|[}] from) / && match(line, /"[.][^"]*";/))
             imported[++count] = resolve(module, substr(line, RSTART + 1, RLENGTH - 3))
     close(file)
     for (i = 1; i <= count; i++) visit(imported[i])
-    if (!status && module != "joined.js") print module
+    if (!status && module != home "joined.js") print module
 }
-BEGIN { visit("joined.js") }
+BEGIN {
+    while ((getline <ENVIRON["exports"]) > 0) seen[$1] = 1
+    visit(home "joined.js")
+}
 AWK
 )
 
 # Runs before `script`. A joined module becomes a function that returns its exports, and every
 # import from it becomes a call of `$joined`, which runs that function once. The file `exports`
-# has a line for each module that is joined so far: its path, then its names.
+# has a line for each module that is joined so far: its path, its joined.js, then its names.
 joining=$(
     cat <<'AWK'
 BEGIN {
     while ((getline line <ENVIRON["exports"]) > 0) {
         split(line, fields, " ")
-        exports_of[fields[1]] = "," fields[2] ","
+        file_of[fields[1]] = fields[2]
+        exports_of[fields[1]] = "," fields[3] ","
     }
     close(ENVIRON["exports"])
-    root = module
+    is_joined = joined_into != ""
+    root = is_joined ? joined_into : module
     gsub(/[^\/]+\//, "../", root)
     sub(/[^\/]*$/, "", root)
     if (root == "") root = "./"
@@ -185,16 +191,20 @@ function rewrite_import(    path, names, after) {
     names = substr(rest, 8, RSTART - 8)
     after = substr(rest, RSTART + RLENGTH)
     if (!(path in exports_of)) {
-        if (is_joined) refuse(path " is missing, or imports this module in a circle")
+        if (is_joined)
+            refuse(path " is missing, lies in another folder, or imports this module in a circle")
         return
     }
+    if (is_joined && file_of[path] != joined_into && file_of[path] != "joined.js")
+        refuse(path " is a part of " file_of[path] "; use import()")
     sub(/ from $/, " =", names)
     if (!sub(/^[*] as /, "", names)) {
         gsub(/ as /, ":", names)
         check_names(substr(names, 1, length(names) - 1), path)
     }
     rest = (names == "" ? "" : "const " names) "$joined(\"" path "\");" after
-    if (!is_joined && !has_import++) rest = "import { $joined } from \"" root "joined.js\";" rest
+    if (is_joined || is_imported[file_of[path]]++) return
+    rest = "import " (has_import++ ? "" : "{ $joined } from ") "\"" root file_of[path] "\";" rest
 }
 # The value of a variable is handed out once, so only constants can be exported.
 function rewrite_export() {
@@ -203,11 +213,11 @@ function rewrite_export() {
     sub(/.* /, "", token)
     exported = exported (exported == "" ? "" : ",") token
 }
-# Sees each token of a joined module, whose import() now starts from the top of the folder.
+# Sees each token of a joined module, whose import() now starts from its joined.js.
 function relocate() {
     if (awaits_path && token != "(") {
         if (token !~ /^"[.]/) refuse("a joined module must name what it imports in a plain string")
-        token = "\"./" resolve(module, substr(token, 2))
+        token = "\"" root resolve(module, substr(token, 2))
         awaits_path = 0
     } else if (token ~ /^(import|export)$/ && last != "." && rest !~ /^:/) {
         awaits_path = token == "import" && rest ~ /^[(]/
@@ -224,7 +234,7 @@ statement != "" || (!depth && !in_template && !in_comment && /^import [{*"]/) {
 is_joined && !depth && !in_template && !in_comment { rewrite_export() }
 END {
     if (!refused && statement != "") refuse("an import must end with its path and a semicolon")
-    if (!refused && is_joined) print module, exported >>ENVIRON["exports"]
+    if (!refused && is_joined) print module, joined_into, exported >>ENVIRON["exports"]
 }
 AWK
 )
@@ -299,36 +309,45 @@ AWK
 scan() { awk "$scanner
 $1" "$2"; }
 
-# scan_script PATH IS_JOINED
-scan_script() { awk -v module="$1" -v is_joined="$2" "$scanner
+# scan_script PATH JOINED_INTO
+scan_script() { awk -v module="$1" -v joined_into="$2" "$scanner
 $paths
 $joining
 $script" "$folder/$1"; }
 
 names_of() { sed -n "\\|^$1 |{s/.* /{/;s/$/}/;p;}" "$exports"; }
 
+file_of() { awk -v module="$1" '$1 == module { print $2 }' "$exports"; }
+
+# join_modules JOINED_INTO
 join_modules() {
-    printf '%s' 'const $made={};export const $joined=(path)=>$made[path]??=$modules[path]();'
-    printf '%s' 'const $modules={'
-    for module in $(awk "$paths
+    if [ "$1" = joined.js ]; then
+        printf '%s' 'const $made={};'
+        printf '%s' 'export const $modules={},$joined=(path)=>$made[path]??=$modules[path]();'
+    else
+        printf '%s' 'import{$joined,$modules}from"../joined.js";export{$joined};'
+    fi
+    printf '%s' 'Object.assign($modules,{'
+    for module in $(awk -v home="${1%joined.js}" "$paths
 $members"); do
         printf '\n"%s":()=>{' "$module"
-        scan_script "$module" 1
+        scan_script "$module" "$1"
         printf ';return%s},' "$(names_of "$module")"
     done
-    printf '};'
+    printf '});'
 }
 
 # A joined module keeps its address, for import(). The file there only passes its names on.
 served_script() {
     names=$(names_of "$1")
-    if [ "$1" = joined.js ]; then
-        cat "$output.joined"
+    if [ -f "$output.parts/$1" ]; then
+        cat "$output.parts/$1"
     elif [ -n "$names" ]; then
         root=$(echo "./$1" | sed -E 's|[^/]*$||; s|/[^/]+|/..|g')
-        printf 'import{$joined}from"%sjoined.js";export const%s=$joined("%s");' "$root" "$names" "$1"
+        printf 'import{$joined}from"%s";' "$root$(file_of "$1")"
+        printf 'export const%s=$joined("%s");' "$names" "$1"
     else
-        scan_script "$1" 0
+        scan_script "$1" ""
     fi
 }
 
@@ -348,9 +367,12 @@ served() {
 }
 
 export folder exports="$output.exports"
-trap 'rm -f "$output.new" "$output.file" "$output.file.gz" "$output.joined" "$exports"' EXIT
+trap 'rm -rf "$output.new" "$output.file" "$output.file.gz" "$output.parts" "$exports"' EXIT
 : >"$exports"
-join_modules >"$output.joined"
+for joined in joined.js $(printf '%s\n' "$@" | sed -n '\|^[^/]*/joined[.]js$|p'); do
+    mkdir -p "$output.parts/${joined%joined.js}"
+    join_modules "$joined" >"$output.parts/$joined"
+done
 {
     echo 'extension WebClient {'
     echo '    static let encoded: [(path: String, plain: String, gzip: String)] = ['
