@@ -127,7 +127,7 @@ extension ChatMachine {
 
     /// A change went by a read lane: what it says may be over.
     func publishIfStill(_ change: PresenceView) {
-        if presence.state(of: change.user) == change.state { publish(change) }
+        if presence.isCurrent(change) { publish(change) }
     }
 
     func publish(_ change: PresenceView) {

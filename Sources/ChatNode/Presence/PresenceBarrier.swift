@@ -21,8 +21,8 @@ final class PresenceBarrier: @unchecked Sendable {
         self.store = store
     }
 
-    /// Keeps the changes that must wait, and returns the others. That somebody is offline is no
-    /// secret, and must be told without a quorum, too.
+    /// Keeps the changes that must wait, and returns the others. That somebody has gone offline
+    /// must be told without a quorum, too.
     func hold(_ changes: [PresenceView]) -> [PresenceView] {
         if shards.isAlone { return changes }
         for change in changes { waiting[change.user] = change.state == .offline ? nil : change }

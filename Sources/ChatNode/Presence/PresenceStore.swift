@@ -128,9 +128,11 @@ final class PresenceStore: PresenceOwner, @unchecked Sendable {
         }
     }
 
-    /// A watched user's state as it is known now.
-    func state(of user: UserID) -> PresenceState? {
-        ring.isOwn(user) ? presence.view(of: user).state : remote.state(of: user)
+    /// Whether a change of a watched user still holds. A new owner's table is empty until the
+    /// leases arrive, and so long the copy counts.
+    func isCurrent(_ change: PresenceView) -> Bool {
+        if remote.state(of: change.user) == change.state { return true }
+        return ring.isOwn(change.user) && presence.view(of: change.user).state == change.state
     }
 
     private func show(_ visible: VisiblePresence, _ answered: PresenceView?) -> PresenceView {
