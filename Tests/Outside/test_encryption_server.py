@@ -524,6 +524,7 @@ def test_encrypted_bytes_are_edited_hidden_and_erased_like_text(sites: list[Site
         assert bob.retell(room, seq, "Not his") == "permission_denied"
     ann.remove(room, carl)
     ann.renew(room)
+    bob.entry(room, seq)  # A node that lags would tell of earlier entries first.
     with bob.connect() as live:
         assert ann.retell(room, seq, "Second") == "sent"
         edit = live.hears("entry")["edit"]

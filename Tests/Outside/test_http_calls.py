@@ -24,6 +24,7 @@ def a_message_lives_over_http(ada: Member, ben: Member) -> None:
     """Ada sends, edits and erases; Ben reacts and reads, and hears it all on his socket."""
     room = ada.group(ben)
     place = f"/v1/conversations/{room}"
+    ben.get(place)  # A node that lags would tell of earlier entries first.
     with ben.connect() as live:
         seq = int(ada.change("POST", f"{place}/entries", {"text": "Draft"})["seq"])
         entry = f"{place}/entries/{seq}"
