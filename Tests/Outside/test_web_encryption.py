@@ -116,8 +116,10 @@ def test_two_people_set_up_and_a_third_browser_reads_everything(
 
     says(hers, "A picnic on Sunday")
     message(his, "A picnic on Sunday").press("r")
+    expect(his.locator("#about")).to_contain_text("A picnic on Sunday")
     says(his, "I bring the cake")
     message(hers, "A picnic on Sunday").press("e")
+    expect(hers.locator("#text")).to_have_value("A picnic on Sunday")
     write(hers, "A picnic on Saturday")
     expect(message(his, "A picnic on Saturday")).to_contain_text("edited")
     his.set_input_files("#file", PICTURE)

@@ -200,6 +200,7 @@ def test_replies_are_gathered_with_their_own_replies(site: Site, tabs: Tabs) -> 
     page = tabs.sign_in(ada)
     row(page, "Team").click()
     message(page, "Soup?").press("r")
+    expect(page.locator("#about")).to_contain_text("Soup?")
     write(page, "Bread?")
     write(page, "Aside")
     expect(page.locator(".msg[data-seq]")).to_have_count(3)

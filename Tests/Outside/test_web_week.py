@@ -276,6 +276,7 @@ def test_on_wednesday_the_team_works_with_messages_by_mouse_finger_and_keys(week
     expect(otto.page.locator("#toast")).to_have_text("Copied")
     assert otto.clipboard() == "Check 39 has passed"
     otto.page.keyboard.press("r")
+    expect(otto.page.locator("#about")).to_contain_text("Check 39")
     otto.write(week.team, "That was the last one")
     expect(phone.message("That was the last one").locator(".quote")).to_contain_text("Check 39")
 
