@@ -46,6 +46,7 @@ export class Notifier {
   async announce(entry) {
     const { store } = this;
     const c = await store.known(entry.conversation);
+    await store.relations.loading;
     const isMeant = this.isWanted(entry) && (c.peer || store.callsMe(entry));
     if (!isMeant || !document.hasFocus() || place().conversation === c.id) return;
     const { Announcer } = await withWords(() => import("./announcer.js"));
@@ -65,6 +66,7 @@ export class Notifier {
     const entries = [...this.due.values()];
     this.due.clear();
     const { showMessage } = await import("./notification.js");
+    await store.relations.loading;
     for (const entry of entries) {
       const c = await store.known(entry.conversation);
       const isInFront = isLookedAt() && place().conversation === c.id && $("entries").offsetParent;

@@ -4,6 +4,7 @@ export class Relations extends EventTarget {
   states = new Map(); // user → ASKED, ASKING or FRIENDS
   blocked = new Set();
   frames = 0;
+  loading; // This promise ends with a connection's first try to read the lists.
 
   constructor(store) {
     super();

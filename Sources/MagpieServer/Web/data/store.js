@@ -438,7 +438,7 @@ export class Store extends EventTarget {
       this.changed();
     });
     if (!this.me.guest) {
-      this.retries.run("relations", () => this.relations.load());
+      this.relations.loading = this.retries.run("relations", () => this.relations.load());
       this.retries.run("left", () => this.loadLeft());
     }
     await this.loadAllOrRetry();
