@@ -113,6 +113,7 @@ def test_the_page_offers_to_lift_a_limit_after_a_block(site: Site, tabs: Tabs) -
     bea.change("PUT", f"/v1/blocks/{ada.id}")
     page = tabs.sign_in(bea)
     page.locator("#list li").first.click()
+    sees(page, "You have blocked")
     press(page, "Details")
     page.locator(".kept button").click()
     choice = page.locator("#dialog select").first

@@ -15,6 +15,7 @@ from tabs import (
     confirm,
     enter,
     go_to,
+    has_its_files,
     is_listed,
     press,
     row,
@@ -366,6 +367,7 @@ def test_a_crash_in_mid_sentence_loses_and_doubles_nothing(
     people[0].group(people[1], title="Garden")
     ada, ben = (tabs.sign_in(person) for person in people)
     for page in (ada, ben):
+        has_its_files(page)
         row(page, "Garden").click()
     ben.fill("#text", "half a sen")
     words = [f"word {number}" for number in range(30)]

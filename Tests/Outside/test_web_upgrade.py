@@ -100,6 +100,7 @@ def test_unsent_messages_and_drafts_outlive_an_upgrade(
     is_listed(old)
     old_app = (released / "app.js").read_text()
     wait_until(lambda: old.evaluate(KEPT_APP) == old_app, "the released client in the cache")
+    await_stored(old, ada, "histories", "dinner")
     row(old, "Garden").click()
     old.evaluate(LOSE_THE_ANSWER)
     write(old, "Arrived")
