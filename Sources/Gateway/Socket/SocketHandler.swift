@@ -412,9 +412,15 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
 
     /// Keeps an entry in the wheel at or before the next deadline.
     private func rearm() {
-        guard !isGone, let deadlineMs = cutMs ?? machine.deadlineMs else { return }
+        guard !isGone, let deadlineMs = cutMs ?? Self.deadlineMs(of: &machine) else { return }
         let tick = loop.tick(at: deadlineMs)
         if let armedTick, armedTick <= tick { return }
         armedTick = loop.arm(self, at: tick)
+    }
+
+    /// Without `inout`, the compiler copies the whole session for this call, after every frame.
+    @inline(never)
+    private static func deadlineMs(of machine: inout SessionMachine) -> Milliseconds? {
+        machine.deadlineMs
     }
 }
