@@ -30,7 +30,7 @@ extension Tree {
     /// it is open, at a hundred thousand a second in half a day.
     static let ingestStep: SequenceNumber = 1 << 32
 
-    /// Starts the replacement of everything in `ranges`, in all keyspaces. Any thread.
+    /// Starts the replacement of everything in `ranges`. Any thread.
     ///
     /// What batches write into the ranges from the call on until the install is replaced by it like
     /// everything before: an owner whose rows have moved past the ingest's abandons it.
@@ -47,14 +47,16 @@ extension Tree {
         }
         let rows = newest + Self.ingestStep
         precondition(rows < InternalKey.sequenceMax, "sequences have 56 bits")
-        let tombstones = ranges.map { range in
-            precondition(
-                max(range.lower.count, range.upper.count) <= TreeOptions.keyBytesMax,
-                "key too long")
-            return RangeTombstone(lower: range.lower, upper: range.upper, sequence: rows - 1)
+        precondition(
+            ranges.allSatisfy { max($0.lower.count, $0.upper.count) <= TreeOptions.keyBytesMax },
+            "key too long")
+        let tombstones = options.keyspaces.map { options in
+            RangeTombstoneSet(
+                ranges.filter { $0.lies(in: options.keyspace) }.map {
+                    RangeTombstone(lower: $0.lower, upper: $0.upper, sequence: rows - 1)
+                })
         }
-        return TreeIngest(
-            self, number: number, tombstones: RangeTombstoneSet(tombstones), rowSequence: rows)
+        return TreeIngest(self, number: number, tombstones: tombstones, rowSequence: rows)
     }
 
     /// Makes a sealed ingest part of the tree: a cut with `memtableState`, and behind it one

@@ -162,6 +162,34 @@ import Testing
         #expect(try Harness.difference(tree.snapshot(), expected) == nil)
     }
 
+    @Test("a range of one keyspace leaves the others alone, and takes none of their rows")
+    func oneKeyspace() throws {
+        var generator = SplitMix64(seed: 3)
+        let stage = try filled(&generator)
+        let (tree, scheduler) = (stage.tree, stage.scheduler)
+        let end = [UInt8](repeating: 255, count: 200)
+        let ingest = try tree.beginIngest(ranges: [
+            KeyRange(lower: [], upper: end, in: [Harness.heads])
+        ])
+        #expect(throws: IngestError.self) {
+            try ingest.add(Harness.keyspaces[0].keyspace, packed: [1, 7, 1, 8])
+        }
+        try ingest.add(Harness.heads, packed: [1, 7, 1, 8])
+        try ingest.seal()
+        while !tree.canCut { scheduler.step() }
+        tree.install(ingest, state: [2], memtableState: [1]) { _ in }
+        scheduler.runUntilIdle()
+        var expected = stage.model
+        #expect(expected.rows.allSatisfy { $0.count > 1 })
+        expected.rows[1] = [[7]: [8]]
+        #expect(try Harness.difference(tree.snapshot(), expected) == nil)
+        let sizes = Harness.keyspaces.map {
+            tree.estimatedBytes(in: [KeyRange(lower: [], upper: end, in: [$0.keyspace])])
+        }
+        #expect(sizes[0] > 0)
+        #expect(sizes.reduce(0, +) == tree.estimatedBytes(in: [KeyRange(lower: [], upper: end)]))
+    }
+
     @Test("the tables of one ingest count as one run of level 0")
     func runs() throws {
         var options = TreeOptions(keyspaces: Harness.keyspaces)

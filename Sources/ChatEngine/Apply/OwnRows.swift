@@ -8,9 +8,8 @@ package struct OwnRows: RowView {
     private let own: HeldRanges
 
     package init(_ rows: any RowView, of shard: UInt32, in map: ShardMap) {
-        let ranges = map.ranges(of: shard)
         self.rows = rows
-        own = HeldRanges(KeySchema.all.reduce(into: [:]) { $0[$1.keyspace] = ranges })
+        own = HeldRanges(map.ranges(of: shard), of: KeySchema.all.map(\.keyspace))
     }
 
     /// The value of `key`, or nil.

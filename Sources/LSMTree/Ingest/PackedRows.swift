@@ -1,19 +1,5 @@
 package import Bytes
 
-/// All keys at or above `lower` and below `upper`, in every keyspace.
-package struct KeyRange: Equatable, Hashable, Sendable {
-    /// The first key of the range.
-    package var lower: [UInt8]
-    /// The first key behind the range.
-    package var upper: [UInt8]
-
-    /// The range `lower ..< upper`; empty unless `lower` is below `upper`.
-    package init(lower: [UInt8], upper: [UInt8]) {
-        self.lower = lower
-        self.upper = upper
-    }
-}
-
 /// Consecutive rows of a keyspace on their way from one tree to another.
 package struct RowChunk: Equatable, Sendable {
     /// The rows, one after another: varint length of the key, the key, varint length of the value,

@@ -43,7 +43,8 @@ package final class TreeIngest: @unchecked Sendable {
     let tree: Tree
     /// Tells it from the tree's other ingests.
     let number: UInt64
-    private let tombstones: RangeTombstoneSet
+    /// The ranges of each keyspace, by its place.
+    private let tombstones: [RangeTombstoneSet]
     /// Sequence of all rows; the tombstones have the one before.
     let rowSequence: SequenceNumber
     private var phase = Phase.open
@@ -53,7 +54,8 @@ package final class TreeIngest: @unchecked Sendable {
     private var lastKey: [UInt8]?
     private var internalKey: [UInt8] = []
 
-    init(_ tree: Tree, number: UInt64, tombstones: RangeTombstoneSet, rowSequence: SequenceNumber) {
+    init(_ tree: Tree, number: UInt64, tombstones: [RangeTombstoneSet], rowSequence: SequenceNumber)
+    {
         self.tree = tree
         self.number = number
         self.tombstones = tombstones
@@ -76,7 +78,7 @@ package final class TreeIngest: @unchecked Sendable {
         let rows: Int
         do throws(DecodeError) {
             place = try check(keyspace)
-            rows = try check(packed, after: place == outputs.count - 1 ? lastKey : nil)
+            rows = try check(packed, of: place, after: place == outputs.count - 1 ? lastKey : nil)
         } catch {
             throw .invalid(error)
         }
@@ -104,7 +106,7 @@ package final class TreeIngest: @unchecked Sendable {
 
     /// Looks at all rows before one is taken; answers how many there are.
     private func check(
-        _ packed: UnsafeRawBufferPointer, after last: [UInt8]?
+        _ packed: UnsafeRawBufferPointer, of place: Int, after last: [UInt8]?
     ) throws(DecodeError) -> Int {
         var reader = PackedRowReader(packed)
         var previous: UnsafeRawBufferPointer?
@@ -117,7 +119,7 @@ package final class TreeIngest: @unchecked Sendable {
                     last.map { KeyOrder.compare($0, row.key) } ?? -1
                 }
             guard order < 0 else { throw .invalid(offset: row.offset, what: "key order") }
-            guard tombstones.index(covering: row.key) != nil else {
+            guard tombstones[place].index(covering: row.key) != nil else {
                 throw .invalid(offset: row.offset, what: "key, outside the ranges,")
             }
             previous = row.key
@@ -150,7 +152,7 @@ package final class TreeIngest: @unchecked Sendable {
             outputs.append(
                 TableOutput(
                     tree.store, tree.options.keyspaces[outputs.count],
-                    tombstones: tombstones.newestTombstones,
+                    tombstones: tombstones[outputs.count].newestTombstones,
                     cutter: OutputCutter(
                         tree.options, tableBytes: tree.options.tableBytes, below: [])))
         }

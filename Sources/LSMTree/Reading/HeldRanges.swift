@@ -7,6 +7,14 @@ package final class HeldRanges: Sendable {
     /// The ranges may overlap and come in any order. Nothing is held of a keyspace without any.
     package init(_ ranges: [Keyspace: [KeyRange]]) { self.ranges = ranges.mapValues(Self.merged) }
 
+    /// Holds each range in those of the `keyspaces` in which it lies.
+    package convenience init(_ ranges: [KeyRange], of keyspaces: [Keyspace]) {
+        self.init(
+            keyspaces.reduce(into: [:]) { held, keyspace in
+                held[keyspace] = ranges.filter { $0.lies(in: keyspace) }
+            })
+    }
+
     private static func merged(_ ranges: [KeyRange]) -> [KeyRange] {
         var merged: [KeyRange] = []
         for range in ranges.sorted(by: { KeyOrder.less($0.lower, $1.lower) })

@@ -181,7 +181,8 @@ final class SnapshotSource: @unchecked Sendable {
         #else
             let first = range.lower
         #endif
-        let lower = cursor.lastKey.isEmpty ? first : cursor.lastKey + [0]
+        let next = cursor.lastKey.isEmpty ? first : cursor.lastKey + [0]
+        let lower = range.lies(in: keyspace.keyspace) ? next : range.upper
         do {
             let chunk = try export.snapshot.rows(
                 keyspace.keyspace, from: lower, to: range.upper,

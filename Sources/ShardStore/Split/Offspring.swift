@@ -12,7 +12,9 @@ struct Offspring: Equatable, Sendable {
     /// The children that have applied no entry, ascending.
     var newborns: [ShardPosition] = []
 
-    /// The ranges of the snapshot, ascending, each with the shard that owns it.
+    /// The ranges of the snapshot, ascending, each with the shard that owns it. Where a parent
+    /// and its child begin with the same key in different keyspaces, the parent comes first: every
+    /// receiver asks for range 0.
     func ranges(of shard: ShardID, _ owners: SlotOwners) -> [(shard: ShardID, keys: KeyRange)] {
         // What the children have done since is no part of the snapshot.
         let unsplit = owners.map.with([], of: shard)
@@ -24,7 +26,10 @@ struct Offspring: Equatable, Sendable {
         let map = unsplit.with(splits, of: shard)
         return ([shard] + newborns.map(\.shard))
             .flatMap { owner in owners.scheme.ranges(map, owner).map { (shard: owner, keys: $0) } }
-            .sorted { $0.keys.lower.lexicographicallyPrecedes($1.keys.lower) }
+            .sorted {
+                if $0.keys.lower == $1.keys.lower { return $0.shard < $1.shard }
+                return $0.keys.lower.lexicographicallyPrecedes($1.keys.lower)
+            }
     }
 }
 

@@ -8,7 +8,7 @@ package struct ShardScheme: Sendable {
 
     /// - Parameters:
     ///   - read: finds the table of slots in the rows.
-    ///   - ranges: the keys of a shard under such a table, the same in every keyspace.
+    ///   - ranges: the keys of a shard under such a table.
     package init(
         read: @escaping @Sendable (Snapshot) throws -> ShardMap,
         ranges: @escaping @Sendable (ShardMap, ShardID) -> [KeyRange]
