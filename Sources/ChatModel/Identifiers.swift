@@ -88,8 +88,12 @@ package struct Identifier<Kind>: Hashable, Comparable, Sendable, CustomStringCon
         return key.bytes
     }
 
-    /// Where the rows of this identifier live, 0…16,383.
-    package var slot: Slot { Slot(rawValue: UInt16(high >> 50)) }
+    /// Where the rows of this identifier live.
+    package var slot: Slot {
+        Slot(
+            rawValue: UInt16(high >> 50),
+            of: Kind.self == UserKind.self ? .accounts : .conversations)
+    }
 
     /// UUID text in lower case.
     package var description: String {
@@ -113,20 +117,6 @@ package struct Identifier<Kind>: Hashable, Comparable, Sendable, CustomStringCon
     package static func < (left: Self, right: Self) -> Bool {
         left.high != right.high ? left.high < right.high : left.low < right.low
     }
-}
-
-/// One of the 16,384 parts that data is divided into; a shard owns a set of them.
-package struct Slot: Hashable, Comparable, Sendable {
-    /// 0…16,383.
-    package let rawValue: UInt16
-    /// How many slots there are.
-    package static let count = 16_384
-
-    /// A slot by number; the upper two bits are cut off.
-    package init(rawValue: UInt16) { self.rawValue = rawValue & 0x3FFF }
-
-    /// Number order.
-    package static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
 }
 
 /// Names the kind of ``UserID``.

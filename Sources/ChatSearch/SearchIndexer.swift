@@ -95,7 +95,8 @@ package final class SearchIndexer: @unchecked Sendable {
         self.shards = shards.all.compactMap { shard in
             shards.slots(of: shard).map { slots in
                 var position = IndexedPosition(founder: shard)
-                for member in map.dataShards where map.founder(of: member) == shard {
+                for member in map.owners(of: .conversations) where map.founder(of: member) == shard
+                {
                     position[member] = store.position(of: member)?.index ?? 0
                 }
                 return SearchShard(
@@ -190,9 +191,14 @@ package final class SearchIndexer: @unchecked Sendable {
         return views
     }
 
-    /// The index that holds the messages of a shard.
+    /// The index that holds the messages of a shard, if it has any.
     func shard(_ group: GroupID) -> SearchShard? {
-        let founder = Int(group <= shards.count ? group : owners.map.founder(of: group))
+        var founder = Int(group)
+        if group > shards.count {
+            let map = owners.map
+            guard map.slots(of: group, .conversations) != nil else { return nil }
+            founder = Int(map.founder(of: group))
+        }
         return founder > 0 && founder <= shards.count ? shards[founder - 1] : nil
     }
 

@@ -20,15 +20,19 @@ import Testing
             var engine = ChatEngine(
                 shard: UInt16(shard ?? (command.isMeta ? 0 : map.shard(of: command.slot))))
             let applied = try engine.apply(
-                CommandBatch(stampMs: nowMs, level: level, [command]), view: rows)
+                CommandBatch(stampMs: nowMs, level: level, [command]),
+                view: OwnRows(rows, of: UInt32(engine.shard), in: map))
             rows.apply(applied.batch)
             map = try map.read(in: rows)
             return applied.results[0]
         }
 
-        mutating func reserve(at number: UInt16) throws {
-            let slot = Slot(rawValue: number)
-            let split = Split(parent: map.shard(of: slot), child: map.nextShard, slot: slot)
+        /// A split at a shard's first slot is one by kind.
+        mutating func reserve(at slot: Slot) throws {
+            let parent = map.shard(of: slot)
+            let split = Split(
+                parent: parent, child: map.nextShard, slot: slot,
+                isByKind: slot == map.slots(of: parent)?.lowerBound)
             #expect(try run(.split(.reserve, split)) == .done)
         }
 
@@ -39,7 +43,7 @@ import Testing
         }
 
         mutating func split(at slot: UInt16) throws {
-            try reserve(at: slot)
+            try reserve(at: Slot(rawValue: slot))
             while try step() != nil {}
         }
 
@@ -53,6 +57,28 @@ import Testing
                 return true
             }
             return found.sorted { $0.lexicographicallyPrecedes($1) }
+        }
+    }
+
+    /// The rows of the meta shard and of one other.
+    private struct MetaAndShard: RowView {
+        let rows: Rows
+        let shard: UInt32
+
+        private func view(_ key: [UInt8]) -> OwnRows {
+            let isMeta = key.starts(with: KeySchema.bounds(shard: 0).lower)
+            return OwnRows(rows.rows, of: isMeta ? 0 : shard, in: rows.map)
+        }
+
+        func get(_ keyspace: Keyspace, _ key: [UInt8]) throws -> [UInt8]? {
+            try view(key).get(keyspace, key)
+        }
+
+        func scan(
+            _ keyspace: Keyspace, from lower: [UInt8], to upper: [UInt8], isReversed: Bool,
+            _ body: (UnsafeRawBufferPointer, UnsafeRawBufferPointer) throws -> Bool
+        ) throws {
+            try view(lower).scan(keyspace, from: lower, to: upper, isReversed: isReversed, body)
         }
     }
 
@@ -84,13 +110,27 @@ import Testing
         "Tables, lists, usage and old positions are as without splits, at every step",
         arguments: 1...2 as ClosedRange<UInt64>)
     func likeUnsplit(seed: UInt64) throws {
+        let map = try compare(splitAt: [8_000, 12_000, 3_000].map { Slot(rawValue: $0) }, seed)
+        #expect(map.dataShards == [1, 4, 2, 3])
+    }
+
+    @Test("They are also when accounts get a shard of their own, and both kinds are split again")
+    func byKindLikeUnsplit() throws {
+        let slots = [
+            Slot(rawValue: 0), Slot(rawValue: 5_000, of: .accounts), Slot(rawValue: 9_000),
+        ]
+        let map = try compare(splitAt: slots, 3)
+        #expect(map.owners(of: .conversations) == [1, 4] && map.owners(of: .accounts) == [2, 3])
+    }
+
+    private func compare(splitAt slots: [Slot], _ seed: UInt64) throws -> ShardMap {
         var (plain, random) = (Rows(), SplitMix64(seed: seed))
         for number in 1...220 as ClosedRange<UInt64> {
             try plain.run(.createAccount(Make.account(number, shownAs: "a b c d e f g h")))
         }
         var (split, moves, owner) = (plain, 0, Make.user(1))
         var positions: [(FeedPosition, FeedPosition)] = []
-        for slot in [8_000, 12_000, 3_000] as [UInt16] {
+        for slot in slots {
             try split.reserve(at: slot)
             while let step = try split.step() {
                 if step == .moveRows { moves += 1 }
@@ -104,6 +144,8 @@ import Testing
                     try #require(try split.run(command) == plain.run(command))
                 }
                 try #require(try split.tables() == plain.tables())
+                let listing = Listing(limit: 200)
+                #expect(try split.ask.accounts(listing).items == plain.ask.accounts(listing).items)
                 #expect(try split.ask.usage(of: owner) == plain.ask.usage(of: owner))
                 #expect(
                     try split.ask.conversations(of: owner).items
@@ -116,8 +158,60 @@ import Testing
             }
             #expect(try split.ask.misplacedTableRow() == nil)
         }
-        #expect(moves > 4 && split.map.dataShards == [1, 4, 2, 3])
+        #expect(moves > 4)
         #expect(try ShardMap(of: split.rows, presentShards: 4) == split.map)
+        return split.map
+    }
+
+    @Test("Questions about accounts need no shard of conversations, and the parent has none left")
+    func accountsApart() throws {
+        var (rows, ann) = (Rows(), Make.user(1))
+        try rows.run(.createAccount(Make.account(1)))
+        try rows.run(.updateProfile(user: ann, change: ProfileChange(displayName: "Ann")))
+        try rows.split(at: 0)
+        try rows.split(at: Slot.last.rawValue)
+        #expect(try rows.run(.createAccount(Make.account(2)), in: 1) == .refused(.slotMoved))
+        let accounts = ChatQueries(MetaAndShard(rows: rows, shard: 2), shards: rows.map)
+        #expect(try accounts.accounts(Listing(query: "ann")).items.count == 1)
+        #expect(try accounts.changedProfiles(since: 0, limit: 1) == [ann])
+        #expect(try accounts.bots(Listing()).items.isEmpty)
+        #expect(throws: TreeError.self) { try accounts.groups(Listing(), asker: ann) }
+        #expect(throws: TreeError.self) { try accounts.change(of: Make.conversation(1)) }
+        #expect(throws: TreeError.self) {
+            try ChatQueries(OwnRows(rows.rows, of: 1, in: rows.map)).user(ann)
+        }
+    }
+
+    @Test("After any splits, fitting or not, a key lies in the ranges of its slot's owner only")
+    func oneOwner() throws {
+        var (map, random) = (ShardMap(dataShards: 3), SplitMix64(seed: 47))
+        for _ in 0..<60 {
+            let parent = 1 + UInt32(random.next() % UInt64(map.dataShards.count))
+            let first = try #require(map.slots(of: parent)).lowerBound
+            let isByKind = random.next() % 4 == 0
+            let number = first.rawValue + (isByKind ? 0 : UInt16(random.next() % 2_000))
+            let split = Split(
+                parent: parent, child: map.nextShard, slot: Slot(rawValue: number, of: first.kind),
+                isByKind: isByKind, turn: 1)
+            map = map.with(map.splits + [split])
+        }
+        #expect(map.splits.count < 60 && map.splits.contains { $0.slot.kind == .accounts })
+        let ranges = map.all.flatMap { shard in map.ranges(of: shard).map { (shard, $0) } }
+        let firsts = map.dataShards.compactMap { map.slots(of: $0)?.lowerBound }
+        for edge in firsts + firsts.map(\.previous) {
+            for (kind, keyspace) in [
+                (Slot.Kind.accounts, Keyspace.feeds), (.conversations, .media),
+            ] {
+                let slot = Slot(rawValue: edge.rawValue, of: kind)
+                let key = KeySchema.bounds(slots: slot...slot).lower
+                let owners = ranges.filter { _, range in
+                    range.lies(in: keyspace) && !key.lexicographicallyPrecedes(range.lower)
+                        && key.lexicographicallyPrecedes(range.upper)
+                }
+                #expect(owners.map(\.0) == [map.shard(of: slot)])
+                #expect(map.dataShards[map.place(of: slot)] == map.shard(of: slot))
+            }
+        }
     }
 
     @Test("A command that lands in the parent behind the split is refused")

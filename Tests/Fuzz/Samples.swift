@@ -26,9 +26,12 @@ package enum Samples {
     }
 
     private static var splitCommands: [Command] {
-        Split.Step.allCases.map {
+        let steps: [Command] = Split.Step.allCases.map {
             .split($0, Split(parent: 1, child: 2, slot: Slot(rawValue: 300)))
         }
+        let byKind = Split(parent: 1, child: 2, slot: Slot(rawValue: 0), isByKind: true)
+        let ofAccounts = Split(parent: 2, child: 3, slot: Slot(rawValue: 300, of: .accounts))
+        return steps + [.split(.begin, byKind), .split(.begin, ofAccounts)]
     }
 
     private static var programCommands: [Command] {

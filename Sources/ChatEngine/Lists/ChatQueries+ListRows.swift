@@ -54,7 +54,8 @@ private struct JoinedReader {
     private var page: ArraySlice<ConversationID> = []
 
     init(_ user: UserID, map: ShardMap, after last: ConversationID?) {
-        (self.user, self.map, self.last, shards) = (user, map, last, map.dataShards[...])
+        (self.user, self.map, self.last) = (user, map, last)
+        shards = map.owners(of: .conversations)[...]
     }
 
     /// Takes the next conversation, unless it lies above `end`.

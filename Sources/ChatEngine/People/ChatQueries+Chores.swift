@@ -19,7 +19,7 @@ extension ChatQueries {
             chores.append(.people(.join(user, admission, isGuest: account.isGuest)))
         }
         for table in account.isDeleted ? [ShardTable.unanswered, .friends] : [.unanswered] {
-            for shard in tablePrefixes where chores.count < Self.choresMax {
+            for shard in table.prefixes(in: shards) where chores.count < Self.choresMax {
                 try view.scan(.meta, prefix: table.key(user.bytes, in: shard)) { rest, value in
                     guard let peer = UserID(bytes: rest) else { return true }
                     let pair: ConversationID = try view.row(.meta, rest, value: value)

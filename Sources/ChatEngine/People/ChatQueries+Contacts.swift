@@ -66,8 +66,9 @@ extension ChatQueries {
     /// about `limit` in all.
     package func changedProfiles(since ms: Milliseconds, limit: Int) throws -> [UserID] {
         var found: [UserID] = []
-        for shard in tablePrefixes {
-            var left = limit / shards.dataShards.count
+        let share = limit / shards.owners(of: .accounts).count
+        for shard in ShardTable.changedProfiles.prefixes(in: shards) {
+            var left = share
             let prefix = KeySchema.changedProfile(shard, at: 0).count
             try view.scan(
                 .meta, from: KeySchema.changedProfile(shard, at: ms),

@@ -67,13 +67,13 @@ extension ChatQueries {
         _ item: (Identifier<Kind>) throws -> Item?
     ) throws -> ListView<Item> {
         if listing.query.isEmpty {
-            return try list(all, in: tablePrefixes, listing) { try item($0.id) }
+            return try list(all, listing) { try item($0.id) }
         }
         let prefix = NameTerms.whole(listing.query)
         if prefix.isEmpty { return ListView(items: [], cursor: nil) }
         // A name can match by several terms, so a second part would repeat items of the first.
         var seen: Set<Identifier<Kind>> = []
-        let found = try list(terms, in: tablePrefixes, prefix: prefix, listing) {
+        let found = try list(terms, prefix: prefix, listing) {
             (row: TableRow<Kind>) in
             seen.insert(row.id).inserted ? try item(row.id) : nil
         }
@@ -83,7 +83,7 @@ extension ChatQueries {
     /// Part of a table. It passes over a bounded number of rows for which `item` gives nil, so a
     /// part may be short and still have a cursor.
     func list<Kind, Item>(
-        _ table: ShardTable, in shards: [UInt16] = [0], prefix: [UInt8] = [], _ listing: Listing,
+        _ table: ShardTable, prefix: [UInt8] = [], _ listing: Listing,
         _ item: (TableRow<Kind>) throws -> Item?
     ) throws -> ListView<Item> {
         var last = try listing.cursor.map { cursor in
@@ -95,8 +95,8 @@ extension ChatQueries {
         let count = clamp(listing.limit)
         var items: [Item] = []
         reading: for _ in 0..<16 {
-            let rows: [TableRow<Kind>] = try view.rows(
-                of: table, in: shards, prefix: prefix, after: last, limit: count + 1)
+            let rows: [TableRow<Kind>] = try self.rows(
+                of: table, prefix: prefix, after: last, limit: count + 1)
             for row in rows {
                 if items.count == count { break reading }
                 if let item = try item(row) { items.append(item) }

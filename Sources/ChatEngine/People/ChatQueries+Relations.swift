@@ -19,7 +19,7 @@ extension ChatQueries {
 
     /// A user's friends, and those who ask or were asked.
     package func friends(of user: UserID, _ listing: Listing) throws -> ListView<RelationView> {
-        try list(.friends, in: tablePrefixes, prefix: user.bytes, listing) {
+        try list(.friends, prefix: user.bytes, listing) {
             (row: TableRow<UserKind>) in
             let pair: ConversationID? = try view.row(.meta, row.key)
             return try pair.flatMap { try view.relation($0, of: user)?.view }
@@ -28,7 +28,7 @@ extension ChatQueries {
 
     /// Those whom a user blocks.
     package func blocks(of user: UserID, _ listing: Listing) throws -> ListView<UserView> {
-        try list(.blocks, in: tablePrefixes, prefix: user.bytes, listing) { try self.user($0.id) }
+        try list(.blocks, prefix: user.bytes, listing) { try self.user($0.id) }
     }
 
     /// A user as the asker may see them: a guest knows only the people of their conversation.

@@ -41,15 +41,15 @@ extension ChatQueries {
         -> ListView<BotChannel>
     {
         let prefix = bot.bytes + (kind.map { [$0.rawValue] } ?? [])
-        return try list(.botSeats, in: tablePrefixes, prefix: prefix, listing) {
+        return try list(.botSeats, prefix: prefix, listing) {
             try channel($0.id, of: bot)
         }
     }
 
     /// The one group of a bot that has a name. Throws if there is none, or several.
     package func group(named name: String, of bot: UserID) throws -> BotChannel {
-        let seats: [TableRow<ConversationKindTag>] = try view.rows(
-            of: .botSeats, in: tablePrefixes, prefix: bot.bytes + [ConversationKind.group.rawValue],
+        let seats: [TableRow<ConversationKindTag>] = try self.rows(
+            of: .botSeats, prefix: bot.bytes + [ConversationKind.group.rawValue],
             limit: Self.namedGroupsMax)
         let wanted = BotChannel.name(of: name)
         let found = try seats.filter {
@@ -70,8 +70,8 @@ extension ChatQueries {
     package func seatsWithNews(of bot: UserID?, after last: [UInt8]?, limit: Int) throws
         -> (seats: [BotSeat], last: [UInt8]?)
     {
-        let rows: [TableRow<ConversationKindTag>] = try view.rows(
-            of: .botSeats, in: tablePrefixes, prefix: bot?.bytes ?? [], after: last, limit: limit)
+        let rows: [TableRow<ConversationKindTag>] = try self.rows(
+            of: .botSeats, prefix: bot?.bytes ?? [], after: last, limit: limit)
         let seats = try rows.compactMap { row -> BotSeat? in
             guard let bot = UserID(bytes: row.place.prefix(16)),
                 let cursor = try view.cursor(of: bot, in: row.id),

@@ -15,7 +15,7 @@ extension ChatQueries {
 
     /// All bots, by user name.
     package func bots(_ listing: Listing) throws -> ListView<BotView> {
-        try list(.bots, in: tablePrefixes, listing) { try bot($0.id) }
+        try list(.bots, listing) { try bot($0.id) }
     }
 
     /// Those of some users who are bots.
@@ -36,7 +36,7 @@ extension ChatQueries {
 
     /// The webhooks of all groups.
     package func webhooks(_ listing: Listing) throws -> ListView<WebhookView> {
-        try list(.webhooks, in: tablePrefixes, listing) { try webhook($0.id) }
+        try list(.webhooks, listing) { try webhook($0.id) }
     }
 
     /// The webhooks of a group, the oldest first.

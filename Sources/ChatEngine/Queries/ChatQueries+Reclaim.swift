@@ -10,7 +10,7 @@ extension ChatQueries {
 
     /// Bytes of a user's uploads that are not deleted.
     package func usage(of user: UserID) throws -> UInt64 {
-        try dataShards.reduce(0) { sum, shard in
+        try ShardTable.usage.prefixes(in: shards).reduce(0) { sum, shard in
             let key = ShardTable.usage.key(user.bytes, in: shard)
             return sum &+ (try view.row(.meta, key, UInt64.self) ?? 0)
         }

@@ -38,9 +38,13 @@ package struct ChatQueries<View: RowView> {
     /// The data shards, in the order of their slots.
     var dataShards: [UInt16] { shards.dataShards.map { UInt16($0) } }
 
-    /// The numbers under which the ``ShardTable``s of all data shards are kept.
-    var tablePrefixes: [UInt16] {
-        dataShards + shards.splits.filter { !$0.isFinished }.map { UInt16($0.child) }
+    /// The first `limit` rows of a table, from all shards that have a part of it, whose places
+    /// begin with `prefix` and lie above `last`.
+    func rows<Kind>(
+        of table: ShardTable, prefix: [UInt8] = [], after last: [UInt8]? = nil, limit: Int
+    ) throws -> [TableRow<Kind>] {
+        try view.rows(
+            of: table, in: table.prefixes(in: shards), prefix: prefix, after: last, limit: limit)
     }
 
     /// The change counter of a conversation; nil when there is none.

@@ -69,8 +69,8 @@ extension ChatQueries {
 
     /// The first conversations that are exempt.
     package func exemptConversations() throws -> [ConversationID] {
-        let found: [TableRow<ConversationKindTag>] = try view.rows(
-            of: .exempt, in: tablePrefixes, limit: 1_000)
+        let found: [TableRow<ConversationKindTag>] = try self.rows(
+            of: .exempt, limit: 1_000)
         return found.map(\.id)
     }
 

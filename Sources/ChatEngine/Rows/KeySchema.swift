@@ -30,6 +30,12 @@ package enum KeySchema {
         KeyspaceOptions(.meta, name: "meta"),
     ]
 
+    /// The keyspaces in which the slots of a kind have their rows.
+    static func keyspaces(of kind: Slot.Kind) -> Set<Keyspace> {
+        let ofAccounts: Set<Keyspace> = [.accounts, .feeds, .presence]
+        return kind == .accounts ? ofAccounts : Set(all.map(\.keyspace)).subtracting(ofAccounts)
+    }
+
     /// What follows the number of a field in a key.
     enum Part {
         case id(String)

@@ -106,7 +106,8 @@ package struct RowText {
         switch table {
         case .splits:
             return try SplitsRow(decoding: value).splits.map {
-                "shard \($0.child) from slot \($0.slot.rawValue)"
+                let share = $0.isByKind ? "with the accounts" : "from slot \($0.slot.rawValue)"
+                return "shard \($0.child) \(share)"
                     + ($0.isFinished ? " since turn \($0.turn)" : " reserved")
             }
         case .reports:

@@ -11,7 +11,7 @@ extension Applier {
     /// Refuses a slot that this shard has given away, and has the table rows of a slot that it is
     /// giving away written under the child's prefix.
     func admit(_ slot: Slot) throws {
-        rows.tableHeir = splits.unfinished.flatMap { slot >= $0.slot ? UInt16($0.child) : nil }
+        rows.tableHeir = splits.unfinished.flatMap { $0.takes(slot) ? UInt16($0.child) : nil }
         #if PlantedBugs
             if PlantedBug.writeBehindSplit.isOn { return }
         #endif
@@ -19,7 +19,7 @@ extension Applier {
     }
 
     func hasGivenAway(_ slot: Slot) -> Bool {
-        splits.splits.last(where: \.isFinished).map { slot >= $0.slot } ?? false
+        splits.splits.contains { $0.isFinished && $0.takes(slot) }
     }
 
     mutating func perform(_ step: Split.Step, of split: Split) throws -> CommandResult {
@@ -52,7 +52,7 @@ extension Applier {
             Array($0.key.dropFirst(KeySchema.partitionBytes))
         }
         for (key, value) in found.prefix(Self.movedRowsMax) {
-            guard let slot = ShardTable.slot(of: key, value: value), slot >= split.slot else {
+            guard let slot = ShardTable.slot(of: key, value: value), split.takes(slot) else {
                 continue
             }
             rows.delete(.meta, key)
@@ -60,19 +60,20 @@ extension Applier {
         }
     }
 
-    /// The child inherits level, times, turn and push cursor. An unfinished search for earlier
-    /// mentions begins anew there.
+    /// The child inherits level, times, turn and, with conversations, the push cursor. An
+    /// unfinished search for earlier mentions begins anew there.
     private mutating func finish(_ split: Split) throws {
         let child = UInt16(split.child)
         var stamp = try rows.row(.meta, KeySchema.stamp(shard: shard)) ?? StampRow()
         stamp.turn = turn
         rows.put(.meta, KeySchema.stamp(shard: child), stamp)
+        splits.splits[splits.splits.count - 1].turn = turn
+        if split.isByKind { return }
         if let cursor = try rows.get(.meta, ShardTable.pushCursor.key(in: shard)) {
             rows.put(.meta, ShardTable.pushCursor.key(in: child), cursor)
         }
         if try rows.mentionCursor(of: shard) == .end {
             rows.put(.meta, ShardTable.mentionCursor.key(in: child), MentionCursor.end)
         }
-        splits.splits[splits.splits.count - 1].turn = turn
     }
 }

@@ -6,13 +6,14 @@ extension ShardTable {
     /// Where a row names the user or conversation whose commands write it.
     private enum Owner { case endOfKey, startOfKey, value }
 
-    private var owner: Owner? {
+    private var owner: (name: Owner, kind: Slot.Kind)? {
         switch self {
-        case .changedProfiles, .usernames, .userTerms, .groupTitles, .groupTerms, .chores, .grants,
-            .guests, .retained, .exempt, .joined, .bots, .botSeats:
-            .endOfKey
-        case .webhooks: .startOfKey
-        case .friends, .blocks, .unanswered: .value
+        case .changedProfiles, .usernames, .userTerms, .chores, .grants, .guests, .bots:
+            (.endOfKey, .accounts)
+        case .groupTitles, .groupTerms, .retained, .exempt, .joined, .botSeats:
+            (.endOfKey, .conversations)
+        case .webhooks: (.startOfKey, .conversations)
+        case .friends, .blocks, .unanswered: (.value, .conversations)
         // Usage counts only as a wrapping sum over all shards, so a child may go below zero.
         case .usage, .pushCursor, .mentionCursor, .splits: nil
         case .invitations, .invitationMakers, .invitationEnds, .invitationUses, .reports,
@@ -22,23 +23,34 @@ extension ShardTable {
         }
     }
 
-    private static func owner(of key: [UInt8]) -> Owner? {
-        key.dropFirst(KeySchema.partitionBytes).first.flatMap(ShardTable.init)?.owner
+    /// The numbers under which a reader finds all rows of the table.
+    func prefixes(in map: ShardMap) -> [UInt16] {
+        let shards: [UInt32] =
+            switch self {
+            case .usage, .pushCursor, .mentionCursor: map.owners(of: .conversations)
+            case .splits: map.all
+            default: owner.map { map.owners(of: $0.kind) } ?? [ShardMap.meta]
+            }
+        return shards.flatMap(map.tablePrefixes)
+    }
+
+    private static func table(of key: [UInt8]) -> ShardTable? {
+        key.dropFirst(KeySchema.partitionBytes).first.flatMap(ShardTable.init)
     }
 
     /// Whether the row of a key in `meta` belongs to a slot.
-    static func followsSlot(_ key: [UInt8]) -> Bool { owner(of: key) != nil }
+    static func followsSlot(_ key: [UInt8]) -> Bool { table(of: key)?.owner != nil }
 
     /// The slot that a row in `meta` belongs to, if any.
     static func slot(of key: [UInt8], value: [UInt8]) -> Slot? {
-        let id: ArraySlice<UInt8>? =
-            switch owner(of: key) {
+        guard let owner = table(of: key)?.owner else { return nil }
+        let id: ArraySlice<UInt8> =
+            switch owner.name {
             case .endOfKey: key.suffix(16)
             case .startOfKey: key.dropFirst(KeySchema.partitionBytes + 1).prefix(16)
             case .value: value.suffix(16)
-            case nil: nil
             }
-        return id.flatMap { Identifier<Never>(bytes: $0) }?.slot
+        return owner.kind == .accounts ? UserID(bytes: id)?.slot : ConversationID(bytes: id)?.slot
     }
 
     /// The key of the same row in the tables of another shard.

@@ -53,12 +53,20 @@ extension ShardMap {
         self = ShardMap(dataShards: count > born ? count - born : 1).with(children)
     }
 
-    /// The ranges of keys that are a shard's, ascending, and the same in every keyspace.
+    /// The ranges of keys that are a shard's, ascending.
     package func ranges(of shard: UInt32) -> [KeyRange] {
-        let rows = slots(of: shard).map { [KeySchema.bounds(slots: $0)] } ?? []
-        return (rows + tablePrefixes(of: shard).map(KeySchema.bounds(shard:))).map {
-            KeyRange(lower: $0.lower, upper: $0.upper)
-        }
+        let rows = slots(of: shard).map { [range(of: $0)] } ?? []
+        return rows
+            + tablePrefixes(of: shard).map(KeySchema.bounds(shard:)).map {
+                KeyRange(lower: $0.lower, upper: $0.upper)
+            }
+    }
+
+    /// The keys of some slots of one shard, in the keyspaces that this shard has.
+    package func range(of slots: ClosedRange<Slot>) -> KeyRange {
+        let (lower, upper) = KeySchema.bounds(slots: slots)
+        let kind = soleKind(of: shard(of: slots.lowerBound))
+        return KeyRange(lower: lower, upper: upper, in: kind.map(KeySchema.keyspaces))
     }
 
     /// The numbers under which a shard keeps its ``ShardTable``s: its own, and during a split the

@@ -67,8 +67,10 @@ package struct ReplicaSet: Equatable, Sendable {
 }
 
 extension [ReplicaSet] {
-    /// The index of the set that has a slot.
-    package func place(of slot: Slot) -> Int? { lastIndex { $0.firstSlot <= slot } }
+    /// The index of the set that has a slot. Accounts have no files, and are in no set.
+    package func place(of slot: Slot) -> Int? {
+        slot.kind == .conversations ? lastIndex { $0.firstSlot <= slot } : nil
+    }
 
     /// The slots of the set at an index.
     package func slots(at place: Int) -> ClosedRange<Slot> {

@@ -1,7 +1,16 @@
 /// Which shard owns a slot. A cluster is founded with a meta shard and some data shards that have
-/// equal runs of slots. Each ``Split`` then divides one run, so a shard is always one range of
-/// every keyspace, and its first slot never changes.
+/// equal runs of slots, the same in both kinds. Each ``Split`` then divides a shard's runs, or
+/// gives its run of accounts away. So a shard is at most one range of each keyspace, and its first
+/// slot never changes.
 package struct ShardMap: Equatable, Sendable {
+    /// Consecutive slots of one kind and one shard. They end where the next run begins.
+    private struct Run: Equatable {
+        let first: Slot
+        var shard: UInt32
+        /// The index of the shard in ``dataShards``.
+        var place = 0
+    }
+
     /// Shard 0.
     package static let meta: UInt32 = 0
     /// No split makes a shard with a higher number.
@@ -13,9 +22,9 @@ package struct ShardMap: Equatable, Sendable {
     private let founders: ClosedRange<UInt32>
     /// All splits, finished or not, in the order in which they began.
     package private(set) var splits: [Split] = []
-    /// The data shards in the order of their slots.
-    package private(set) var dataShards: [UInt32]
-    private var firstSlots: [Slot]
+    /// The data shards in the order of their first slots: those without conversations come last.
+    package private(set) var dataShards: [UInt32] = []
+    private var runs: [Run]
 
     /// The map of a cluster that was founded with so many data shards.
     package init(dataShards: UInt32) {
@@ -29,20 +38,39 @@ package struct ShardMap: Equatable, Sendable {
     /// A split that does not fit those before it is left out.
     private init(founders: ClosedRange<UInt32>, splits: [Split]) {
         self.founders = founders
-        dataShards = Array(founders)
         let count = founders.count
-        firstSlots = (0..<count).map {
-            Slot(rawValue: UInt16(($0 * Slot.count + count - 1) / count))
+        runs = Slot.Kind.allCases.flatMap { kind in
+            founders.enumerated().map { index, shard in
+                let number = UInt16((index * Slot.count + count - 1) / count)
+                return Run(first: Slot(rawValue: number, of: kind), shard: shard)
+            }
         }
-        for split in splits.sorted(by: { $0.child < $1.child }) {
-            let place = place(of: split.slot)
-            guard dataShards[place] == split.parent, firstSlots[place] < split.slot,
-                split.child >= nextShard
-            else { continue }
+        for split in splits.sorted(by: { $0.child < $1.child }) where fits(split) {
             self.splits.append(split)
-            guard split.isFinished else { continue }
-            dataShards.insert(split.child, at: place + 1)
-            firstSlots.insert(split.slot, at: place + 1)
+            if split.isFinished { divideRuns(by: split) }
+        }
+        for (index, run) in runs.enumerated() {
+            runs[index].place = dataShards.firstIndex(of: run.shard) ?? dataShards.count
+            if runs[index].place == dataShards.count { dataShards.append(run.shard) }
+        }
+    }
+
+    private func fits(_ split: Split) -> Bool {
+        guard split.child >= nextShard, let slots = slots(of: split.parent),
+            slots.contains(split.slot)
+        else { return false }
+        guard split.isByKind else { return split.slot > slots.lowerBound }
+        return split.slot == slots.lowerBound && soleKind(of: split.parent) == nil
+    }
+
+    private mutating func divideRuns(by split: Split) {
+        for (index, run) in runs.enumerated().reversed() where run.shard == split.parent {
+            if split.takes(run.first) {
+                runs[index].shard = split.child
+            } else if !split.isByKind {
+                let first = Slot(rawValue: split.slot.rawValue, of: run.first.kind)
+                runs.insert(Run(first: first, shard: split.child), at: index + 1)
+            }
         }
     }
 
@@ -63,23 +91,43 @@ package struct ShardMap: Equatable, Sendable {
     package var nextShard: UInt32 { (splits.last?.child ?? founders.upperBound) + 1 }
 
     /// The data shard of a slot.
-    package func shard(of slot: Slot) -> UInt32 { dataShards[place(of: slot)] }
+    package func shard(of slot: Slot) -> UInt32 { run(of: slot).shard }
 
     /// The index of that shard in ``dataShards``.
-    package func place(of slot: Slot) -> Int {
-        var (low, high) = (0, firstSlots.count - 1)
+    package func place(of slot: Slot) -> Int { run(of: slot).place }
+
+    private func run(of slot: Slot) -> Run {
+        var (low, high) = (0, runs.count - 1)
         while low < high {
             let middle = (low + high + 1) / 2
-            if firstSlots[middle] <= slot { low = middle } else { high = middle - 1 }
+            if runs[middle].first <= slot { low = middle } else { high = middle - 1 }
         }
-        return low
+        return runs[low]
     }
 
-    /// The slots of a data shard; none for the meta shard.
-    package func slots(of shard: UInt32) -> ClosedRange<Slot>? {
-        dataShards.firstIndex(of: shard).map { place in
-            firstSlots[place]...(firstSlots.dropFirst(place + 1).first?.previous ?? .last)
+    /// The shards that have rows of a kind, in the order of their slots.
+    package func owners(of kind: Slot.Kind) -> [UInt32] {
+        runs.compactMap { $0.first.kind == kind ? $0.shard : nil }
+    }
+
+    /// The slots of one kind that a shard owns, if any.
+    package func slots(of shard: UInt32, _ kind: Slot.Kind) -> ClosedRange<Slot>? {
+        runs.firstIndex { $0.shard == shard && $0.first.kind == kind }.map { index in
+            // Behind a kind's last run comes slot 0, and the slot below that is the highest.
+            let end = runs[(index + 1) % runs.count].first.rawValue
+            return runs[index].first...Slot(rawValue: end, of: kind).previous
         }
+    }
+
+    /// A shard's slots of conversations, or else those of accounts. The meta shard has none.
+    package func slots(of shard: UInt32) -> ClosedRange<Slot>? {
+        slots(of: shard, .conversations) ?? slots(of: shard, .accounts)
+    }
+
+    /// The kind of a shard that has only one.
+    package func soleKind(of shard: UInt32) -> Slot.Kind? {
+        let own = runs.filter { $0.shard == shard }
+        return own.count == 1 ? own[0].first.kind : nil
     }
 
     /// The shard of the cluster's founding from which a shard descends.
@@ -89,30 +137,4 @@ package struct ShardMap: Equatable, Sendable {
 
     /// The splits that a shard has begun.
     package func splits(of parent: UInt32) -> [Split] { splits.filter { $0.parent == parent } }
-}
-
-extension Slot {
-    /// The highest slot.
-    package static let last = Slot(rawValue: .max)
-
-    /// The slot below this one.
-    package var previous: Slot { Slot(rawValue: rawValue &- 1) }
-}
-
-extension ClosedRange<Slot> {
-    /// The first slot of the upper half by some weight. Nil if no slot leaves a tenth of the weight
-    /// on each side, as when one conversation has nearly all.
-    package func median(by weight: (Self) -> UInt64) -> Slot? {
-        let total = weight(self)
-        var (low, high) = (lowerBound.rawValue + 1, upperBound.rawValue)
-        var best: (slot: Slot?, lighter: UInt64) = (nil, total / 10)
-        while low <= high {
-            let middle = Slot(rawValue: (low + high) / 2)
-            let below = Swift.min(total, weight(lowerBound...middle.previous))
-            let lighter = Swift.min(below, total - below)
-            if lighter > best.lighter { best = (middle, lighter) }
-            if below < total / 2 { low = middle.rawValue + 1 } else { high = middle.rawValue - 1 }
-        }
-        return best.slot
-    }
 }

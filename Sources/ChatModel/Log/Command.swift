@@ -101,7 +101,7 @@ package enum Command: Equatable, Sendable {
         case .people(let command): command.slot
         case .push(let command): command.slot
         case .encryption(let command): command.slot
-        case .split(_, let split): split.slot.previous
+        case .split(_, let split): split.keptSlot
         // It goes to the meta shard, which owns no slots.
         case .setMap, .setKey: Slot(rawValue: 0)
         }

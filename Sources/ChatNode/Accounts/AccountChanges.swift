@@ -93,7 +93,9 @@ final class AccountChanges: Sendable {
     /// Once all nodes write level 2, only accounts from before the read barrier can be missing.
     private func listAccounts(of shard: GroupID, from key: [UInt8]?, answer: @escaping Answer<Void>)
     {
-        guard let slots = shards.map.slots(of: shard) else { return answer(.success(())) }
+        guard let slots = shards.map.slots(of: shard, .accounts) else {
+            return answer(.success(()))
+        }
         shards.read(.of([slots.lowerBound]), for: .node, orRefuse: answer) {
             try $0.unlistedUsers(slots: slots, from: key)
         } then: { [self] found in

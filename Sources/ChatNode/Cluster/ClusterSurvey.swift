@@ -144,7 +144,7 @@ struct ClusterSurvey {
         return [
             Step(
                 action: "shard \(split.parent) splits",
-                reason: "shard \(split.child) takes its slots from \(split.slot.rawValue) on")
+                reason: "shard \(split.child) takes \(split.share)")
         ]
     }
 

@@ -34,20 +34,38 @@ package final class Splits: Sendable {
     /// Begins a split, by default where it halves the shard's bytes. From the answer on it finishes
     /// by itself.
     package func split(_ shard: UInt32, at slot: UInt64?, answer: @escaping Answer<Split>) {
+        reserve(answer) { [self] in try plan(shard, at: slot, in: $0) }
+    }
+
+    /// Begins a split that gives a shard's accounts to a new shard.
+    package func splitByKind(_ shard: UInt32, answer: @escaping Answer<Split>) {
+        reserve(answer) { [self] map in
+            let first = try divisibleSlots(of: shard, in: map).lowerBound
+            if let kind = map.soleKind(of: shard) {
+                throw ServiceError(.invalidArgument, "shard \(shard) has only \(kind) already")
+            }
+            return Split(parent: shard, child: map.nextShard, slot: first, isByKind: true)
+        }
+    }
+
+    private func reserve(
+        _ answer: @escaping Answer<Split>, _ plan: @escaping @Sendable (ShardMap) throws -> Split
+    ) {
         guard shards.level.splitsShards else { return shards.refuse(answer, .olderNodes) }
-        shards.read(.all, for: .node, orRefuse: answer) { [self] queries in
+        shards.read(.all, for: .node, orRefuse: answer) { queries in
             if let other = try queries.nextSplitStep()?.split {
                 throw ServiceError(
                     .conflict, "shard \(other.parent) is still being split: try again in a moment")
             }
-            return try plan(shard, at: slot, in: queries.shards)
+            return try plan(queries.shards)
         } then: { [self] split in
             shards.propose(.split(.reserve, split), orRefuse: answer) { _ in answer(.success(split))
             }
         }
     }
 
-    private func plan(_ shard: ShardID, at slot: UInt64?, in map: ShardMap) throws -> Split {
+    /// Returns the slots of a shard, or throws why it cannot be split now.
+    private func divisibleSlots(of shard: ShardID, in map: ShardMap) throws -> ClosedRange<Slot> {
         guard let slots = map.slots(of: shard) else {
             throw ServiceError(
                 shard == ShardMap.meta ? .invalidArgument : .notFound,
@@ -64,6 +82,11 @@ package final class Splits: Sendable {
                 "shard \(shard) is moving to node \(move.target): wait until 'magpie admin plan' "
                     + "shows that this is done")
         }
+        return slots
+    }
+
+    private func plan(_ shard: ShardID, at slot: UInt64?, in map: ShardMap) throws -> Split {
+        let slots = try divisibleSlots(of: shard, in: map)
         let (first, last) = (slots.lowerBound.rawValue, slots.upperBound.rawValue)
         guard first < last else {
             throw ServiceError(
@@ -76,7 +99,8 @@ package final class Splits: Sendable {
                 "slot: shard \(shard) owns the slots \(first) to \(last), so the new shard can "
                     + "begin at \(first + 1) to \(last)")
         }
-        return Split(parent: shard, child: map.nextShard, slot: Slot(rawValue: UInt16(slot)))
+        let start = Slot(rawValue: UInt16(slot), of: slots.lowerBound.kind)
+        return Split(parent: shard, child: map.nextShard, slot: start)
     }
 
     private func move(of slots: ClosedRange<Slot>) -> ReplicaSet.Move? {
@@ -86,8 +110,7 @@ package final class Splits: Sendable {
     private func median(of slots: ClosedRange<Slot>) -> Slot? { slots.median(by: tableBytes) }
 
     private func tableBytes(of slots: ClosedRange<Slot>) -> UInt64 {
-        let (lower, upper) = KeySchema.bounds(slots: slots)
-        return store.tree.estimatedBytes(in: [KeyRange(lower: lower, upper: upper)])
+        store.tree.estimatedBytes(in: [shards.map.range(of: slots)])
     }
 
     // MARK: The leader of the meta shard
@@ -114,8 +137,7 @@ package final class Splits: Sendable {
                 shards.propose(.split(step, split), orRefuse: rest) { [self] _ in
                     guard step == .finish else { return advance(cutsLeft: cutsLeft) }
                     notice(
-                        "shard \(split.parent) is split: shard \(split.child) has its slots from "
-                            + "\(split.slot.rawValue) on")
+                        "shard \(split.parent) is split: shard \(split.child) has \(split.share)")
                     rest()
                 }
             }

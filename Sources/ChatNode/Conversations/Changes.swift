@@ -101,7 +101,7 @@ final class Changes: ChangePort {
         if identity.confirmed == nil, !shards.isAlone {
             let (shard, nowMs) = (shards.shard(of: identity.user.slot), shards.monotonicMs)
             let (holds, isRenewalDue) = leases.check(shard, nowMs: nowMs)
-            if isRenewalDue, let slots = shards.map.slots(of: shard) {
+            if isRenewalDue, let slots = shards.map.slots(of: shard, .accounts) {
                 shards.confirm(.of([slots.lowerBound])) { [leases] error in
                     if error == nil { leases.renew(shard, from: nowMs) }
                 }

@@ -18,7 +18,9 @@ final class EarlierMentions: Sendable {
     /// The pause between two steps leaves the processor to those who chat.
     private func step(_ shard: GroupID, after pause: Duration) {
         shards.later(after: pause) { [self] in
-            guard !shards.isStopping, let slots = shards.map.slots(of: shard) else { return }
+            guard !shards.isStopping, let slots = shards.map.slots(of: shard, .conversations) else {
+                return
+            }
             let again: Answer<Void> = { [self] _ in step(shard, after: .seconds(5)) }
             guard shards.isCaughtUp, shards.leads(shard), shards.level.indexesMentions else {
                 return again(.success(()))

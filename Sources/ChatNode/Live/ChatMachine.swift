@@ -88,10 +88,11 @@ final class ChatMachine: StateMachine, PresenceAudience, @unchecked Sendable {
     private static func engines(for shards: ShardMap, _ configuration: NodeConfiguration)
         -> [ChatEngine]
     {
-        (0..<shards.nextShard).map {
+        let share = NodeLimits.hotConversationsMax / shards.owners(of: .conversations).count
+        return (0..<shards.nextShard).map {
             ChatEngine(
                 shard: UInt16($0), limits: configuration.limits, newest: configuration.newestLevel,
-                conversationsMax: NodeLimits.hotConversationsMax / shards.dataShards.count)
+                conversationsMax: share)
         }
     }
 

@@ -122,7 +122,7 @@ final class PushBacklog: Sendable {
     /// leader has taken out and may not finish.
     func note(_ split: Split, at index: LogIndex) {
         let (bursts, end) = change(split.parent) {
-            ($0.remove { $0.conversation.slot >= split.slot }, $0.end)
+            ($0.remove { split.takes($0.conversation.slot) }, $0.end)
         }
         change(split.child) { child in
             child = Shard(applied: index, gapUpTo: index, end: end)

@@ -66,7 +66,7 @@ final class PushWorker: @unchecked Sendable {
     func stop() { lane.stop() }
 
     private var led: [GroupID] {
-        shards.map.all.filter { $0 != ShardMap.meta && shards.leads($0) }
+        shards.map.owners(of: .conversations).filter(shards.leads).sorted()
     }
 
     // MARK: Rounds
@@ -138,7 +138,7 @@ final class PushWorker: @unchecked Sendable {
         isSweeping = false
         let nowMs = shards.wallMs
         for (shard, lead) in leads.sorted(by: { $0.key < $1.key }) {
-            guard let sweep = lead.sweep, let slots = shards.map.slots(of: shard),
+            guard let sweep = lead.sweep, let slots = shards.map.slots(of: shard, .conversations),
                 backlog.hasRoom(shard)
             else { continue }
             let page = try? shards.attempt {
@@ -213,7 +213,7 @@ final class PushWorker: @unchecked Sendable {
     }
 
     private func move(_ shard: GroupID, to cursor: PushCursor, nowMs: Milliseconds) {
-        guard let slot = shards.map.slots(of: shard)?.lowerBound else { return }
+        guard let slot = shards.map.slots(of: shard, .conversations)?.lowerBound else { return }
         leads[shard]?.isMoving = true
         leads[shard]?.movedMs = nowMs
         leads[shard]?.hasPushed = false

@@ -35,8 +35,8 @@ final class RetentionJob: Sendable {
         }
     }
 
-    /// The data shards that fall to this node. One follower searches each shard, so that its leader
-    /// keeps its time for commands.
+    /// The shards of conversations that fall to this node. One follower searches each shard, so
+    /// that its leader keeps its time for commands.
     private var ownShards: [ShardID] {
         let cluster = store.cluster
         return store.reports.get().filter { report in
@@ -47,6 +47,6 @@ final class RetentionJob: Sendable {
             let chosen =
                 followers.isEmpty ? report.leader : followers[Int(report.shard) % followers.count]
             return chosen == cluster.node
-        }.map(\.shard).filter { $0 != ShardMap.meta }
+        }.map(\.shard).filter(shards.map.owners(of: .conversations).contains)
     }
 }

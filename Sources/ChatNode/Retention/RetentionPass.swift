@@ -40,7 +40,8 @@ final class RetentionPass: @unchecked Sendable {
 
     /// A server without retention finds nothing here, and needs no read barrier.
     private func step() {
-        guard let slots = remaining.first.flatMap(shards.map.slots) else {
+        guard let shard = remaining.first, let slots = shards.map.slots(of: shard, .conversations)
+        else {
             return done(spentMs, nextReceipts)
         }
         shards.onUpkeepLane(.any, orNextShard(look)) { [self] in

@@ -9,7 +9,8 @@ import Testing
 @testable import ChatNode
 @testable import ShardStore
 
-/// Splits on three whole nodes. The conversation of Ann and Bob goes to the child.
+/// Splits on three whole nodes. The conversation of Ann and Bob goes to the child; in a split by
+/// kind, their accounts do.
 @Suite struct ShardSplitTests {
     private let world = SimulatedCluster(seed: 46)
     private let machines = Box<[NodeNumber: SimulatedMachine]>([:])
@@ -37,6 +38,16 @@ import Testing
     private func reserve() throws {
         let slot = UInt64(room.slot.rawValue)
         _ = try #require(world.call(1) { $0.splits.split(1, at: slot, answer: $1) }).get()
+    }
+
+    private func reserveByKind() throws {
+        _ = try #require(world.call(1) { $0.splits.splitByKind(1, answer: $1) }).get()
+    }
+
+    private func name(of user: UserID, on node: NodeNumber) throws -> String? {
+        try world.call(node) {
+            $0.shards.read(.of([user.slot]), for: .node, $1) { try $0.user(user)?.username }
+        }?.get()
     }
 
     private func awaitChild(on node: NodeNumber) {
@@ -135,6 +146,46 @@ import Testing
         #expect(world.incidents.value.contains { $0.hasPrefix("shard 1 is here") })
         #expect(!world.incidents.value.contains { $0.hasPrefix("fetching shard 2") })
         #expect(try head(on: 3) == 1)
+    }
+
+    @Test("A snapshot of one kind leaves the other alone", arguments: [false, true])
+    func snapshotByKind(hasSeenSplit: Bool) throws {
+        if !hasSeenSplit { world.kill(3) }
+        try reserveByKind()
+        awaitChild(on: hasSeenSplit ? 3 : 1)
+        if hasSeenSplit { world.kill(3) }
+        try outrunLog()
+        let carl = try world.register("carl").identity
+        world.send("in the parent", to: bob, by: ann, cid: 2, at: 1)
+        world.boot(3)
+        #expect(world.incidents.value.contains { $0.hasPrefix("shard 1 is here") })
+        #expect(try head(on: 3) == 2)
+        #expect(try name(of: ann.user, on: 3) == "ann" && name(of: carl.user, on: 3) == "carl")
+        #expect(world.run { world.agree(1, 3, on: 1) && world.agree(1, 3, on: 2) })
+    }
+
+    @Test("Accounts whose new shard has committed nothing come with the snapshot of its parent")
+    func newbornByKind() throws {
+        world.kill(3)
+        let carl = try world.register("carl").identity
+        try outrunLog()
+        try reserveByKind()
+        world.run { world.node(1)?.store.position(of: 2) != nil }
+        world.kill(2)
+        world.boot(3)
+        #expect(world.incidents.value.contains { $0.hasPrefix("shard 1 is here") })
+        #expect(!world.incidents.value.contains { $0.hasPrefix("fetching shard 2") })
+        #expect(try head(on: 3) == 1 && name(of: carl.user, on: 3) == "carl")
+    }
+
+    @Test("A shard is split by kind only once")
+    func byKindOnce() throws {
+        try reserveByKind()
+        awaitChild(on: 1)
+        for (shard, kind) in [(1 as UInt32, "conversations"), (2, "accounts")] {
+            let refusal = world.call(1) { $0.splits.splitByKind(shard, answer: $1) }?.error
+            #expect(refusal?.detail == "shard \(shard) has only \(kind) already")
+        }
     }
 
     @Test("A split is refused with its reason")

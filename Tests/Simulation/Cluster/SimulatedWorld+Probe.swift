@@ -98,7 +98,8 @@ extension SimulatedWorld {
             if store.position(of: split.child)?.index == 0 { marks.reach(.childFetched) }
             if map.splits.contains(split) { continue }
             map = map.with(map.splits + [split])
-            marks.reach(.shardSplit)
+            marks.reach(split.isByKind ? .splitByKind : .shardSplit)
+            if split.slot.kind == .accounts { marks.reach(.accountsSplit) }
             trace.note("node \(member.number) has finished \(split)")
             if !map.splits.contains(split) {
                 verdict.fail(.ownership, "node \(member.number) has \(split) beside \(map.splits)")
@@ -251,7 +252,7 @@ extension SimulatedWorld {
     ) -> [UInt64]? {
         try? KeySchema.all.map { keyspace in
             var digest: UInt64 = 0
-            for bounds in ranges {
+            for bounds in ranges where bounds.lies(in: keyspace.keyspace) {
                 let rows = try snapshot.makeIterator(
                     keyspace.keyspace, lower: bounds.lower, upper: bounds.upper)
                 try rows.seekToFirst()

@@ -16,6 +16,8 @@ package struct SimulationOptions: Sendable, CustomStringConvertible {
     package var dataShards: UInt32 = 2
     /// Splits that an operator asks for while faults strike.
     package var splits = 0
+    /// One more split gives the accounts of a shard to a new one.
+    package var splitsByKind = false
     /// Each file is kept by three of the nodes.
     package var spreadsFiles = false
     /// Milliseconds of a tick of the consensus lane.
@@ -112,6 +114,7 @@ package struct SimulationOptions: Sendable, CustomStringConvertible {
             spreadsFiles = seed / 96 % 2 == 1
         }
         if seed % 3 == 0 { splits = 4 - Int(dataShards) }
+        splitsByKind = seed % 6 == 3
         if seed % 5 == 2 {
             relays = 2
             faults.append(.relayTrouble)
@@ -133,7 +136,8 @@ package struct SimulationOptions: Sendable, CustomStringConvertible {
             search tail \(searchTailEvents), \
             \(isMixed ? "older programs too" : "one program")
               \(zoneDelayMs.map { "zones \($0) ms apart" } ?? "no zones"), \(relays) relays, \
-            \(splits) splits, files on \(spreadsFiles ? "three" : "all") nodes
+            \(splits) splits\(splitsByKind ? " and one by kind" : ""), \
+            files on \(spreadsFiles ? "three" : "all") nodes
               people \(users), more devices \(extraDevices), groups \(groups), \
             think \(thinkMs) ms, safety phase \(seconds) s
               network: \(network)

@@ -16,6 +16,9 @@ final class Splitter: @unchecked Sendable {
         for _ in 0..<world.options.splits {
             world.later(ms: UInt64(world.draw(500_000))) { [self] in ask(nemesis) }
         }
+        guard world.options.splitsByKind else { return }
+        // It comes early, so that both halves are often split again.
+        world.later(ms: UInt64(world.draw(250_000))) { [self] in ask(nemesis, byKind: true) }
     }
 
     /// Whether every node has finished every split that was reserved.
@@ -26,18 +29,22 @@ final class Splitter: @unchecked Sendable {
         }
     }
 
-    private func ask(_ nemesis: Nemesis) {
+    private func ask(_ nemesis: Nemesis, byKind: Bool = false) {
         guard world.isStormy, let member = world.pick(world.members),
             let shard = world.pick(world.map.dataShards)
         else { return }
         world.call(member) {
-            member.node?.splits.split(shard, at: nil, answer: $1)
+            if byKind {
+                member.node?.splits.splitByKind(shard, answer: $1)
+            } else {
+                member.node?.splits.split(shard, at: nil, answer: $1)
+            }
         } done: { [self] (outcome: SimulatedWorld.Outcome<Split>) in
             guard let split = outcome.value, let victim = world.pick(world.members),
                 let stage = world.pick([
                     ReachMark.struckReserved, .struckMoving, .struckUnborn, .struckNewborn,
                 ])
-            else { return world.later(ms: 10_000) { [self] in ask(nemesis) } }
+            else { return world.later(ms: 10_000) { [self] in ask(nemesis, byKind: byKind) } }
             world.trace.note("an operator has reserved \(split)")
             ambush(victim, at: stage, of: split, untilMs: world.nowMs + 20_000, nemesis)
         }

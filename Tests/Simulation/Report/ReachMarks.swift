@@ -92,6 +92,8 @@ package enum ReachMark: String, Sendable, CaseIterable {
     case relayStalled = "a relay's link stalled"
     case cacheHit = "a relay served a file from its cache"
     case shardSplit = "a shard was split"
+    case splitByKind = "a shard was split by kind"
+    case accountsSplit = "a shard of accounts was split"
     case struckReserved = "a fault struck when a split was reserved"
     case struckMoving = "a fault struck while a split moved rows"
     case struckUnborn = "a fault struck between a split and the start of its child"
