@@ -18,14 +18,21 @@ struct GroupRecovery {
         var isGapped = false
         /// True while the records seen belong to a log that the tables' snapshot replaced.
         var isStale = false
+        /// The newest segment header says that the tables had every entry up to here.
+        var statedBase = LogBase(index: 0, term: 0)
+
+        /// True while neither the tables nor the records seen reach the stated base.
+        var isShort: Bool { log.lastIndex < statedBase.index }
     }
 
     var groups: [Group]
     var extents: LogExtents
     private let positions: [GroupID: Int]
+    private let directory: String
 
-    init(_ starts: [GroupStart], positions: [GroupID: Int], isExact: Bool) {
+    init(_ starts: [GroupStart], positions: [GroupID: Int], directory: String, isExact: Bool) {
         self.positions = positions
+        self.directory = directory
         extents = LogExtents(groups: starts.count, isExact: isExact)
         groups = starts.map { start in
             Group(
@@ -47,21 +54,22 @@ struct GroupRecovery {
         extents.note(segment: position.segment)
         switch record {
         case .entries(let group, let replica, let entries):
-            guard let place = place(of: group, replica) else { return }
+            guard let place = try place(of: group, replica) else { return }
             try take(entries[...], replaces: true, at: place, position)
         case .copies(let group, let replica, let entries):
-            guard let place = place(of: group, replica) else { return }
+            guard let place = try place(of: group, replica) else { return }
             try take(entries[...], replaces: false, at: place, position)
         case .reset(let group, let replica, let base):
-            guard let place = place(of: group, replica) else { return }
-            try reset(place, base, position)
+            guard let place = try place(of: group, replica) else { return }
+            try reset(place, base)
         case .hardState(let group, let replica, let state):
-            guard let place = place(of: group, replica) else { return }
+            guard let place = try place(of: group, replica) else { return }
             groups[place].hardState.advance(to: state)
         case .states(let states):
             for state in states {
-                guard let place = place(of: state.group, state.replica) else { continue }
+                guard let place = try place(of: state.group, state.replica) else { continue }
                 groups[place].hardState.advance(to: state.hardState)
+                groups[place].statedBase = LogBase(index: state.baseIndex, term: state.baseTerm)
             }
         }
     }
@@ -70,12 +78,15 @@ struct GroupRecovery {
     var states: [GroupState] { groups.map(\.state) }
 
     /// The state of every group at the end; throws when entries are missing.
-    func finish(_ directory: String) throws(LogError) -> [Group] {
+    func finish() throws(LogError) -> [Group] {
         for group in groups where group.isGapped {
             throw .corrupt(
                 file: directory, offset: 0,
                 expected: "entries of group \(group.start.group) from \(group.log.baseIndex + 1)",
                 found: "only later ones")
+        }
+        for group in groups where group.isShort {
+            throw lostCut(of: group, through: group.statedBase.index)
         }
         return groups.map { group in
             var whole = group
@@ -92,22 +103,28 @@ struct GroupRecovery {
     }
 
     /// The place of a group, when it is here under this replica id.
-    private func place(of group: GroupID, _ replica: ReplicaID) -> Int? {
-        guard let place = positions[group], groups[place].start.replica == replica else {
-            return nil
+    private func place(of group: GroupID, _ replica: ReplicaID) throws(LogError) -> Int? {
+        if let place = positions[group] {
+            return groups[place].start.replica == replica ? place : nil
         }
-        return place
+        // The child of a split has its parent's replica id, and starts only when a cut names it.
+        guard groups.contains(where: { $0.start.replica == replica }) else { return nil }
+        throw .corrupt(
+            file: directory, offset: 0, expected: "only groups that the tree's manifest names",
+            found: "group \(group), so the manifest has lost its last records")
+    }
+
+    private func lostCut(of group: Group, through index: LogIndex) -> LogError {
+        .corrupt(
+            file: directory, offset: 0,
+            expected: "entries of group \(group.start.group) up to \(index) here or in the tables",
+            found: "a manifest that ends at \(group.log.baseIndex)")
     }
 
     /// The log of a group began anew: what it held before speaks of nothing any more.
-    private mutating func reset(
-        _ place: Int, _ base: LogBase, _ position: LogPosition
-    ) throws(LogError) {
+    private mutating func reset(_ place: Int, _ base: LogBase) throws(LogError) {
         guard base.index <= groups[place].log.baseIndex else {
-            throw .rejected(
-                position,
-                "group \(groups[place].start.group) was reset to \(base.index), but its tables "
-                    + "end at \(groups[place].log.baseIndex)")
+            throw lostCut(of: groups[place], through: base.index)
         }
         forgetEntries(of: place)
         groups[place].isStale = false
@@ -173,9 +190,11 @@ struct GroupRecovery {
 extension GroupRecovery.Group {
     /// The group's state as segments restate it.
     var state: GroupState {
-        GroupState(
+        // A start that is refused writes a header too, and the next start must also be refused.
+        let base = isShort ? statedBase : LogBase(index: log.baseIndex, term: log.baseTerm)
+        return GroupState(
             group: start.group, replica: start.replica, hardState: hardState,
-            baseIndex: log.baseIndex, baseTerm: min(log.baseTerm, hardState.term),
+            baseIndex: base.index, baseTerm: min(base.term, hardState.term),
             voters: start.configuration.voters)
     }
 }

@@ -12,8 +12,7 @@ extension Replicator {
     /// their applied index comes out of ``drain()`` as committed.
     ///
     /// - Parameters:
-    ///   - groups: the groups on this node; records of others, and of earlier placements of these,
-    ///     are skipped.
+    ///   - groups: the groups on this node; records of other replicas are skipped.
     ///   - lane: where the log works from now on; only the replicator's jobs touch the log.
     ///   - fileLane: makes and recycles segment files in the background; nil: `lane` does when it
     ///     needs one.
@@ -42,8 +41,8 @@ extension Replicator {
 
     /// Starts another group, with an empty log.
     ///
-    /// - Precondition: the owner will name it at every later start. Recovery skips the records of
-    ///   unknown groups, and so would forget its votes and entries.
+    /// - Precondition: the owner will name it at every later start. Recovery takes an unknown group
+    ///   with the replica id of a known one for corruption.
     package func add(_ start: GroupStart) {
         precondition(!has(start.group), "a group is here once")
         let group = GroupRecovery.Group(
@@ -85,7 +84,7 @@ extension Replicator {
             positions[start.group] = position
         }
         var recovery = GroupRecovery(
-            starts, positions: positions, isExact: options.hasPeers)
+            starts, positions: positions, directory: directory, isExact: options.hasPeers)
         let writer = LogWriter(states: recovery.groups.map(\.state))
         let log = try SegmentLog.recover(
             fileSystem: fileSystem, directory: directory, options: options.log, lane: fileLane,
@@ -96,7 +95,7 @@ extension Replicator {
                     writer.restate(recovery.states)
                 }
             })
-        let recovered = try recovery.finish(directory)
+        let recovered = try recovery.finish()
         recovery.extents.note(segment: log.end.segment)
         writer.restate(recovered.map(\.state))
         return (recovered, positions, recovery.extents, writer, log)

@@ -71,7 +71,7 @@ struct GroupRecoveryTests {
         init(applied: LogIndex = 0) {
             let start = GroupStart(
                 group: 1, replica: 5, appliedIndex: applied, appliedTerm: applied == 0 ? 0 : 1)
-            recovery = GroupRecovery([start], positions: [1: 0], isExact: false)
+            recovery = GroupRecovery([start], positions: [1: 0], directory: "log", isExact: false)
         }
 
         mutating func put(_ type: UInt8, _ entries: [Entry], segment: UInt64) throws {
@@ -90,7 +90,7 @@ struct GroupRecoveryTests {
         var feed = Feed()
         try feed.put(1, Self.entries(1...6), segment: 1)
         try feed.put(1, Self.entries(4...5, term: 2), segment: 2)
-        let log = try feed.recovery.finish("log")[0].log
+        let log = try feed.recovery.finish()[0].log
         #expect(log.lastIndex == 5 && log.term(at: 3) == 1 && log.term(at: 4) == 2)
     }
 
@@ -99,7 +99,7 @@ struct GroupRecoveryTests {
         var feed = Feed()
         try feed.put(1, Self.entries(1...6), segment: 1)
         try feed.put(3, Self.entries(1...3), segment: 7)
-        let group = try feed.recovery.finish("log")[0]
+        let group = try feed.recovery.finish()[0]
         #expect(group.log.lastIndex == 6)
         #expect(feed.recovery.extents.oldestSegment(0) == 1, "4…6 are still there only")
     }
@@ -108,10 +108,10 @@ struct GroupRecoveryTests {
     func entriesWhoseBeginningWasReleasedWaitForTheCopies() throws {
         var feed = Feed()
         try feed.put(1, Self.entries(4...6), segment: 2)
-        #expect(throws: LogError.self) { try feed.recovery.finish("log") }
+        #expect(throws: LogError.self) { try feed.recovery.finish() }
         try feed.put(3, Self.entries(1...6), segment: 3)
         try feed.put(1, Self.entries(7...8), segment: 3)
-        let log = try feed.recovery.finish("log")[0].log
+        let log = try feed.recovery.finish()[0].log
         #expect(log.lastIndex == 8 && log.cachedFirst == 1)
         #expect(feed.recovery.extents.oldestSegment(0) == 3)
     }
@@ -121,7 +121,7 @@ struct GroupRecoveryTests {
         var feed = Feed(applied: 4)
         try feed.put(1, Self.entries(1...3), segment: 1)
         try feed.put(1, Self.entries(3...6), segment: 2)
-        let log = try feed.recovery.finish("log")[0].log
+        let log = try feed.recovery.finish()[0].log
         #expect(log.baseIndex == 4 && log.lastIndex == 6 && log.cachedFirst == 5)
         #expect(feed.recovery.extents.oldestSegment(0) == 2)
     }

@@ -157,7 +157,7 @@ struct InstallTests {
         reset: LogBase? = nil
     ) throws -> GroupRecovery.Group {
         let starts = Self.start(LogBase(index: base, term: term))
-        var recovery = GroupRecovery(starts, positions: [1: 0], isExact: true)
+        var recovery = GroupRecovery(starts, positions: [1: 0], directory: "log", isExact: true)
         var offset: UInt64 = 0
         func take(_ type: UInt8, _ bytes: [UInt8]) throws {
             offset += 8
@@ -175,7 +175,7 @@ struct InstallTests {
         for record in RaftLogFormat.encode(copies, group: 1, replica: 21) {
             try take(3, record.bytes)
         }
-        return try recovery.finish("log")[0]
+        return try recovery.finish()[0]
     }
 
     @Test("Entries of an older term than the snapshot's are dropped")

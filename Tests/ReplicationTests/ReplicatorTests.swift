@@ -95,6 +95,50 @@ struct ReplicatorTests {
         #expect(again.replicator.status(of: 2)?.term == 2)
     }
 
+    @Test("A log with a child that the tree has forgotten is corrupt")
+    func forgottenChild() throws {
+        let child = GroupStart(group: 3, replica: 11, appliedIndex: 1, appliedTerm: 1)
+        let node = try settled()
+        node.replicator.add(child)
+        node.replicator.campaign(3)
+        node.settle()
+        _ = node.propose(3, "acknowledged")
+        node.settle()
+        disk.powerCycle(seed: 3)
+        #expect(corruption(startingWith: Self.three)?.hasPrefix("group 3,") == true)
+        #expect(try settled(Self.three + [child]).texts(3) == ["acknowledged"])
+    }
+
+    @Test("A tree that ends before the log's base is corrupt, even if no entry follows")
+    func forgottenCut() throws {
+        // A follower writes no entry of its own.
+        let voters = Configuration(voters: [11, 21, 31])
+        func start(at index: LogIndex) -> [GroupStart] {
+            [
+                .init(
+                    group: 1, replica: 11, appliedIndex: index, appliedTerm: 1,
+                    configuration: voters)
+            ]
+        }
+        let node = try settled(start(at: 40))
+        withExtendedLifetime(node) { disk.powerCycle(seed: 3) }
+        for _ in 0..<2 {
+            #expect(corruption(startingWith: start(at: 30)) == "a manifest that ends at 30")
+        }
+        #expect(corruption(startingWith: start(at: 40)) == nil)
+    }
+
+    /// What a start finds, if it takes the log for corrupt.
+    private func corruption(startingWith groups: [GroupStart]) -> String? {
+        do {
+            _ = try TestNode(disk, groups: groups)
+        } catch {
+            if case .corrupt(_, _, _, let found) = error { return found }
+            Issue.record("\(error)")
+        }
+        return nil
+    }
+
     @Test("A tree that is ahead of the log beats the log")
     func aTreeThatIsAheadOfTheLogBeatsTheLog() throws {
         let node = try settled()

@@ -159,6 +159,10 @@ package final class SimulatedMember: @unchecked Sendable {
     private func notice(_ text: String) {
         world.trace.note("node \(number) says: \(text)")
         if text.hasSuffix("this node is rebuilt from its peers") {
+            // A rebuild must not hide that the node acted on a cut before it was durable.
+            if !isUnsound, text.contains("manifest") {
+                world.verdict.fail(.recovery, "node \(number) has a sound disk, and says: \(text)")
+            }
             // The corruption was found: what it hit is gone, and the node begins anew. A new file
             // may get the corrupt one's name.
             isCorrupt = true
