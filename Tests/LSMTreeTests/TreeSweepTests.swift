@@ -18,7 +18,7 @@ import Testing
 
     @Test("every flipped bit of every file gives right rows or an error that names the file")
     func bits() throws {
-        var (refused, older) = (0, 0)
+        var refused = 0
         for path in world.paths {
             let count = world.bytes(path).count
             // The bits of tables are swept one by one below this target.
@@ -28,16 +28,12 @@ import Testing
                 disk.flipBit(path, offset: bit / 8, bit: bit % 8)
                 switch world.look(disk, damaged: path, "bit \(bit) of \(path)") {
                 case .refused: refused += 1
-                case .cut(let number) where number < world.newestCut:
-                    older += 1
-                    #expect(path.hasSuffix(ManifestFormat.ending), "bit \(bit) of \(path)")
-                    #expect(bit / 8 >= world.lastRecord, "bit \(bit) of \(path)")
-                case .cut: break
+                case .cut(let number): #expect(number == world.newestCut, "bit \(bit) of \(path)")
                 }
             }
         }
-        #expect(refused > 2000 && older > 100)
-        Trust.report(refused + older, "flipped bits")
+        #expect(refused > 2100)
+        Trust.report(refused, "flipped bits")
     }
 
     @Test("a file that ends too early or too late gives right rows or an error that names it")
@@ -137,7 +133,7 @@ struct SweptTree {
     let paths: [String]
     /// Files that were there before, with their contents.
     let former: [String: [UInt8]]
-    /// Where the last record of the manifest begins.
+    /// Where the record of the newest cut begins in the manifest.
     let lastRecord: Int
     let newestCut: Int
     private let options: TreeOptions

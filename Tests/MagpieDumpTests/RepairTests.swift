@@ -110,7 +110,7 @@ struct RepairTests {
             let manifest = data.files(".manifest")[0]
             let size = data.disk.contents(manifest)?.count ?? 0
             var generator = SplitMix64(seed: seed)
-            // The last records have no mark behind them: corruption there is a torn tail.
+            // Corruption in the very last record is a torn tail.
             let offset = Int(generator.next() % UInt64(size * 2 / 3))
             data.disk.flipBit(manifest, offset: offset, bit: 2)
             #expect(throws: TreeError.self) { try RepairFixture.read(data.disk) }

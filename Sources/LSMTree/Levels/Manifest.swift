@@ -27,8 +27,22 @@ final class Manifest: @unchecked Sendable {
         do throws(LogError) {
             try writer.append(type: ManifestFormat.editType, payload: edit.encode())
             try writer.sync()
+            if edit.state != nil { try Self.mark(after: edit, writer) }
         } catch {
             throw TreeError(error, file: writer.file.path)
+        }
+    }
+
+    /// Proves that a cut was durable, before the owner acts on it. Damage to the last record of a
+    /// file looks like a torn write, and the next start would remove the cut's tables.
+    private static func mark(after cut: ManifestEdit, _ writer: RecordFileWriter) throws(LogError) {
+        let mark = ManifestEdit(nextFileID: cut.nextFileID, lastSequence: cut.lastSequence)
+        do {
+            try writer.append(type: ManifestFormat.editType, payload: mark.encode())
+            try writer.sync()
+        } catch {
+            // The cut has happened, so a full disk must not make the caller take it back.
+            guard error.isWaitedOut else { throw error }
         }
     }
 

@@ -78,6 +78,9 @@ package struct ManifestEdit: Equatable, Sendable {
     /// Tables that come.
     package var additions: [Addition] = []
 
+    /// A mark changes nothing. It proves that the records before it were durable.
+    var isMark: Bool { !isOpening && state == nil && removals.isEmpty && additions.isEmpty }
+
     /// The record's payload.
     package func encode() -> [UInt8] {
         var writer = ByteWriter(capacity: 256 + (state?.count ?? 0) + additions.count * 200)

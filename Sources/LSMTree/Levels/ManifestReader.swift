@@ -24,7 +24,7 @@ package enum ManifestReader {
         return id
     }
 
-    /// Visits the records of the manifest `id` in order, with their offsets.
+    /// Visits the records of the manifest `id` in order, with their offsets. Marks are left out.
     package static func read(
         fileSystem: any FileSystem, directory: String, id: UInt64,
         _ visit: (_ offset: UInt64, ManifestEdit) throws(TreeError) -> Void
@@ -44,6 +44,7 @@ package enum ManifestReader {
                 } catch {
                     throw .rejected(position, "\(error)")
                 }
+                if edit.isMark { return }
                 do throws(TreeError) {
                     try visit(position.offset, edit)
                 } catch {
