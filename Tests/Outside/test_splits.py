@@ -12,6 +12,7 @@ import pytest
 from bots import Bot, EventServer
 from keeping import Chat, admin, back_up, magpie, texts
 from keyholders import Keyholder
+from places import flip
 from push_service import PushService
 from rooms import Member
 from servers import BINARIES, wait_until
@@ -159,6 +160,38 @@ def test_a_lost_manifest_is_repaired_after_a_split(zones):
     (node.data / "tree/CURRENT").unlink()
     assert "shard 2: applied" in run("magpie-dump", "db", "repair", node.data, "--write")
     node.restart()
+    chat.write(node.site)
+    chat.check(node.site)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("count", [1, 3])
+def test_damage_to_the_cut_that_names_a_child_loses_nothing(zones, count):
+    node = found(zones, count)[-1]
+    chat = upper_chat(node.site)
+    split(node)
+    chat.write(node.site)
+    chat.check(node.site)
+    node.kill()
+    for line in run("magpie-dump", "manifest", "dump", node.data, "--json").splitlines():
+        row = json.loads(line)
+        if row["kind"] == "edit":
+            offset = row["offset"]
+        elif row["kind"] == "shard" and row["shard"] == 2:
+            break
+    [manifest] = node.data.glob("tree/*.manifest")
+    flip(manifest, offset)
+    if count == 1:
+        node.start()
+        assert node.process.wait(60) != 0
+        repair = ["magpie-dump", "db", "repair", node.data]
+        plan = run(*repair, status=1)
+        assert "shard 2: position lost" in plan
+        # If a merge followed the cut, the repair reports that merge's inputs as missing.
+        status = int("a merge whose record is lost" in plan)
+        assert "fromLog" in run(*repair, "--positions-from-log", "--write", status=status)
+    node.restart()
+    assert f"corrupt {manifest} at offset {offset}" in node.log.read_text()
     chat.write(node.site)
     chat.check(node.site)
 

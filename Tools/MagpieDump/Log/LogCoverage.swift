@@ -1,5 +1,6 @@
 import RaftCore
 import Replication
+import ShardStore
 
 /// Which entries of a group a log holds, found by reading its records in order as recovery does.
 struct LogCoverage {
@@ -92,12 +93,22 @@ struct LogCoverage {
     }
 
     /// Entries above `applied` that the log should hold and does not: those before its first one.
-    /// Nil when its entries join on to `applied`, or end at or before it.
+    /// Nil when its entries join on to `applied`, or they and its base end at or before it.
     func missing(above applied: LogIndex) -> ClosedRange<LogIndex>? {
+        if base.index > max(applied, entries?.upperBound ?? 0) { return (applied + 1)...base.index }
         guard let entries, entries.upperBound > applied, entries.lowerBound > applied + 1 else {
             return nil
         }
         return (applied + 1)...(entries.lowerBound - 1)
+    }
+
+    /// The groups that splits made after a cut. A child has the replica id of its parent.
+    static func children(
+        in coverage: [GroupID: LogCoverage], missingFrom cut: some Collection<ShardPosition>
+    ) -> [GroupID] {
+        let (shards, replicas) = (Set(cut.map(\.shard)), Set(cut.map(\.replica)))
+        return coverage.filter { !shards.contains($0) && replicas.contains($1.replica) }
+            .keys.sorted()
     }
 
     private mutating func begin(_ replica: ReplicaID) {

@@ -26,6 +26,10 @@ extension LogInspector {
                     found: "none")
             }
         }
+        for child in LogCoverage.children(in: coverage, missingFrom: applied.values) {
+            report.addCorrupt(
+                file: path, expected: "a position of group \(child) in the manifest", found: "none")
+        }
     }
 
     /// What the log under `path` holds of each group. Corruption is reported.

@@ -128,12 +128,13 @@ struct RepairInspector {
         return followed
     }
 
-    /// Whether the log holds everything above the positions of `state`.
+    /// Whether the log holds everything above the positions of `state`, and no later split.
     private static func joins(_ state: [UInt8]?, _ coverage: [GroupID: LogCoverage]?) -> Bool {
         guard let coverage, let positions = try? CutStateFormat.decode(state ?? []) else {
             return false
         }
         return positions.allSatisfy { coverage[$0.shard]?.missing(above: $0.index) == nil }
+            && LogCoverage.children(in: coverage, missingFrom: positions).isEmpty
     }
 
     // MARK: Lines

@@ -56,12 +56,17 @@ struct RepairPositions {
         let standing: Standing =
             plan.isFromTables ? .atLeast : (plan.isExact ? .exact : .lacking)
         // The last state names every shard of the node. An earlier one may be from before a split.
-        let logged = known.isEmpty || plan.isFromTables ? Array((coverage ?? [:]).keys) : []
+        let logs = coverage ?? [:]
+        let logged =
+            known.isEmpty || plan.isFromTables
+            ? Array(logs.keys) : LogCoverage.children(in: logs, missingFrom: known.values)
         let shards = Set(known.keys).union(logged)
         for shard in shards.sorted() {
-            let log = coverage?[shard]
+            let log = logs[shard]
             let isJoined = known[shard].map { log?.missing(above: $0.index) == nil } ?? false
-            if takesFromLog, !isJoined, let log, let made = Self.position(shard, log) {
+            // The tables of a record from before a split know no child.
+            let hasRows = known.isEmpty || plan.isFromTables || known[shard] != nil
+            if takesFromLog, !isJoined, hasRows, let made = Self.position(shard, logs) {
                 lines.append(
                     Line(shard: shard, standing: .fromLog, position: made, coverage: log))
             } else if let position = known[shard] {
@@ -78,15 +83,23 @@ struct RepairPositions {
 
     /// The position that a log implies: a header says what the tables have, and what it no longer
     /// holds was released because they have it. The chain of hashes is lost.
-    private static func position(_ shard: GroupID, _ log: LogCoverage) -> ShardPosition? {
-        guard log.replica != 0, !log.voters.isEmpty else { return nil }
+    private static func position(_ shard: GroupID, _ logs: [GroupID: LogCoverage]) -> ShardPosition?
+    {
+        guard let log = logs[shard], log.replica != 0 else { return nil }
+        // No header names a child before the next segment begins. It has its parent's voters.
+        let family = logs.sorted { $0.key < $1.key }.map(\.value).filter {
+            $0.replica == log.replica
+        }
+        guard let voters = ([log] + family).first(where: { !$0.voters.isEmpty })?.voters else {
+            return nil
+        }
         let first = log.entries?.lowerBound ?? 0
         let index = max(log.base.index, first == 0 ? 0 : first - 1)
         if index == 0 { return nil }
         return ShardPosition(
             shard: shard, replica: log.replica, index: index,
             term: max(1, min(log.base.term, log.runs.first?.term ?? log.base.term)), hash: 0,
-            configuration: Configuration(voters: log.voters))
+            configuration: Configuration(voters: voters))
     }
 
     // MARK: Report
@@ -186,7 +199,10 @@ struct RepairPositions {
         guard let log = line.coverage else {
             return hasLog ? "the log knows nothing of it" : "there is no log"
         }
-        guard let entries = log.entries else { return "the log holds no entries of it" }
+        guard let entries = log.entries else {
+            let verdict = missing == nil ? "" : ", and the node refuses to start"
+            return "the log holds no entries of it" + verdict
+        }
         let range = "\(entries.lowerBound)…\(entries.upperBound)"
         if let missing {
             return "the log holds \(range): \(missing.lowerBound)…\(missing.upperBound) are not "
