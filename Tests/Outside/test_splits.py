@@ -1,6 +1,7 @@
 """Shards split, with the commands of docs/GROWING.md, and clients notice nothing."""
 
 import json
+import os
 import secrets
 import shutil
 import subprocess
@@ -164,10 +165,8 @@ def test_a_lost_manifest_is_repaired_after_a_split(zones):
     chat.check(node.site)
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("count", [1, 3])
-def test_damage_to_the_cut_that_names_a_child_loses_nothing(zones, count):
-    node = found(zones, count)[-1]
+def kill_after_split(node):
+    """A chat in the child, the manifest, and the offset of the cut that first names the child."""
     chat = upper_chat(node.site)
     split(node)
     chat.write(node.site)
@@ -180,6 +179,32 @@ def test_damage_to_the_cut_that_names_a_child_loses_nothing(zones, count):
         elif row["kind"] == "shard" and row["shard"] == 2:
             break
     [manifest] = node.data.glob("tree/*.manifest")
+    return chat, manifest, offset
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("count", [1, 3])
+def test_a_manifest_that_ends_before_it_names_a_child_is_noticed(zones, count):
+    node = found(zones, count)[-1]
+    chat, manifest, offset = kill_after_split(node)
+    os.truncate(manifest, offset)
+    assert "a position of group 2" in run("magpie-dump", "log", "gaps", node.data, status=1)
+    if count == 1:
+        for _ in range(2):
+            node.start()
+            assert node.process.wait(60) != 0
+        assert "db repair" in node.log.read_text()
+    else:
+        node.restart()
+        assert "rebuilt from its peers" in node.log.read_text()
+        chat.check(node.site)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("count", [1, 3])
+def test_damage_to_the_cut_that_names_a_child_loses_nothing(zones, count):
+    node = found(zones, count)[-1]
+    chat, manifest, offset = kill_after_split(node)
     flip(manifest, offset)
     if count == 1:
         node.start()
