@@ -15,6 +15,7 @@
         case positionOvertakes, relayKeepsRevoked, cacheSkipsCheck
         case writeBehindSplit, childBeforeCut, barrierOnParent, wideSnapshot, shortDueList
         case dropBeforeConfirmed, confirmOldEpoch
+        case absentIsNo, reclaimOnSilence, reusedReplica, switchWithoutMissed
 
         private static let active = Atomic<UInt8>(0)
 

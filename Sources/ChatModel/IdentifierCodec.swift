@@ -21,7 +21,7 @@ extension ByteWriter {
     }
 
     /// Appends their count, then the numbers.
-    mutating func write(varints numbers: [UInt64]) {
+    package mutating func write(varints numbers: [UInt64]) {
         write(varint: UInt64(numbers.count))
         for number in numbers { write(varint: number) }
     }
@@ -91,7 +91,7 @@ extension ByteReader {
     }
 
     /// Takes what ``ByteWriter/write(varints:)`` appended.
-    mutating func readVarints() throws(DecodeError) -> [UInt64] {
+    package mutating func readVarints() throws(DecodeError) -> [UInt64] {
         var numbers: [UInt64] = []
         for _ in 0..<(try readCount(max: remaining)) { numbers.append(try readVarint()) }
         return numbers

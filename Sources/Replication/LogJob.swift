@@ -15,7 +15,7 @@ struct LogJob: Sendable {
         let ticket: StoreTicket?
     }
 
-    /// Groups that were added since the last job.
+    /// Groups that were added or replaced since the last job.
     var addedGroups: [(group: Int, state: GroupState)] = []
     /// In the order in which they are appended.
     var writes: [GroupWrite] = []

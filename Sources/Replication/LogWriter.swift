@@ -86,8 +86,12 @@ final class LogWriter: @unchecked Sendable {
         guard let log else { throw .dead }
         // First: the job's own sync may let segments go that an earlier one released.
         if job.isErasing { log.noteErasure(endsSegment: job.endsSegment) }
-        for added in job.addedGroups where added.group == states.count {
-            states.append(added.state)
+        for added in job.addedGroups {
+            if added.group == states.count {
+                states.append(added.state)
+            } else {
+                states[added.group] = added.state
+            }
         }
         for base in job.bases {
             states[base.group].baseIndex = base.index

@@ -117,6 +117,7 @@ extension Replicator {
         job.isErasing = isErasing || hasErasedEntries
         job.endsSegment = endsSegment
         swap(&job.addedGroups, &addedGroups)
+        replacedGroups = []
         if endsSegment { isSegmentEnding = true }
         isErasing = false
         endsSegment = false

@@ -55,6 +55,20 @@ extension Replicator {
             Group(id: start.group, replica: group.replica(options), releasable: start.appliedIndex))
     }
 
+    /// Puts a new, empty replica in the place of a group's present one, whose entries are wiped.
+    ///
+    /// - Precondition: the owner will name the new one at every later start.
+    package func replace(by start: GroupStart) {
+        guard let position = positions[start.group] else { return add(start) }
+        let group = GroupRecovery.Group(start: start, log: LogView(baseIndex: 0, baseTerm: 0))
+        groups[position] = Group(
+            id: start.group, replica: group.replica(options), isDirty: groups[position].isDirty)
+        addedGroups.append((position, group.state))
+        replacedGroups.append(position)
+        extents.release(position, through: LogIndex.max)
+        (isErasing, endsSegment, isReleaseDue) = (true, true, true)
+    }
+
     /// The entries of each group above its start, decided or not. For a node that is to go on
     /// without its cluster.
     package static func entries(

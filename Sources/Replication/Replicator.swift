@@ -48,6 +48,8 @@ package final class Replicator: @unchecked Sendable {
     var positions: [GroupID: Int]
     /// Groups that the log lane has not heard of, by position.
     var addedGroups: [(group: Int, state: GroupState)] = []
+    /// Groups whose replica is another than the turn under way writes for.
+    var replacedGroups: [Int] = []
     /// Groups that have something to give, in the order in which they got it.
     var dirty: [Int] = []
     /// Buffers of ``drain()``, kept for their room.
@@ -213,7 +215,7 @@ package final class Replicator: @unchecked Sendable {
             }
             extents.note(segment: segment)
         }
-        for placement in completion.placements {
+        for placement in completion.placements where !replacedGroups.contains(placement.group) {
             // What was released meanwhile is not live.
             let base = groups[placement.group].replica.log.baseIndex
             guard placement.last > base else { continue }
@@ -221,7 +223,7 @@ package final class Replicator: @unchecked Sendable {
                 placement.group, first: max(placement.first, base + 1), last: placement.last,
                 at: placement.position, replaces: !placement.isCopy)
         }
-        for (position, ticket) in completion.tickets {
+        for (position, ticket) in completion.tickets where !replacedGroups.contains(position) {
             groups[position].replica.stored(ticket)
             touch(position)
         }

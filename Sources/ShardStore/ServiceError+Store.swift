@@ -6,10 +6,10 @@ extension ServiceError {
     package static let overloaded = ServiceError(
         .unavailable, "the server is overloaded", retryAfterMs: StoreLimits.retryMs)
     /// The node takes nothing more.
-    static let stopping = ServiceError(
+    package static let stopping = ServiceError(
         .unavailable, "the node is stopping", retryAfterMs: StoreLimits.retryMs)
     /// The command may be in the log, or not.
-    static let unknownOutcome = ServiceError(
+    package static let unknownOutcome = ServiceError(
         .noQuorum,
         "no majority of the shard's nodes answered in time: the outcome is unknown; "
             + "send again with the same cid", retryAfterMs: StoreLimits.retryMs)

@@ -16,7 +16,7 @@ import Synchronization
 ///     confirm ──▶ consensus lane: is what is here up to date? ──▶ a snapshot will do
 ///
 /// A command is answered when it is durable on a majority of its shard's nodes and visible here.
-/// Every node applies every shard, so each answers questions from its own rows. The service's other
+/// A node answers from its own rows, unless a shard is remote (``Holdings``). The service's other
 /// work runs between two entries (``run(_:)``), so that whoever listens hears one order.
 ///
 /// Every queue is bounded (``StoreLimits``). Production and the simulator run this very code.
@@ -37,6 +37,13 @@ package final class ShardStore: Sendable {
         package var left: @Sendable (NodeNumber) -> Void = { _ in }
         /// Leaders of all shards are within reach, or are not any more.
         package var inTouch: @Sendable (Bool) -> Void = { _ in }
+
+        /// This node or another answers for other shards than before.
+        package var holders: @Sendable () -> Void = {}
+        /// These commands are for ``SlotOwners/remote`` shards.
+        package var remoteCommands: @Sendable ([RemoteCommand]) -> Void = {
+            for command in $0 { command.answer(.failure(.shardIsDown)) }
+        }
 
         /// Events that nobody hears.
         package init() {}
@@ -197,7 +204,8 @@ package final class ShardStore: Sendable {
                 case .snapshotAsk(let cursor): source.ask(cursor, from: node)
                 default: fetcher.take(frame, from: node)
                 }
-            })
+            },
+            vacate: { [applyBox] in applyBox.putCompletion(.vacate($0, $1, epoch: $2)) })
     }
 
     private func tick<Input: Sendable>(
@@ -272,6 +280,13 @@ package final class ShardStore: Sendable {
 
     /// How far a shard is applied; nil when it is not here. Belongs to the apply lane.
     package func position(of shard: ShardID) -> ShardPosition? { files.position(of: shard) }
+
+    /// Notes how far the time of a vacant shard has come, so that rows of other shards can expire. It
+    /// stands still while the shard is on its way here. Belongs to the apply lane.
+    package func note(timeMs: Milliseconds, of shard: ShardID, at index: LogIndex) {
+        if cluster.map.isHolder(cluster.node, ofShard: shard, in: owners.map) { return }
+        parts.withLock { $0?.apply }?.note(timeMs: timeMs, of: shard, at: index)
+    }
 
     /// The groups; for checkers, which look while nothing runs.
     package var replicator: Replicator { files.replicator }

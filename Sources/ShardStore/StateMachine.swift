@@ -20,6 +20,9 @@ package protocol StateMachine: AnyObject {
     /// ones is worth nothing.
     func didReplace(_ shard: ShardID, _ index: LogIndex)
 
+    /// This node has given a shard up, or has heard that a shard which it lacks was split.
+    func didVacate(_ shard: ShardID, hadRows: Bool)
+
     /// A cut holds everything applied so far, and the log behind it goes: what is kept beside the
     /// rows must not need it any more.
     func didCut()
@@ -37,6 +40,8 @@ extension StateMachine {
     package func skip(_ shard: ShardID, _ index: LogIndex) {}
     /// Nothing to do.
     package func didReplace(_ shard: ShardID, _ index: LogIndex) {}
+    /// Nothing to do.
+    package func didVacate(_ shard: ShardID, hadRows: Bool) {}
     /// Nothing to do.
     package func didCut() {}
     /// Nothing to do.

@@ -61,6 +61,8 @@ package enum StoreLimits {
     static let strayTicks: UInt64 = 6
     /// Ticks without a leader of some shard within reach, after which a node is not ready: 5 s.
     static let outOfTouchTicks: UInt64 = 100
+    /// Ticks without a leader, after which a node goes on without a shard of conversations: 3 s.
+    static let downTicks: UInt64 = 60
     /// Ticks that a read waits for its shards: 5 s.
     static let readTicks: UInt64 = 100
     /// Ticks that a question to a leader may stay without an answer before it is put again: 1 s.

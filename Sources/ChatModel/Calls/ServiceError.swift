@@ -69,6 +69,10 @@ package struct ServiceError: Error, Equatable, Sendable {
     /// For a command that reached a shard behind its split; the node routes it again.
     package static let slotMoved = ServiceError(
         .unavailable, "the shard was just split: repeat the request", retryAfterMs: 100)
+    /// For what needs a shard of which no node answers.
+    package static let shardIsDown = ServiceError(
+        .unavailable, "the nodes that keep this data cannot be reached: try again later",
+        retryAfterMs: 2_000)
     /// For what users add while the disk has no room for it.
     package static let diskIsFull = ServiceError(
         .readOnly, "the server's disk is full; try again later", retryAfterMs: 60_000)

@@ -235,7 +235,11 @@ package struct ListView<Element: Equatable & Sendable>: Equatable, Sendable {
     /// Opaque; nil at the end.
     package var cursor: String?
 
-    package init(items: [Element], cursor: String?) {
+    /// Items may be missing, because a shard is down.
+    package var isPartial: Bool
+
+    package init(items: [Element], cursor: String?, isPartial: Bool = false) {
+        self.isPartial = isPartial
         self.items = items
         self.cursor = cursor
     }
@@ -251,6 +255,8 @@ package struct FeedChanges: Equatable, Sendable {
     package var isComplete: Bool
     /// The next part begins after this conversation. Clients are not told.
     package var last: ConversationID?
+    /// A shard is down, so conversations may be missing, and the position is the one that was given.
+    package var isPartial = false
 
     package init(
         changed: [ChangedView], position: FeedPosition, isComplete: Bool,

@@ -20,6 +20,8 @@ package struct PlacementChange: Equatable, Sendable {
     package var shardBytes: UInt64?
     /// See ``PlacementPolicy/spreadsFiles``.
     package var spreadsFiles: Bool?
+    /// See ``PlacementPolicy/hasLearners``. False spreads the files, too.
+    package var hasLearners: Bool?
     /// See ``PlacementPolicy/moveBytesPerSecond``.
     package var moveBytesPerSecond: UInt64?
     /// See ``PlacementPolicy/replaceAfterMs``.
@@ -40,6 +42,8 @@ package struct PlacementChange: Equatable, Sendable {
         if let warmupMs { layout.policy.warmupMs = warmupMs }
         if let isPaused { layout.policy.isPaused = isPaused }
         if let shardBytes { layout.policy.shardBytes = shardBytes }
+        if let hasLearners { layout.policy.hasLearners = hasLearners }
+        if hasLearners == false { layout.policy.spreadsFiles = true }
         if let spreadsFiles { layout.policy.spreadsFiles = spreadsFiles }
         if let moveBytesPerSecond { layout.policy.moveBytesPerSecond = moveBytesPerSecond }
         if let replaceAfterMs { layout.policy.replaceAfterMs = replaceAfterMs }

@@ -29,6 +29,8 @@ package struct PlacementPolicy: Equatable, Codable, Sendable {
     package var shardBytes: UInt64 = 50_000_000_000
     /// Each data shard has a ``ReplicaSet``. Otherwise every node keeps every file.
     package var spreadsFiles = false
+    /// Every node has every row. Otherwise a shard of conversations lives only where its files do.
+    package var hasLearners = true
     /// How fast a node fetches the files that it lacks; 0: as its own setting says.
     package var moveBytesPerSecond: UInt64 = 0
     /// How long a node may be away before others take its place in its sets.
@@ -45,6 +47,9 @@ package struct PlacementPolicy: Equatable, Codable, Sendable {
     package var objection: String? {
         if roundTripMs > 400 {
             return "round trip: at most 400 ms; make nodes that are further away standbys"
+        }
+        if !hasLearners, !spreadsFiles {
+            return "--learners off needs --replicas 3: give --learners on to keep all on every node"
         }
         if shardBytes < 1_000_000 { return "shard size: at least 1 MB" }
         if !(1...100).contains(gainPercent) { return "gain: 1 to 100 percent" }
@@ -68,7 +73,8 @@ package struct PlacementPolicy: Equatable, Codable, Sendable {
         warmupMs = try reader.readVarint()
         isPaused = try reader.readFlag()
         shardBytes = try reader.readVarint()
-        spreadsFiles = try reader.readFlag()
+        let spread = try reader.readCount(max: 2)
+        (spreadsFiles, hasLearners) = (spread > 0, spread < 2)
         moveBytesPerSecond = try reader.readVarint()
         replaceAfterMs = try reader.readVarint()
         guard objection == nil else { throw .invalid(offset: start, what: "placement policy") }
@@ -82,7 +88,7 @@ package struct PlacementPolicy: Equatable, Codable, Sendable {
         }
         writer.write(flag: isPaused)
         writer.write(varint: shardBytes)
-        writer.write(flag: spreadsFiles)
+        writer.write(varint: !hasLearners ? 2 : spreadsFiles ? 1 : 0)
         writer.write(varint: moveBytesPerSecond)
         writer.write(varint: replaceAfterMs)
     }

@@ -95,6 +95,17 @@ extension ClusterMap {
         replicaSets.place(of: slot).map { replicaSets[$0] }
     }
 
+    /// See ``PlacementPolicy/hasLearners``.
+    package var hasLearners: Bool { layout?.policy.hasLearners ?? true }
+
+    /// Whether a node is to have a replica of a shard. Accounts are on all nodes.
+    package func isHolder(_ node: UInt16, ofShard shard: UInt32, in shards: ShardMap) -> Bool {
+        guard !hasLearners, shards.soleKind(of: shard) == .conversations,
+            let slots = shards.slots(of: shard)
+        else { return true }
+        return isHolder(node, of: slots.lowerBound)
+    }
+
     /// Whether a node is to keep the files of a slot. A standby keeps all.
     package func isHolder(_ node: UInt16, of slot: Slot) -> Bool {
         guard let set = replicaSet(at: slot) else { return true }

@@ -135,6 +135,11 @@ package struct ShardMap: Equatable, Sendable {
         splits.reversed().reduce(shard) { $1.child == $0 ? $1.parent : $0 }
     }
 
+    /// The splits that a shard has finished.
+    package func finishedSplits(of parent: UInt32) -> [Split] {
+        splits(of: parent).filter(\.isFinished)
+    }
+
     /// The splits that a shard has begun.
     package func splits(of parent: UInt32) -> [Split] { splits.filter { $0.parent == parent } }
 }

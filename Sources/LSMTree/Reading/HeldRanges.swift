@@ -15,6 +15,18 @@ package final class HeldRanges: Sendable {
             })
     }
 
+    /// Holds all keys of the `keyspaces` outside the gaps, and the `islands` within them.
+    package convenience init(gaps: [KeyRange], islands: [KeyRange], of keyspaces: [Keyspace]) {
+        self.init(
+            keyspaces.reduce(into: [:]) { held, keyspace in
+                let gaps = Self.merged(gaps.filter { $0.lies(in: keyspace) })
+                let bounds = zip([[]] + gaps.map(\.upper), gaps.map(\.lower) + [[0xFF, 0xFF]])
+                held[keyspace] =
+                    bounds.map { KeyRange(lower: $0, upper: $1) }
+                    + islands.filter { $0.lies(in: keyspace) }
+            })
+    }
+
     private static func merged(_ ranges: [KeyRange]) -> [KeyRange] {
         var merged: [KeyRange] = []
         for range in ranges.sorted(by: { KeyOrder.less($0.lower, $1.lower) })

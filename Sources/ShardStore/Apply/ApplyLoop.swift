@@ -52,6 +52,9 @@ final class ApplyLoop: @unchecked Sendable {
             ShardPosition, TreeIngest, Offspring = Offspring(), answer: @Sendable (Bool) -> Void)
         /// That state is what readers see.
         case resume(ShardID)
+        /// The node is to be without a shard, which has finished these splits. Under epoch 0 it only
+        /// notes the splits, if the shard is vacant.
+        case vacate(ShardID, [Split], epoch: UInt64)
         /// What another node's replicas are.
         case compare(NodeNumber, [StateMarks.Mark])
         /// A cut with these positions is durable.
@@ -89,6 +92,9 @@ final class ApplyLoop: @unchecked Sendable {
     private var times: [ShardID: Milliseconds] = [:]
     /// The oldest of them and how far the shards were when it was noted, until a cut holds them.
     private var timeSample: (oldestMs: Milliseconds, positions: [ShardPosition])?
+    /// The entry of which a vacant shard's time was taken. An older snapshot would bring rows that
+    /// still count in their shard, and that this tree drops as expired.
+    private var timeFloors: [ShardID: LogIndex] = [:]
     private var isFailed = false
     /// A look at the tables is under way.
     private var isLooking = false
@@ -142,6 +148,7 @@ final class ApplyLoop: @unchecked Sendable {
             case .install(let position, let ingest, let offspring, let answer):
                 install(position, ingest, offspring, answer)
             case .resume(let shard): resume(shard)
+            case .vacate(let shard, let splits, let epoch): vacate(shard, splits, epoch)
             case .compare(let node, let marks): compare(marks, of: node)
             case .installed(let positions): noteInstalled(positions)
             case .purge: isPurgeWanted = true
@@ -169,6 +176,10 @@ final class ApplyLoop: @unchecked Sendable {
         countWork()
         var applied: [ShardID: LogIndex] = [:]
         for decided in entries {
+            if files.position(of: decided.shard)?.isVacant == true {
+                decided.fail(.unknownOutcome)
+                continue
+            }
             if held[decided.shard] != nil {
                 held[decided.shard]?.append(decided)
                 continue
@@ -287,6 +298,7 @@ final class ApplyLoop: @unchecked Sendable {
     /// A shard's rows and how far they go; nil while they are being replaced, when the position is
     /// ahead of what readers see.
     private func pin(_ shard: ShardID) -> PinnedShard? {
+        if files.position(of: shard)?.isVacant == true { return nil }
         let map = files.owners.map
         let splits = map.splits(of: shard)
         // A child's state hash is 0 until its first entry.
@@ -310,7 +322,9 @@ final class ApplyLoop: @unchecked Sendable {
         guard held[position.shard] == nil, files.canInstall else { return answer(false) }
         let installed = outlets.installed
         let children = files.unknownChildren(in: offspring.splits)
-        if files.install(position, ingest, offspring, done: { installed(position) }) {
+        if position.index >= timeFloors[position.shard] ?? 0,
+            files.install(position, ingest, offspring, done: { installed(position) })
+        {
             held[position.shard] = []
             for child in children { (held[child], times[child]) = ([], 0) }
             arriving[position.shard] = children
@@ -326,16 +340,46 @@ final class ApplyLoop: @unchecked Sendable {
 
     /// The snapshot's rows are what readers see: what was decided meanwhile is applied to them.
     private func resume(_ shard: ShardID) {
-        files.owners.endInstall(of: shard)
+        let family = [shard] + (arriving.removeValue(forKey: shard) ?? [])
+        files.owners.endInstall(
+            of: shard, filled: family.filter { files.position(of: $0)?.isVacant == false })
         var waiting: [DecidedEntry] = []
-        for shard in [shard] + (arriving.removeValue(forKey: shard) ?? []) {
+        for shard in family {
             waiting += held.removeValue(forKey: shard) ?? []
             machine.didReplace(shard, files.position(of: shard)?.index ?? 0)
         }
         if !waiting.isEmpty { apply(waiting) }
     }
 
+    /// The consensus lane asks again each second until it is done.
+    private func vacate(_ shard: ShardID, _ splits: [Split], _ epoch: UInt64) {
+        let known = files.owners.map.finishedSplits(of: shard)
+        guard held[shard] == nil, let old = files.position(of: shard),
+            known.allSatisfy(splits.contains),
+            old.isVacant ? known != splits : epoch > 0
+        else { return }
+        let children = files.vacate(shard, splits: splits, epoch: epoch)
+        for child in children { times[child] = 0 }
+        if !old.isVacant {
+            (timeFloors[shard], timeSample) = (old.index, nil)
+            // The purge that waits could never see its positions again.
+            (isPurgeWanted, purgeCut) = (true, nil)
+        }
+        outlets.split(files.owners.map)
+        machine.didVacate(shard, hadRows: !old.isVacant)
+        isCutWanted = true
+        lookAtTables()
+    }
+
     // MARK: Time
+
+    /// See ``ShardStore/note(timeMs:of:at:)``.
+    func note(timeMs: Milliseconds, of shard: ShardID, at index: LogIndex) {
+        guard files.position(of: shard)?.isVacant == true, timeMs > times[shard] ?? .max else {
+            return
+        }
+        (times[shard], timeFloors[shard]) = (timeMs, index)
+    }
 
     private func tick() {
         lookAtTables()

@@ -6,7 +6,7 @@ package import Replication
 package struct ShardReport: Equatable, Sendable {
     /// The shard.
     package var shard: UInt32
-    /// leader, follower, candidate or learner.
+    /// leader, follower, candidate or learner; remote if the node has no replica.
     package var role: String
     /// The term it is in.
     package var term: UInt64
@@ -64,7 +64,21 @@ extension ConsensusLoop {
     /// How all shards stand here.
     var shardReports: [ShardReport] { replicator.groupIDs.compactMap(report) }
 
+    /// A shard without a replica here, as its leader tells of it.
+    private func remoteReport(_ shard: GroupID) -> ShardReport {
+        let heard = cluster.lead(of: shard)
+        let (voters, members) = (heard?.lead.voters ?? [], heard?.lead.members ?? [])
+        return ShardReport(
+            shard: shard, role: "remote", term: heard?.lead.term ?? 0, leader: heard?.node,
+            commitIndex: 0, appliedIndex: 0, durableIndex: 0, lastIndex: 0, baseIndex: 0,
+            voters: heard == nil
+                ? cluster.layout.voters(of: shard) : voters.map(ReplicaName.node(of:)),
+            learners: members.filter { !voters.contains($0) }.map(ReplicaName.node(of:)),
+            slots: router.map.slots(of: shard))
+    }
+
     private func report(_ shard: GroupID) -> ShardReport? {
+        if holdings.isOutside(shard) { return remoteReport(shard) }
         guard let replica = replicator.replica(of: shard) else { return nil }
         let configuration = replica.configuration
         let isVoter = configuration.isVoter(replica.id)

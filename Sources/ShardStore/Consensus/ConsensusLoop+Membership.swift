@@ -71,6 +71,10 @@ extension ConsensusLoop {
         guard replicator.isLeading(replicator.groupIDs[0]) else { return }
         for node in cluster.map.nodes where node.isLeaving {
             let isHeld = replicator.groupIDs.contains { shard in
+                if holdings.isOutside(shard) {
+                    return cluster.lead(of: shard)?.lead.members.map(ReplicaName.node(of:))
+                        .contains(node.number) ?? true
+                }
                 // What is not decided yet may come to nothing.
                 guard let replica = replicator.replica(of: shard) else { return true }
                 return replica.configuration(at: replica.commitIndex).members.contains {
@@ -92,7 +96,7 @@ extension ConsensusLoop {
         membership.leaving = leaving
     }
 
-    private func ticks(forMs ms: UInt64) -> Int {
+    func ticks(forMs ms: UInt64) -> Int {
         Int((Duration.milliseconds(ms) / tickLength).rounded(.up))
     }
 
@@ -111,14 +115,16 @@ extension ConsensusLoop {
         // Labels that only this node's file has take no vote away: older releases may still run.
         let kept = map.layout == nil ? configuration.voters.map(ReplicaName.node(of:)) : []
         let wanted = cluster.layout.voters + kept
+        let holders = map.staying.filter { map.isHolder($0, ofShard: shard, in: router.map) }
         let group = GroupKeeper(
             map: map, wanted: setVoters(of: shard) ?? map.staying.filter(wanted.contains),
             configuration: configuration,
             leader: replica.id,
-            present: map.staying.compactMap { name(of: $0, in: shard) },
+            present: holders.compactMap { name(of: $0, in: shard) },
             isUpToDate: { $0 == replica.id || self.isUpToDate($0, replica) },
             knowsMap: { self.cluster.peer($0)?.gossip?.mapEpoch ?? 1 >= map.epoch },
-            mayBecomeVoter: cluster.mayBecomeVoter, isStillServing: isStillServing)
+            mayBecomeVoter: cluster.mayBecomeVoter, isStillServing: isStillServing,
+            isSurplus: { !holders.contains($0) && !self.cluster.sources(of: shard).contains($0) })
         switch group.nextStep {
         case nil: return false
         case .handOver: return moveAway(shard, replica)
@@ -138,6 +144,8 @@ extension ConsensusLoop {
         guard let peer = cluster.peer(node), peer.isConnected, cluster.isUpToDate(node) else {
             return nil
         }
+        if let report = peer.holdings { return report[shard]?.name }
+        guard cluster.map.hasLearners else { return nil }
         return ReplicaName.replica(
             of: router.map.founder(of: shard), node: node, incarnation: peer.incarnation)
     }
@@ -198,7 +206,7 @@ extension ConsensusLoop {
         guard !cluster.isAlone, cluster.isMember, tickCount % StoreLimits.reportTicks == 0
         else { return }
         let reachesAll = replicator.groupIDs.allSatisfy {
-            replicator.isLeading($0) || leaderNode(of: $0) != nil
+            replicator.isLeading($0) || leaderNode(of: $0) != nil || holdings.isDispensable($0)
         }
         reachability.ticksWithout =
             reachesAll ? 0 : reachability.ticksWithout + StoreLimits.reportTicks

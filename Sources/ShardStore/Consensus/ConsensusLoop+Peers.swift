@@ -18,6 +18,7 @@ extension ConsensusLoop {
                         + "data: it gets none until it runs that of the others")
             }
             events.notice("node \(hello.node) is connected")
+            holdings.report()
             events.channel(hello.node)
         case .disconnected(let node, _):
             events.notice("node \(node) is gone")
@@ -50,7 +51,9 @@ extension ConsensusLoop {
         }
         switch frame {
         case .raft(let messages):
-            for item in messages { replicator.receive(item.group, item.message) }
+            for item in messages where holdings.admits(item) {
+                replicator.receive(item.group, item.message)
+            }
         case .propose(let batch):
             return handleForwarded(batch, from: node).map { (batch.shard, $0) }
         case .proposed(let request, let outcome): handleOutcome(outcome, of: request)
@@ -59,6 +62,7 @@ extension ConsensusLoop {
         case .gossip(let gossip):
             cluster.note(gossip, of: node, wallMs: clock.wallMilliseconds())
             if gossip.mapEpoch < cluster.epoch { _ = cluster.send(.map(cluster.map), to: node) }
+        case .holdings(let report): holdings.take(report, from: node)
         case .map(let map): events.map(map)
         case .snapshotAsk, .snapshotChunk, .snapshotRefused, .stateMarks:
             outlets.frame(node, frame)

@@ -9,7 +9,7 @@ import Replication
 /// them from its own rows.
 struct ReadBarrier: Sendable {
     /// Shards whose rows are looked at, each once.
-    let shards: [GroupID]
+    var shards: [GroupID]
     /// Called once on the consensus lane: nil when the rows here will do.
     let done: @Sendable (ServiceError?) -> Void
 }
@@ -245,6 +245,13 @@ extension ConsensusLoop {
     func finishReads(of shard: GroupID, appliedThrough index: LogIndex) {
         guard let done = reads.shards[shard]?.takeConfirmed(through: index) else { return }
         for read in done { finishShard(of: read) }
+    }
+
+    /// Ends the wait of all reads for a shard that has become remote.
+    func passOver(_ shard: GroupID) {
+        askAgain(shard)
+        guard let state = reads.shards.removeValue(forKey: shard) else { return }
+        for read in state.next + state.confirmed.flatMap(\.reads) { finishShard(of: read) }
     }
 
     /// One more shard of a read is done.

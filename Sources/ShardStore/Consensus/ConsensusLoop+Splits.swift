@@ -28,15 +28,19 @@ extension ConsensusLoop {
     /// The commands that ``CommandRouter`` need not hold any longer.
     func releasedCommands() -> [Proposal] {
         router.release(
-            hasStrays: hasStrays, decided: replicator.handedOut, applied: replicator.appliedIndex)
+            hasStrays: hasStrays, decided: replicator.handedOut,
+            applied: { [self] in holdings.isOutside($0) ? .max : replicator.appliedIndex($0) })
     }
 
     private func hasStrays(in shard: ShardID, under map: ShardMap) -> Bool {
+        undecidedCommands(of: shard).contains { $0.slot.map(map.shard) ?? shard != shard }
+    }
+
+    /// This node's commands on their way to a shard's log.
+    func undecidedCommands(of shard: ShardID) -> some Collection<Proposal> {
         let sent = forwarding.sent.values.filter { $0.shard == shard }.map(\.batch)
         let batches = (sent + forwarding.parked[shard, default: []]).map(\.proposals)
         let proposed = pending[shard, default: [:]].values.joined().map(\.waiters.proposals)
-        return (batches + proposed + [gatheredCommands(of: shard)]).joined().contains {
-            $0.slot.map(map.shard) ?? shard != shard
-        }
+        return (batches + proposed + [gatheredCommands(of: shard)]).joined()
     }
 }

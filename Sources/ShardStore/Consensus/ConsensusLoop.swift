@@ -4,17 +4,6 @@ import Platform
 import RaftCore
 import Replication
 
-/// A command on its way to its shard's log.
-struct Proposal: Sendable {
-    var shard: GroupID
-    /// If set, the command goes to whichever shard owns this slot.
-    var slot: Slot?
-    /// What `CommandCodec` made of it.
-    let command: [UInt8]
-    /// Answered once: with the result after apply, or with why it was not proposed.
-    let answer: Answer<CommandResult>
-}
-
 /// The consensus lane: proposals in, decided entries out; and everything that nodes say to each
 /// other about it.
 ///
@@ -68,6 +57,8 @@ final class ConsensusLoop: @unchecked Sendable {
         let fetch: @Sendable (GroupID, NodeNumber, LogIndex) -> Void
         /// A frame that the store's other lanes take care of.
         let frame: @Sendable (NodeNumber, PeerFrame) -> Void
+        /// See ``ApplyLoop/Input/vacate(_:_:epoch:)``.
+        var vacate: @Sendable (ShardID, [Split], _ epoch: UInt64) -> Void = { _, _, _ in }
     }
 
     /// Commands of one shard that stay together in one entry.
@@ -134,6 +125,9 @@ final class ConsensusLoop: @unchecked Sendable {
     /// When the log's turn under way began.
     private var turnStart: UInt64?
     var router: CommandRouter
+    var detour = CommandDetour()
+    private(set) lazy var holdings = Holdings(
+        self, owners: files.owners, hasLacked: files.positions.contains { $0.generation > 0 })
     var forwarding = Forwarding()
     var reads = PendingReads()
     var membership = MembershipState()
@@ -160,6 +154,7 @@ final class ConsensusLoop: @unchecked Sendable {
         self.reports = reports
         self.outlets = outlets
         self.events = events
+        holdings.followOwners()
     }
 
     /// Takes a batch of inputs, in order.
@@ -167,11 +162,15 @@ final class ConsensusLoop: @unchecked Sendable {
         for input in inputs {
             switch input {
             case .proposal(let proposal): gather(proposal)
-            case .shards(let map): router.adopt(map)
+            case .shards(let map):
+                router.adopt(map)
+                holdings.followOwners()
             case .strays(let strays):
                 meters.tookCommands(bytes: -Forwarding.bytes(strays))
                 router.takeBack(strays)
-            case .read(let barrier): open(barrier)
+            case .read(var barrier):
+                if detour.isInUse { barrier.shards.removeAll(where: holdings.isRemote) }
+                open(barrier)
             case .peer(let event):
                 if let (shard, commandGroup) = take(event) {
                     gathered[shard, default: .init()].add(commandGroup)
@@ -181,6 +180,7 @@ final class ConsensusLoop: @unchecked Sendable {
                 endTurn()
             case .installed(let cut):
                 startGroups(at: cut.positions)
+                holdings.follow(cut: cut.positions)
                 files.release(cut)
             case .applied(let points): noteApplied(points)
             case .snapshotInstalled(let position): install(position)
@@ -192,6 +192,9 @@ final class ConsensusLoop: @unchecked Sendable {
             }
         }
         if router.isHolding { for proposal in releasedCommands() { gather(proposal) } }
+        if case let commands = detour.takeOutgoing(), !commands.isEmpty {
+            events.remoteCommands(commands)
+        }
         if !gathered.isEmpty {
             proposeGathered(mayWait: !isStopped && inputs.allSatisfy(\.isRoutine))
         }
@@ -205,7 +208,7 @@ final class ConsensusLoop: @unchecked Sendable {
     var awaitsOwnDisk: Bool { replicator.isWriting && !replicator.options.hasPeers && !isStopped }
 
     private func gather(_ proposal: Proposal) {
-        if let routed = router.route(proposal) {
+        if let routed = router.route(proposal), !detour.isInUse || !detour.take(routed, meters) {
             gathered[routed.shard, default: .init()].add(routed)
         }
     }
@@ -257,6 +260,10 @@ final class ConsensusLoop: @unchecked Sendable {
         expireForwarded()
         tickReads()
         tickCampaigns()
+        if !cluster.isAlone { holdings.tick() }
+        for proposal in detour.release(hasLocalCommands: { !undecidedCommands(of: $0).isEmpty }) {
+            gather(proposal)
+        }
         tickMembership()
         tickReachability()
         if tickCount % StoreLimits.reportTicks == 0 { reports.set(shardReports) }
@@ -462,22 +469,12 @@ final class ConsensusLoop: @unchecked Sendable {
         }
         pending = [:]
         deadlines = []
-        for proposal in router.takeAll() { proposal.answer(.failure(.stopping)) }
+        for proposal in router.takeAll() + detour.takeHeld() {
+            proposal.answer(.failure(.stopping))
+        }
         abandonForwarded()
         abandonReads()
         handOver?.done()
         handOver = nil
-    }
-}
-
-extension Array {
-    /// The end of the elements from `first` on that fit into one log entry; at least one is taken.
-    func endOfEntry(from first: Int, bytes: (Element) -> Int) -> Int {
-        var total = 0
-        for next in first..<count {
-            total += bytes(self[next])
-            if next > first, total > StoreLimits.entryBytesMax { return next }
-        }
-        return count
     }
 }

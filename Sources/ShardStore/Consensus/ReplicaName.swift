@@ -17,6 +17,15 @@ package enum ReplicaName {
         return UInt64(node) << 48 | (hash & 0xFFFF_FFFF_FFFF) | 1
     }
 
+    /// The name of a later replica on the same disk. One that was dropped has forgotten its log, so
+    /// it must not vote under its old name in a configuration that a lagging node still has.
+    package static func successor(of first: ReplicaID, generation: UInt64) -> ReplicaID {
+        #if PlantedBugs
+            if PlantedBug.reusedReplica.isOn { return first }
+        #endif
+        return first ^ (generation << 1 & 0xFFFF_FFFF_FFFF)
+    }
+
     /// The node of a replica.
     package static func node(of replica: ReplicaID) -> NodeNumber { NodeNumber(replica >> 48) }
 }

@@ -1,4 +1,5 @@
 import Bytes
+import ChatModel
 package import RaftCore
 package import Replication
 
@@ -11,11 +12,14 @@ package import Replication
 /// Layout: docs/formats/cut-state.md.
 package enum CutStateFormat {
     static let version: UInt8 = 2
+    /// Written once the node has been without some shard.
+    private static let versionWithVacancies: UInt8 = 3
 
     /// The bytes of the shards' positions, which ascend by shard.
     package static func encode(_ positions: [ShardPosition]) -> [UInt8] {
         var writer = ByteWriter(capacity: 2 + positions.count * 24)
-        writer.write(version)
+        let hasVacancies = positions.contains { $0.generation > 0 || $0.isVacant }
+        writer.write(hasVacancies ? versionWithVacancies : version)
         writer.write(varint: UInt64(positions.count))
         for position in positions {
             writer.write(varint: UInt64(position.shard))
@@ -24,6 +28,9 @@ package enum CutStateFormat {
             writer.write(varint: position.term)
             writer.write(fixed: position.hash)
             writer.write(prefixed: position.configuration.encoded())
+            guard hasVacancies else { continue }
+            writer.write(varint: position.generation)
+            writer.write(flag: position.isVacant)
         }
         return writer.bytes
     }
@@ -31,7 +38,8 @@ package enum CutStateFormat {
     /// The positions of the bytes; throws ``DecodeError`` when they are not a cut's state.
     package static func decode(_ bytes: [UInt8]) throws -> [ShardPosition] {
         try ByteReader.readAll(bytes) { reader in
-            guard try reader.readByte() == version else {
+            let found = try reader.readByte()
+            guard found == version || found == versionWithVacancies else {
                 throw DecodeError.invalid(offset: 0, what: "cut state version")
             }
             var positions: [ShardPosition] = []
@@ -44,12 +52,16 @@ package enum CutStateFormat {
                 let (term, hash) = (try reader.readVarint(), try reader.readFixed(UInt64.self))
                 guard let configuration = Configuration.decode(try reader.readPrefixedBytes())
                 else { throw DecodeError.invalid(offset: start, what: "configuration") }
-                let position = ShardPosition(
+                var position = ShardPosition(
                     shard: shard, replica: replica, index: index, term: term, hash: hash,
                     configuration: configuration)
+                if found == versionWithVacancies {
+                    position.generation = try reader.readCounter()
+                    position.isVacant = try reader.readFlag()
+                }
                 let isEmpty = position.index == 0
                 guard position.replica != 0, positions.last.map({ $0.shard < shard }) ?? true,
-                    !isEmpty || (position.term == 0 && position.hash == 0)
+                    isEmpty ? position.term == 0 && position.hash == 0 : !position.isVacant
                 else { throw DecodeError.invalid(offset: start, what: "shard position") }
                 positions.append(position)
             }
@@ -72,6 +84,10 @@ package struct ShardPosition: Equatable, Sendable {
     package var hash: UInt64
     /// Who is in the group as of that entry.
     package var configuration: Configuration
+    /// Rises whenever the node drops its replica; see ``ReplicaName/successor(of:generation:)``.
+    package var generation: UInt64 = 0
+    /// The node has no rows of the shard but the list of its splits.
+    package var isVacant = false
 
     package init(
         shard: GroupID, replica: ReplicaID, index: LogIndex = 0, term: Term = 0, hash: UInt64 = 0,
@@ -87,7 +103,8 @@ package struct ShardPosition: Equatable, Sendable {
 
     var groupStart: GroupStart {
         GroupStart(
-            group: shard, replica: replica, appliedIndex: index, appliedTerm: term,
+            group: shard, replica: ReplicaName.successor(of: replica, generation: generation),
+            appliedIndex: index, appliedTerm: term,
             configuration: configuration)
     }
 }

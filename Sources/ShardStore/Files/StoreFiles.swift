@@ -104,6 +104,7 @@ final class StoreFiles: @unchecked Sendable {
             let owners = try readOwners(tree, options.scheme)
             let (positions, hasBegun) = try recoveredPositions(
                 tree, shards + children(of: shards, in: owners.map), isOwn, directory: directory)
+            owners.vacate(positions.filter(\.isVacant).map(\.shard), under: owners.map)
             var options = options
             // Every store that was open left a segment.
             if hasBegun { options.replication.log.mayBeNew = isCheckpoint }
@@ -176,6 +177,8 @@ final class StoreFiles: @unchecked Sendable {
                 positions[place] = position
                 if position.replica == replica { hasBegun = true }
             }
+            if position.isVacant { positions[place] = position }
+            positions[place].generation = position.generation
             positions[place].replica = replica
         }
         return (positions, hasBegun)
@@ -237,9 +240,11 @@ final class StoreFiles: @unchecked Sendable {
     /// Adds a shard whose log and state hash begin at `start`, or that has no rows here yet. Its
     /// group starts when a durable cut names it.
     func addChild(_ child: ShardID, of parent: ShardPosition, at start: ShardPosition?) {
-        let position = ShardPosition(
+        var position = ShardPosition(
             shard: child, replica: parent.replica, index: start?.index ?? 0, term: start?.term ?? 0,
             configuration: start?.configuration ?? Configuration(voters: []))
+        position.generation = parent.generation
+        position.isVacant = parent.isVacant && start == nil
         positions.insert(position, at: positions.count { $0.shard < child })
         for (place, position) in positions.enumerated() { places[position.shard] = place }
     }
@@ -250,6 +255,44 @@ final class StoreFiles: @unchecked Sendable {
             installed(InstalledCut(positions: positions.filter { $0.shard == child }, erased: []))
         }
     #endif
+
+    /// Deletes a shard's rows but for a stub with its finished `splits`, or brings that stub up to
+    /// date. Returns the children that are news. The next cut makes all of it durable at once, and
+    /// only then does a replica with a new name take the place of the old one.
+    func vacate(_ shard: ShardID, splits: [Split], epoch: UInt64) -> [ShardID] {
+        guard let old = position(of: shard), let stub = options.scheme.stub?(shard, splits) else {
+            return []
+        }
+        let (map, children) = (owners.map.with(splits, of: shard), unknownChildren(in: splits))
+        let vacant = [shard] + children.filter { map.soleKind(of: $0) == .conversations }
+        var batch = WriteBatch()
+        if !old.isVacant {
+            // An unfinished split has put rows under the prefix of its child.
+            let unfinished = owners.map.splits(of: shard).filter {
+                !$0.isFinished && !children.contains($0.child)
+            }
+            for range in (vacant + unfinished.map(\.child)).flatMap({
+                options.scheme.ranges(map, $0)
+            }) {
+                for keyspace in options.tree.keyspaces.map(\.keyspace)
+                where range.lies(in: keyspace) {
+                    batch.deleteRange(keyspace, from: range.lower, to: range.upper)
+                }
+            }
+        }
+        batch.put(stub.keyspace, key: stub.key, value: stub.value)
+        owners.vacate(vacant, under: map) { tree.apply(batch) }
+        for child in children { addChild(child, of: old, at: nil) }
+        for place in vacant.compactMap({ places[$0] }) {
+            if positions[place].shard == shard, !old.isVacant {
+                positions[place] = ShardPosition(
+                    shard: shard, replica: old.replica, configuration: Configuration(voters: []))
+                positions[place].generation = max(old.generation + 1, epoch)
+            }
+            positions[place].isVacant = true
+        }
+        return children
+    }
 
     /// Takes a shard's state that came as a snapshot, in the place of whatever rows it had: the
     /// tables, and how far they go, become durable together. Then `done` is called, on a lane of
@@ -264,13 +307,15 @@ final class StoreFiles: @unchecked Sendable {
         done: @escaping @Sendable () -> Void
     ) -> Bool {
         guard let place = places[position.shard], positions[place].index < position.index,
-            offspring.newborns.allSatisfy({ places[$0.shard] == nil })
+            offspring.newborns.allSatisfy({ places[$0.shard] == nil }),
+            owners.map.finishedSplits(of: position.shard).allSatisfy(offspring.splits.contains)
         else {
             return false
         }
         let before = positions
         positions[place] = position
         positions[place].replica = before[place].replica
+        positions[place].generation = before[place].generation
         for child in unknownChildren(in: offspring.splits) {
             addChild(child, of: before[place], at: offspring.newborns.first { $0.shard == child })
         }

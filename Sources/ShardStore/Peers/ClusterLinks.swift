@@ -17,6 +17,7 @@ package final class ClusterLinks: Sendable {
         package var gossip: Gossip?
         /// How far its wall clock is ahead of the own one, in milliseconds.
         var clockOffsetMs: Int64 = 0
+        var holdings: HoldingReport?
     }
 
     /// Why a channel was refused, and seconds since it was told.
@@ -246,12 +247,16 @@ package final class ClusterLinks: Sendable {
                     incarnation: hello.incarnation, newest: ShardLevel(rawValue: hello.level),
                     isConnected: true,
                     gossip: known?.incarnation == hello.incarnation ? known?.gossip : nil)
+                if known?.incarnation == hello.incarnation {
+                    state.peers[hello.node]?.holdings = known?.holdings
+                }
                 state.refusals[hello.node] = nil
                 state.disownings[hello.node] = nil
             case .disconnected(let node, let incarnation):
                 guard state.peers[node]?.incarnation == incarnation else { return }
                 state.peers[node]?.isConnected = false
                 state.peers[node]?.gossip = nil
+                state.peers[node]?.holdings = nil
             case .refused(let node?, let reason): state.refusals[node] = Refusal(reason: reason)
             case .disowned(let node, let why): state.disownings[node] = (why, 0)
             case .refused(nil, _), .frame: break
@@ -273,6 +278,36 @@ package final class ClusterLinks: Sendable {
             state.peers[node]?.clockOffsetMs =
                 Int64(clamping: gossip.wallMs) - Int64(clamping: wallMs)
         }
+    }
+
+    /// Takes a node's report; true if it now answers for other shards.
+    func note(_ report: HoldingReport, of node: NodeNumber) -> Bool {
+        state.withLock { state in
+            defer { state.peers[node]?.holdings = report }
+            return state.peers[node]?.holdings?.items.map(\.isLocal) != report.items.map(\.isLocal)
+        }
+    }
+
+    var areReportsWanted: Bool {
+        state.withLock { $0.peers.values.contains { $0.holdings?.wantsReports == true } }
+    }
+
+    /// The connected nodes that say that they answer for a shard from their own rows, ascending.
+    package func sources(of shard: ShardID) -> [NodeNumber] {
+        state.withLock {
+            $0.peers.filter { $1.isConnected && $1.holdings?[shard]?.isLocal == true }.keys.sorted()
+        }
+    }
+
+    /// What the other node with the highest term reports of a shard that it leads.
+    func lead(of shard: ShardID) -> (node: NodeNumber, lead: HoldingReport.Lead, epoch: UInt64)? {
+        let peers = state.withLock { $0.peers }
+        return peers.compactMap {
+            node, peer -> (node: NodeNumber, lead: HoldingReport.Lead, epoch: UInt64)? in
+            guard peer.isConnected, let report = peer.holdings, let lead = report[shard]?.lead
+            else { return nil }
+            return (node, lead, report.epoch)
+        }.max { $0.lead.term < $1.lead.term }
     }
 
     /// True when the own clock is far from the majority's: the median of all clocks, the own

@@ -22,11 +22,12 @@ enum PeerFrame: Equatable, Sendable {
     case stateMarks([StateMarks.Mark])
     /// The sender's map of the cluster, for one that goes by an older one.
     case map(ClusterMap)
+    case holdings(HoldingReport)
 
     /// True for frames of the store.
     static func isOwn(_ bytes: [UInt8]) -> Bool {
         switch bytes.first ?? 0 {
-        case 3...10, 13...15, streamedChunkKind: true
+        case 3...10, 13...15, 20, streamedChunkKind: true
         default: false
         }
     }

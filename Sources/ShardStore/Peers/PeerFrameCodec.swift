@@ -56,6 +56,9 @@ extension PeerFrame {
             writer.write(varint: UInt64(gossip.groupsLed))
             writer.write(varint: gossip.wallMs)
             writer.write(varint: gossip.mapEpoch)
+        case .holdings(let report):
+            writer.write(UInt8(20))
+            report.write(to: &writer)
         case .stateMarks(let marks): Self.write(marks, &writer)
         case .map(let map):
             writer.write(UInt8(15))
@@ -142,6 +145,7 @@ extension PeerFrame {
                         groupsLed: try reader.readCount(),
                         wallMs: try reader.readVarint(), mapEpoch: try reader.readVarint()))
             case 14: .stateMarks(try readList(&reader, itemBytesMin: 10, readMark))
+            case 20: .holdings(try HoldingReport(from: &reader))
             case 15: .map(try ClusterMap(from: &reader))
             default: throw DecodeError.invalid(offset: 0, what: "kind of peer frame")
             }

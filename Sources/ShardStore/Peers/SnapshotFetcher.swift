@@ -95,6 +95,7 @@ final class SnapshotFetcher: @unchecked Sendable {
     func want(_ shard: GroupID, from node: NodeNumber, upTo index: LogIndex) {
         lane.submit { [self] in
             // An offer made before the leader heard that the last one was taken.
+            if owners.vacant.contains(shard), !tree.isCutting { installed[shard] = nil }
             if installed[shard, default: 0] >= index || current?.shard == shard { return }
             queue.removeAll { $0.shard == shard }
             queue.append((shard, node))

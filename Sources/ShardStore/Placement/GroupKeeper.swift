@@ -24,6 +24,8 @@ struct GroupKeeper {
     let knowsMap: (NodeNumber) -> Bool
     let mayBecomeVoter: (NodeNumber) -> Bool
     let isStillServing: (NodeNumber) -> Bool
+    /// Whether a node that stays is to be without this shard, and has stopped reading its replica.
+    var isSurplus: (NodeNumber) -> Bool = { _ in false }
 
     var nextStep: Step? { admission ?? returnOfVote ?? changeOfVoters ?? departure }
 
@@ -84,7 +86,9 @@ struct GroupKeeper {
 
     private var departure: Step? {
         let kept = learners.filter {
-            !isSuperseded($0) && (map.staying.contains(node($0)) || isStillServing(node($0)))
+            !isSuperseded($0)
+                && (map.staying.contains(node($0))
+                    ? !isSurplus(node($0)) : isStillServing(node($0)))
         }
         return kept == learners ? nil : .change(voters: voters, learners: kept)
     }

@@ -3,6 +3,11 @@ package import LSMTree
 
 /// What a store must know of its service's rows in order to copy and split shards.
 package struct ShardScheme: Sendable {
+    /// The row in which a shard lists its splits. A node keeps it of a shard that it lacks.
+    package typealias Stub = (keyspace: Keyspace, key: [UInt8], value: [UInt8])
+
+    /// Nil for a store whose nodes keep all shards.
+    package var stub: (@Sendable (ShardID, [Split]) -> Stub)?
     let read: @Sendable (Snapshot) throws -> ShardMap
     let ranges: @Sendable (ShardMap, ShardID) -> [KeyRange]
 
