@@ -49,7 +49,7 @@ extension ChatQueries {
         return FeedWork(conversation: conversation, change: head.change, touches: touches)
     }
 
-    /// Conversations with work due whose slots lie in a range, ascending, at most `limit`
+    /// Local conversations with work due whose slots lie in a range, ascending, at most `limit`
     /// and only those after `last`: what a new leader works off first.
     package func conversationsWithWork(
         slots: ClosedRange<Slot>, after last: ConversationID? = nil, limit: Int
@@ -62,7 +62,8 @@ extension ChatQueries {
         }
         var found: [ConversationID] = []
         guard limit > 0 else { return found }
-        try view.scan(.work, from: lower, to: bounds.upper, isReversed: false) { key, _ in
+        try view.scan(.work, from: lower, to: bounds.upper, without: view.remote?.shards ?? []) {
+            key, _ in
             guard key.count > KeySchema.partitionBytes,
                 let conversation = ConversationID(bytes: key[2..<KeySchema.partitionBytes])
             else {

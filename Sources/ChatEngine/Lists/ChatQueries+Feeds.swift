@@ -24,23 +24,56 @@ extension ChatQueries {
     package func changes(
         for user: UserID, since: FeedPosition, after last: ConversationID? = nil
     ) throws -> FeedChanges {
-        var changes = FeedChanges(changed: [], position: try feedPosition(), isComplete: true)
-        let known = KnownTurns(since, now: changes.position, shards: shards)
-        var visitsLeft = Self.visitsMax
-        try scanCandidates(of: user, after: last, known) { conversation, row in
-            changes.isComplete = changes.changed.count < limits.changedMax && visitsLeft > 0
-            guard changes.isComplete else { return false }
-            (changes.last, visitsLeft) = (conversation, visitsLeft - 1)
+        let known = since.turns(in: shards) ?? shards.dataShards.map { _ in 0 }
+        let (parts, lacksShard) = try gather(
+            ChangesQuestion(
+                user: user, last: last, ownTurn: known[shards.place(of: user.slot)],
+                known: zip(shards.dataShards, known).map(ChangesQuestion.ShardTurn.init)))
+        // A source reads the accounts behind a later barrier, so this node's turns are the lowest.
+        var (position, told) = (FeedPosition.start, parts.flatMap(\.turns))
+        told += try shards.dataShards.filter { shards.soleKind(of: $0) == .accounts }.map {
+            ChangesQuestion.ShardTurn(shard: $0, turn: try turn(of: UInt16($0)))
+        }
+        for (shard, known) in zip(shards.dataShards, known) {
+            guard let now = told.first(where: { $0.shard == shard })?.turn else { continue }
+            // A position that these rows never had counts as the start.
+            if known > now { return try changes(for: user, since: .start, after: last) }
+            position.set(now, of: shard, in: shards)
+        }
+        var end = parts.compactMap(\.last).min()
+        let ids = parts.flatMap(\.changed).sorted().filter { $0 <= end ?? $0 }
+        if ids.count > limits.changedMax { end = ids[limits.changedMax - 1] }
+        let shown = try collect(ids.prefix(limits.changedMax)) { try changed($0, asker: user) }
+        let isPartial = lacksShard || shown.isPartial
+        var changes = FeedChanges(
+            changed: shown.values, position: isPartial ? since : position, isComplete: end == nil,
+            last: end)
+        changes.isPartial = isPartial
+        return changes
+    }
+
+    /// The next conversations in scope that have changed.
+    func answer(_ question: ChangesQuestion) throws -> ChangesQuestion.Part {
+        let user = question.user
+        let turns = try shards.owners(of: .conversations).filter { scope?.contains($0) ?? true }.map
+        { ChangesQuestion.ShardTurn(shard: $0, turn: try turn(of: UInt16($0))) }
+        let known = KnownTurns(question, now: turns, shards: shards)
+        var (part, isComplete, visitsLeft) = (
+            ChangesQuestion.Part(turns: turns), true, Self.visitsMax
+        )
+        try scanCandidates(of: user, after: question.last, known) { conversation, row in
+            isComplete = part.changed.count < limits.changedMax && visitsLeft > 0
+            guard isComplete else { return false }
+            (part.last, visitsLeft) = (conversation, visitsLeft - 1)
             if try hasChanged(conversation, row, for: user, known),
-                let (head, member) = try place(of: user, in: conversation), isListed(head, member),
-                let state = try changed(conversation, asker: user)
+                let (head, member) = try place(of: user, in: conversation), isListed(head, member)
             {
-                changes.changed.append(state)
+                part.changed.append(conversation)
             }
             return true
         }
-        if changes.isComplete { changes.last = nil }
-        return changes
+        if isComplete { part.last = nil }
+        return part
     }
 
     /// Visits a user's list, less the conversations that the cache knows to be unchanged.
@@ -59,8 +92,8 @@ extension ChatQueries {
             return try scanList(of: user, after: last, limit: .max, body)
         }
         for (index, part) in list.parts.enumerated() {
-            let difference = lists.difference(
-                turns.known[index], turns.now[index], in: shards.dataShards[index])
+            guard let now = turns.now[index] else { continue }
+            let difference = lists.difference(turns.known[index], now, in: shards.dataShards[index])
             for item in part.items
             where item.row.turn > ownTurn || difference.mayInclude(item.conversation) {
                 if let last, item.conversation <= last { continue }
@@ -90,20 +123,23 @@ extension ChatQueries {
 /// A client's position beside that of the rows.
 private struct KnownTurns {
     let known: [Turn]
-    let now: [Turn]
+    /// Nil for a shard that is out of scope.
+    let now: [Turn?]
+    private let ownTurn: Turn
     private let shards: ShardMap
 
-    /// A position that these rows never had counts as the start.
-    init(_ since: FeedPosition, now: FeedPosition, shards: ShardMap) {
-        let start = shards.dataShards.map { _ in Turn(0) }
-        let told = since.turns(in: shards) ?? start
-        self.now = now.turns(in: shards) ?? start
-        self.shards = shards
-        known = zip(told, self.now).allSatisfy(<=) ? told : start
+    init(_ question: ChangesQuestion, now: [ChangesQuestion.ShardTurn], shards: ShardMap) {
+        self.now = shards.dataShards.map { shard in now.first { $0.shard == shard }?.turn }
+        known = shards.dataShards.map { shard in
+            question.known.first { $0.shard == shard }?.turn ?? 0
+        }
+        (self.shards, ownTurn) = (shards, question.ownTurn)
     }
 
     /// The turn that the client knows of a slot's shard.
-    func turn(of slot: Slot) -> Turn { known[shards.place(of: slot)] }
+    func turn(of slot: Slot) -> Turn {
+        slot.kind == .accounts ? ownTurn : known[shards.place(of: slot)]
+    }
 
     /// Level 1 counts no turns: whoever knows none of a shard knows nothing of it.
     func lacks(_ turn: Turn, of slot: Slot) -> Bool {
@@ -112,5 +148,5 @@ private struct KnownTurns {
     }
 
     /// Whether anything in the slot's shard may be news.
-    func isBehind(in slot: Slot) -> Bool { lacks(now[shards.place(of: slot)], of: slot) }
+    func isBehind(in slot: Slot) -> Bool { lacks(now[shards.place(of: slot)] ?? 0, of: slot) }
 }

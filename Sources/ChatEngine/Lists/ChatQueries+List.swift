@@ -14,23 +14,27 @@ extension ChatQueries {
             throw ServiceError(.invalidArgument, "cursor: is not one of ours")
         }
         let count = clamp(limit)
-        var best = BestPlaces(countMax: count + 1, below: last ?? nil)
-        var list = try currentList(of: user)
-        for index in list.parts.indices {
-            try offer(&list.parts[index], of: user, haveLeft: haveLeft, to: &best)
+        let found = try gather(
+            ListQuestion(user: user, cursor: last ?? nil, count: count, haveLeft: haveLeft))
+        let places = found.parts.flatMap(\.items).sorted(by: >)
+        let shown = try collect(places.prefix(count)) {
+            try conversation($0.conversation, asker: user)
         }
-        lists?.keep(list, of: user)
-        let places = best.places
-        var items: [ConversationView] = []
-        for place in places.prefix(count) {
-            if let view = try conversation(place.conversation, asker: user),
-                view.state.hasLeft == haveLeft
-            {
-                items.append(view)
-            }
+        return ListView(
+            items: shown.values.filter { $0.state.hasLeft == haveLeft },
+            cursor: places.count > count ? places[count - 1].cursor : nil,
+            isPartial: found.isPartial || shown.isPartial)
+    }
+
+    /// The best places in scope, and one more if there is any.
+    func answer(_ question: ListQuestion) throws -> [ListPlace] {
+        var best = BestPlaces(countMax: question.count + 1, below: question.cursor)
+        var list = try currentList(of: question.user)
+        for index in list.parts.indices where scope?.contains(shards.dataShards[index]) ?? true {
+            try offer(&list.parts[index], of: question.user, haveLeft: question.haveLeft, to: &best)
         }
-        let isMore = places.count > count
-        return ListView(items: items, cursor: isMore ? places[count - 1].cursor : nil)
+        lists?.keep(list, of: question.user)
+        return best.places
     }
 
     /// Offers the conversations of one shard, and notes in `part` what it had to read for that.

@@ -18,12 +18,17 @@ extension ChatQueries {
     /// Others can add a user to any number of groups, so a question looks at no more than these.
     static var listMax: Int { 50_000 }
 
-    /// Visits the conversations that a user belongs or belonged to, ascending by id.
+    /// Visits the conversations in ``scope`` that a user belongs or belonged to, ascending by id.
     func scanList(
         of user: UserID, after last: ConversationID? = nil, limit: Int = listMax,
         _ body: (ConversationID, ListRow) throws -> Bool
     ) throws {
-        var joined = JoinedReader(user, map: shards, after: last)
+        let owners = shards.owners(of: .conversations).filter { scope?.contains($0) ?? true }
+        try prefetch(owners.filter { !isLocal($0) }) {
+            var reader = JoinedReader(user, in: [$0], of: shards, after: last)
+            return try reader.next(upTo: nil, in: view)
+        }
+        var joined = JoinedReader(user, in: owners, of: shards, after: last)
         var left = limit
         func visit(_ conversation: ConversationID, _ row: ListRow) throws {
             left = try body(conversation, row) ? left - 1 : 0
@@ -32,7 +37,7 @@ extension ChatQueries {
             while left > 0, let next = try joined.next(upTo: conversation, in: view) {
                 if next != conversation { try visit(next, ListRow()) }
             }
-            if left > 0 {
+            if left > 0, isInScope(conversation) {
                 try visit(conversation, ListRow(turn: row.turn, hasLeft: row.leftSeq != nil))
             }
             return left > 0
@@ -53,9 +58,9 @@ private struct JoinedReader {
     private var last: ConversationID?
     private var page: ArraySlice<ConversationID> = []
 
-    init(_ user: UserID, map: ShardMap, after last: ConversationID?) {
+    init(_ user: UserID, in owners: [UInt32], of map: ShardMap, after last: ConversationID?) {
         (self.user, self.map, self.last) = (user, map, last)
-        shards = map.owners(of: .conversations)[...]
+        shards = owners[...]
     }
 
     /// Takes the next conversation, unless it lies above `end`.

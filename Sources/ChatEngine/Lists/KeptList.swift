@@ -51,6 +51,8 @@ struct KeptList: Sendable {
     }
 
     var parts: [Part]
+    /// The shards that were not read, and whose parts are empty.
+    var remote: Set<UInt32>?
 
     var count: Int { parts.reduce(0) { $0 + $1.items.count } }
 
@@ -61,17 +63,20 @@ struct KeptList: Sendable {
 }
 
 extension ChatQueries {
-    /// A user's first ``listMax`` conversations in this snapshot. It reads the list's rows only if
+    /// A user's first ``listMax`` local conversations. It reads the list's rows only if
     /// the cache lacks them, or if the user may have joined or left something.
     func currentList(of user: UserID) throws -> KeptList {
         let stamps = try dataShards.map {
-            try view.row(.meta, KeySchema.stamp(shard: $0)) ?? StampRow()
+            try (isLocal(UInt32($0)) ? view.row(.meta, KeySchema.stamp(shard: $0)) : nil)
+                ?? StampRow()
         }
-        guard let lists, var kept = lists.list(of: user), kept.parts.count == stamps.count else {
+        guard let lists, var kept = lists.list(of: user), kept.parts.count == stamps.count,
+            kept.remote == view.remote?.shards
+        else {
             return try readList(of: user, stamps)
         }
         var hasSameRows = true
-        for (index, stamp) in stamps.enumerated() {
+        for (index, stamp) in stamps.enumerated() where isLocal(shards.dataShards[index]) {
             let turn = kept.parts[index].stamp.turn
             let difference = lists.difference(turn, stamp.turn, in: shards.dataShards[index])
             if difference.mayInclude(user) { hasSameRows = false }
@@ -84,8 +89,10 @@ extension ChatQueries {
     }
 
     private func readList(of user: UserID, _ stamps: [StampRow]) throws -> KeptList {
-        var list = KeptList(parts: stamps.map { KeptList.Part(stamp: $0) })
-        try scanList(of: user) { conversation, row in
+        var list = KeptList(
+            parts: stamps.map { KeptList.Part(stamp: $0) }, remote: view.remote?.shards)
+        let local = list.remote.map(Set(shards.dataShards).subtracting)
+        try narrowed(to: local).scanList(of: user) { conversation, row in
             let item = KeptList.Item(conversation: conversation, row: row)
             list.parts[shards.place(of: conversation.slot)].items.append(item)
             return true

@@ -1,7 +1,7 @@
 import ChatModel
 
 /// A place in the order of a list. Greater places come first.
-struct ListPlace: Comparable {
+struct ListPlace: Comparable, Sendable {
     let atMs: Milliseconds
     let conversation: ConversationID
 

@@ -7,7 +7,7 @@ extension ChatQueries {
     /// Those of `others` who share a direct conversation or a small group with a user and have
     /// taken part in it: who was only put into one shows nobody whether they are there.
     package func contacts(of user: UserID, among others: Set<UserID>) throws -> Set<UserID> {
-        try company(of: user, among: others, isShared: { $0.isSmall(limits) }) { $1.isContact }
+        try company(CompanyQuestion(user: user, others: others, areContacts: true))
     }
 
     /// Those of `others` who share any conversation with a user: they see each other's names.
@@ -15,21 +15,26 @@ extension ChatQueries {
     package func acquaintances(
         of user: UserID, among others: Set<UserID>, besides unlisted: [ConversationID] = []
     ) throws -> Set<UserID> {
-        try company(of: user, among: others, unlisted, isShared: { $0.kind == .group || $0.m > 0 })
-        {
-            // A deleted account has left its groups, but they still show its old name.
-            try $1.left == nil || account($0).isDeleted
-        }
+        try company(
+            CompanyQuestion(user: user, others: others, areContacts: false, unlisted: unlisted))
+    }
+
+    /// Whoever is known only from a shard that is down counts as a stranger.
+    private func company(_ question: CompanyQuestion) throws -> Set<UserID> {
+        question.others.isEmpty ? [] : Set(try gather(question).parts.flatMap(\.items))
     }
 
     /// Goes through the user's conversations once, however many people are asked about.
-    private func company(
-        of user: UserID, among others: Set<UserID>, _ unlisted: [ConversationID] = [],
-        isShared: (HeadRow) -> Bool,
-        _ counts: (UserID, MemberRow) throws -> Bool
-    ) throws -> Set<UserID> {
+    func answer(_ question: CompanyQuestion) throws -> Set<UserID> {
+        let (user, others) = (question.user, question.others)
         var strangers = others
-        guard !strangers.isEmpty else { return [] }
+        func isShared(_ head: HeadRow) -> Bool {
+            question.areContacts ? head.isSmall(limits) : head.kind == .group || head.m > 0
+        }
+        // A deleted account has left its groups, but they still show its old name.
+        func counts(_ other: UserID, _ row: MemberRow) throws -> Bool {
+            try question.areContacts ? row.isContact : row.left == nil || account(other).isDeleted
+        }
         func visit(_ conversation: ConversationID) throws {
             guard try view.member(conversation, user) != nil,
                 let head = try view.head(conversation), isShared(head)
@@ -53,7 +58,9 @@ extension ChatQueries {
             try visit(conversation)
             return !strangers.isEmpty
         }
-        for conversation in unlisted where !strangers.isEmpty { try visit(conversation) }
+        for conversation in question.unlisted where !strangers.isEmpty && isInScope(conversation) {
+            try visit(conversation)
+        }
         return others.subtracting(strangers)
     }
 

@@ -72,18 +72,15 @@ extension ChatQueries {
         let prefix = NameTerms.whole(listing.query)
         if prefix.isEmpty { return ListView(items: [], cursor: nil) }
         // A name can match by several terms, so a second part would repeat items of the first.
-        var seen: Set<Identifier<Kind>> = []
-        let found = try list(terms, prefix: prefix, listing) {
-            (row: TableRow<Kind>) in
-            seen.insert(row.id).inserted ? try item(row.id) : nil
-        }
-        return ListView(items: found.items, cursor: nil)
+        var found = try list(terms, prefix: prefix, listing, isUnique: true) { try item($0.id) }
+        found.cursor = nil
+        return found
     }
 
     /// Part of a table. It passes over a bounded number of rows for which `item` gives nil, so a
-    /// part may be short and still have a cursor.
+    /// part may be short and still have a cursor. With `isUnique`, an id counts once.
     func list<Kind, Item>(
-        _ table: ShardTable, prefix: [UInt8] = [], _ listing: Listing,
+        _ table: ShardTable, prefix: [UInt8] = [], _ listing: Listing, isUnique: Bool = false,
         _ item: (TableRow<Kind>) throws -> Item?
     ) throws -> ListView<Item> {
         var last = try listing.cursor.map { cursor in
@@ -93,17 +90,25 @@ extension ChatQueries {
             return place
         }
         let count = clamp(listing.limit)
-        var items: [Item] = []
+        var (items, isPartial) = ([Item](), false)
+        var seen: Set<Identifier<Kind>> = []
         reading: for _ in 0..<16 {
-            let rows: [TableRow<Kind>] = try self.rows(
+            let (rows, lacksShard): ([TableRow<Kind>], _) = try answeringRows(
                 of: table, prefix: prefix, after: last, limit: count + 1)
+            if lacksShard { isPartial = true }
+            try prefetch(rows, item)
             for row in rows {
                 if items.count == count { break reading }
-                if let item = try item(row) { items.append(item) }
                 last = [UInt8](row.place)
+                if isUnique, !seen.insert(row.id).inserted { continue }
+                let found = try unlessSilent { try item(row) }
+                if found == nil { isPartial = true }
+                if case let item?? = found { items.append(item) }
             }
-            if rows.count <= count { return ListView(items: items, cursor: nil) }
+            if rows.count <= count {
+                return ListView(items: items, cursor: nil, isPartial: isPartial)
+            }
         }
-        return ListView(items: items, cursor: last.map(Base64URL.encode))
+        return ListView(items: items, cursor: last.map(Base64URL.encode), isPartial: isPartial)
     }
 }

@@ -196,6 +196,7 @@ extension ChatQueries {
         }
         repeat {
             let page = try friends(of: reader, listing)
+            if page.isPartial { throw RemoteError.silent }
             for friend in page.items where friend.state == .friends {
                 lines += try line("friend", friend.user)
             }
@@ -203,6 +204,7 @@ extension ChatQueries {
         } while listing.cursor != nil
         repeat {
             let page = try blocks(of: reader, listing)
+            if page.isPartial { throw RemoteError.silent }
             for blocked in page.items { lines += try line("blocked", blocked.id) }
             listing.cursor = page.cursor
         } while listing.cursor != nil

@@ -69,23 +69,31 @@ extension ChatQueries {
         return try record.uploader == user || isShown(blob, to: user)
     }
 
-    /// Looks through the user's conversations.
     private func isShown(_ blob: BlobID, to user: UserID) throws -> Bool {
-        var isShown = false
+        let (parts, isPartial) = try gather(ShownQuestion(user: user, blob: blob))
+        if parts.contains(where: { !$0.items.isEmpty }) { return true }
+        if isPartial { throw RemoteError.silent }
+        return false
+    }
+
+    /// Looks through the user's conversations.
+    func answer(_ question: ShownQuestion) throws -> [ConversationID] {
+        let (user, blob) = (question.user, question.blob)
+        var found: [ConversationID] = []
         try scanList(of: user) { conversation, _ in
             let readable = try view.sight(of: user, in: conversation)?.stretches.ranges ?? []
-            for range in readable where !isShown {
+            for range in readable where found.isEmpty {
                 try view.scan(
                     .media, from: KeySchema.shown(conversation, blob, at: range.lowerBound),
                     to: KeySchema.shown(conversation, blob, at: range.upperBound &+ 1),
                     isReversed: false
                 ) { _, _ in
-                    isShown = true
+                    found = [conversation]
                     return false
                 }
             }
-            return !isShown
+            return found.isEmpty
         }
-        return isShown
+        return found
     }
 }

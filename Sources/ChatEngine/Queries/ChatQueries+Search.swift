@@ -36,7 +36,7 @@ extension ChatQueries {
         var listed: Set<ConversationID> = []
         var found: [Sight] = []
         func add(_ conversation: ConversationID) throws {
-            guard listed.insert(conversation).inserted,
+            guard isInScope(conversation), listed.insert(conversation).inserted,
                 let readable = try readable(conversation, by: asker)
             else { return }
             found.append(readable)
@@ -53,6 +53,7 @@ extension ChatQueries {
 
     /// Whether lists are still to hear of a conversation.
     package func hasFeedWork(_ conversation: ConversationID) throws -> Bool {
+        guard isLocal(conversation.slot) else { return false }
         var isFound = false
         try view.visitWork(conversation, .feeds) { _, _ in isFound = true }
         return isFound
@@ -92,7 +93,7 @@ extension ChatQueries {
         }
     }
 
-    /// Visits at most `limit` entries of the conversations of some slots, from `key` on (nil: from
+    /// Visits at most `limit` local entries of some slots, from `key` on (nil: from
     /// the beginning); the key to go on from, or nil at the end.
     package func visitEntries(
         in slots: ClosedRange<Slot>, from key: [UInt8]?, limit: Int,
@@ -103,7 +104,8 @@ extension ChatQueries {
         var times: (of: ConversationID, ShownTimes?)?
         var following: [UInt8]?
         try view.scan(
-            .entries, from: key ?? bounds.lower, to: bounds.upper, isReversed: false
+            .entries, from: key ?? bounds.lower, to: bounds.upper,
+            without: view.remote?.shards ?? []
         ) { key, value in
             if left == 0 {
                 following = [UInt8](key)

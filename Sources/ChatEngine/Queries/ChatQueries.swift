@@ -15,6 +15,8 @@ package struct ChatQueries<View: RowView> {
     let lists: ListCache?
     /// Which shard owns a slot in these rows.
     package let shards: ShardMap
+    /// The shards whose conversations a walk through a list visits; nil for all.
+    package internal(set) var scope: Set<UInt32>?
 
     /// Questions to `view`.
     ///
@@ -43,8 +45,24 @@ package struct ChatQueries<View: RowView> {
     func rows<Kind>(
         of table: ShardTable, prefix: [UInt8] = [], after last: [UInt8]? = nil, limit: Int
     ) throws -> [TableRow<Kind>] {
-        try view.rows(
-            of: table, in: table.prefixes(in: shards), prefix: prefix, after: last, limit: limit)
+        let (found, isPartial): ([TableRow<Kind>], _) = try answeringRows(
+            of: table, prefix: prefix, after: last, limit: limit)
+        if isPartial { throw RemoteError.silent }
+        return found
+    }
+
+    /// The same without the shards that are down.
+    func answeringRows<Kind>(
+        of table: ShardTable, prefix: [UInt8], after last: [UInt8]?, limit: Int
+    ) throws -> (rows: [TableRow<Kind>], isPartial: Bool) {
+        func read(_ prefixes: [UInt16]) throws -> [TableRow<Kind>] {
+            try view.rows(of: table, in: prefixes, prefix: prefix, after: last, limit: limit)
+        }
+        let all = table.prefixes(in: shards)
+        let (answering, isPartial) =
+            view.remote == nil
+            ? (all, false) : try collect(all) { try read([$0]).isEmpty ? nil : $0 }
+        return (try read(answering), isPartial)
     }
 
     /// The change counter of a conversation; nil when there is none.

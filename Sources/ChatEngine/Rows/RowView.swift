@@ -12,8 +12,33 @@ package protocol RowView {
     /// `body` answers false. Key and value live only during the visit.
     func scan(
         _ keyspace: Keyspace, from lower: [UInt8], to upper: [UInt8], isReversed: Bool,
-        _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws -> Bool
+        _ body: RowVisitor
     ) throws
+
+    /// The same, ascending, but passing over some of the ``remote`` shards.
+    func scan(
+        _ keyspace: Keyspace, from lower: [UInt8], to upper: [UInt8], without shards: Set<UInt32>,
+        _ body: RowVisitor) throws
+
+    /// The shards that are read on other nodes, if there are any.
+    var remote: RemoteRows? { get }
+}
+
+/// Gets a row, and returns whether the scan is to go on.
+package typealias RowVisitor = (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer)
+    throws -> Bool
+
+extension RowView {
+    /// Most views have all their rows at hand.
+    package var remote: RemoteRows? { nil }
+
+    /// Without remote shards, there is none to pass over.
+    package func scan(
+        _ keyspace: Keyspace, from lower: [UInt8], to upper: [UInt8], without shards: Set<UInt32>,
+        _ body: RowVisitor
+    ) throws {
+        try scan(keyspace, from: lower, to: upper, isReversed: false, body)
+    }
 }
 
 /// Rows that cannot be what the engine wrote.

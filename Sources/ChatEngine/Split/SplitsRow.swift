@@ -53,6 +53,13 @@ extension ShardMap {
         self = ShardMap(dataShards: count > born ? count - born : 1).with(children)
     }
 
+    /// The row by which ``read(in:)`` finds the splits of a shard whose other rows are elsewhere.
+    package static func stub(of shard: UInt32, with splits: [Split]) -> (
+        keyspace: Keyspace, key: [UInt8], value: [UInt8]
+    ) {
+        (.meta, ShardTable.splits.key(in: UInt16(shard)), SplitsRow(splits: splits).encoded())
+    }
+
     /// The ranges of keys that are a shard's, ascending.
     package func ranges(of shard: UInt32) -> [KeyRange] {
         let rows = slots(of: shard).map { [range(of: $0)] } ?? []
@@ -88,6 +95,8 @@ extension ChatQueries {
         guard let reserved = try view.splits(of: UInt16(ShardMap.meta)).unfinished,
             reserved.child >= shards.nextShard
         else { return nil }
+        // Only the rows of a remote parent tell that it has begun, and bring `shards` up to date.
+        _ = try view.splits(of: UInt16(reserved.parent))
         return (.begin, reserved)
     }
 }

@@ -1,0 +1,157 @@
+package import Bytes
+import ChatModel
+import LSMTree
+
+/// Keys that a reader wants from another node. It gets them from one end on, up to some bytes.
+package struct WantedRows: Hashable, Portable {
+    /// No reply has much more than this.
+    package static let replyBytesMax = 1 << 20
+
+    let keyspace: Keyspace
+    let lower: [UInt8]
+    let upper: [UInt8]
+    var isReversed = false
+    /// The rows end with the first that reaches this size.
+    package let bytesMax: Int
+}
+
+extension WantedRows {
+    /// See ``Portable``.
+    package init(from reader: inout ByteReader) throws {
+        let start = reader.offset
+        self.init(
+            keyspace: Keyspace(rawValue: try reader.readByte()),
+            lower: try reader.readPrefixedBytes(), upper: try reader.readPrefixedBytes(),
+            isReversed: try reader.readFlag(),
+            bytesMax: try reader.readCount(max: Self.replyBytesMax))
+        guard KeySchema.all.contains(where: { $0.keyspace == keyspace }), lower.precedes(upper),
+            max(lower.count, upper.count) <= TreeOptions.keyBytesMax
+        else { throw DecodeError.invalid(offset: start, what: "range of rows") }
+    }
+
+    /// See ``Portable``.
+    package func write(to writer: inout ByteWriter) {
+        writer.write(keyspace.rawValue)
+        writer.write(prefixed: lower)
+        writer.write(prefixed: upper)
+        writer.write(flag: isReversed)
+        writer.write(varint: UInt64(bytesMax))
+    }
+}
+
+/// All rows that a snapshot has from `lower` up to `upper`. So any other key there is absent.
+package struct RowSpan: Equatable, Portable {
+    /// Where a key and a value lie in the span's bytes.
+    private struct Row: Equatable {
+        let key: Range<Int>
+        let value: Range<Int>
+    }
+
+    let keyspace: Keyspace
+    var lower: [UInt8]
+    var upper: [UInt8]
+    private let bytes: [UInt8]
+    private var rows: [Row] = []
+
+    var byteCount: Int { bytes.count + lower.count + upper.count }
+
+    /// Reads what is wanted, or its first part.
+    init(_ wanted: WantedRows, in view: some RowView) throws {
+        var (lower, upper, writer) = (wanted.lower, wanted.upper, ByteWriter())
+        if upper == lower + [0] {
+            if let value = try view.get(wanted.keyspace, lower) {
+                writer.write(prefixed: lower)
+                writer.write(prefixed: value)
+            }
+        } else {
+            try view.scan(wanted.keyspace, from: lower, to: upper, isReversed: wanted.isReversed) {
+                key, value in
+                guard writer.count < max(1, wanted.bytesMax) else {
+                    if wanted.isReversed {
+                        lower = [UInt8](key) + [0]
+                    } else {
+                        upper = [UInt8](key)
+                    }
+                    return false
+                }
+                writer.write(prefixed: key)
+                writer.write(prefixed: value)
+                return true
+            }
+        }
+        try self.init(wanted.keyspace, lower, upper, writer.bytes)
+    }
+
+    /// - Parameter bytes: keys and values, each behind its length, ascending or descending.
+    private init(_ keyspace: Keyspace, _ lower: [UInt8], _ upper: [UInt8], _ bytes: [UInt8]) throws
+    {
+        (self.keyspace, self.lower, self.upper, self.bytes) = (keyspace, lower, upper, bytes)
+        rows = try ByteReader.readAll(bytes) { reader in
+            func next() throws -> Range<Int> {
+                let count = try reader.readPrefixed().count
+                return (reader.offset - count)..<reader.offset
+            }
+            var rows: [Row] = []
+            while reader.remaining > 0 { rows.append(Row(key: try next(), value: try next())) }
+            return rows
+        }
+        if rows.count > 1, bytes[rows[1].key].lexicographicallyPrecedes(bytes[rows[0].key]) {
+            rows.reverse()
+        }
+    }
+
+    /// See ``Portable``.
+    package init(from reader: inout ByteReader) throws {
+        try self.init(
+            Keyspace(rawValue: try reader.readByte()), try reader.readPrefixedBytes(),
+            try reader.readPrefixedBytes(), try reader.readPrefixedBytes())
+    }
+
+    /// See ``Portable``.
+    package func write(to writer: inout ByteWriter) {
+        writer.write(keyspace.rawValue)
+        for field in [lower, upper, bytes] { writer.write(prefixed: field) }
+    }
+
+    /// Visits the rows of a part of the span. Returns false as soon as `body` does.
+    func scan(from lower: [UInt8], to upper: [UInt8], isReversed: Bool, _ body: RowVisitor) throws
+        -> Bool
+    {
+        let first = rows.partitionPoint { bytes[$0.key].lexicographicallyPrecedes(lower) }
+        let end = rows.partitionPoint { bytes[$0.key].lexicographicallyPrecedes(upper) }
+        return try bytes.withUnsafeBytes { raw in
+            try (0..<max(0, end - first)).allSatisfy { step in
+                let row = rows[isReversed ? end - 1 - step : first + step]
+                return try body(.init(rebasing: raw[row.key]), .init(rebasing: raw[row.value]))
+            }
+        }
+    }
+}
+
+extension RowView {
+    /// The spans for as many of the wanted rows as fit into a reply. The reader asks again for the rest.
+    package func spans(for wanted: [WantedRows]) throws -> [RowSpan] {
+        var (spans, room) = ([RowSpan](), WantedRows.replyBytesMax)
+        for next in wanted where room > 0 {
+            spans.append(try RowSpan(next, in: self))
+            room -= spans[spans.count - 1].byteCount
+        }
+        return spans
+    }
+}
+
+extension [UInt8] {
+    func precedes(_ other: [UInt8]) -> Bool { lexicographicallyPrecedes(other) }
+}
+
+extension Array {
+    /// The number of leading elements that are `isBefore`, by binary search.
+    func partitionPoint(_ isBefore: (Element) -> Bool) -> Int {
+        var (low, high) = (0, count)
+        while low < high {
+            let middle = (low + high) / 2
+            if isBefore(self[middle]) { low = middle + 1 } else { high = middle }
+        }
+        return low
+    }
+}
