@@ -21,9 +21,8 @@ import Synchronization
 ///     machine ── what entries touched ──▶ search (the index) ◀── what is there? ── searches
 ///     passwords ──▶ hash lanes
 ///
-/// Every node of a cluster holds a replica of every shard, so every node answers from its own rows
-/// and tells its own sockets what it applied: between nodes an event travels once, as the log entry
-/// that it is.
+/// A node answers from its own rows, and tells its own sockets what it applied. For a shard that
+/// it lacks, another node does both (``Sources``).
 ///
 /// Every queue between lanes is bounded (``NodeLimits``). Production and the simulator run this
 /// very code; only the seams differ.
@@ -68,6 +67,7 @@ package final class ChatNode: Sendable {
     private let hooks: NodeHooks
     private let lanes: NodeLanes
     private let feeds: FeedWorker
+    private let flow: EventFlow
     private let participation: Participation
 
     /// Rows and log.
@@ -107,6 +107,7 @@ package final class ChatNode: Sendable {
         signingKey = parts.signingKey
         lanes = parts.lanes
         feeds = parts.feeds
+        flow = parts.machine.flow
         participation = parts.participation
 
         storage.indexer.start()
@@ -133,7 +134,16 @@ package final class ChatNode: Sendable {
             pushes.noteLeadership()
         }
         events.frame = { node, frame in frames.handle(frame, from: node) }
-        events.channel = { [store] node in store.runCompletion { presence.noteChannel(to: node) } }
+        events.channel = { [store, flow] node in
+            store.runCompletion {
+                presence.noteChannel(to: node)
+                flow.noteChannel(to: node)
+            }
+        }
+        events.holders = { [store, flow] in store.runCompletion { flow.steer() } }
+        events.remoteCommands = { [store, flow] commands in
+            store.runCompletion { for command in commands { flow.sources.send(command) } }
+        }
         events.map = { [participation] in participation.adopt($0) }
         events.left = { [membership] in membership.finishLeaving($0) }
         events.inTouch = { [participation] in participation.note(isInTouch: $0) }
@@ -202,6 +212,7 @@ package final class ChatNode: Sendable {
     /// is in the log. Called once.
     package func stop() {
         meters.isStopping.store(true, ordering: .relaxed)
+        store.runCompletion { [flow] in flow.stop() }
         lanes.timer.stop()
         lanes.disk.stop()
         feeds.stop()

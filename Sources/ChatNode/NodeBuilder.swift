@@ -37,7 +37,8 @@ final class NodeBuilder {
 
     lazy var shards = Shards(
         store: store, clock: seams.clock, limits: limits, tails: tails,
-        lists: lists, work: quotas.work, disk: admission, lanes: lanes, meters: meters,
+        lists: lists, sources: Sources(store: store, clock: seams.clock, random: random),
+        work: quotas.work, disk: admission, lanes: lanes, meters: meters,
         notice: notice)
     lazy var names = Names(secret: storage.formation.names, key: storage.formation.key)
     lazy var signingKey = SigningKey(storage.formation.key)
@@ -147,7 +148,7 @@ final class NodeBuilder {
             : nil,
         names: names, quotas: quotas, scheduler: seams.scheduler)
     private lazy var liveLookUps = LiveLookUps(
-        shards: shards, store: store, readers: lanes.readers, work: quotas.work,
+        shards: shards, store: store,
         touches: storage.touches, names: names)
     lazy var machine = ChatMachine(
         store: store, rows: shards, tails: tails, touches: storage.touches, innerTimes: innerTimes,

@@ -48,7 +48,7 @@ extension SearchIndexer {
 
     /// True when all entries of the next touch were looked at.
     private func workOffTouch(
-        _ queries: Result<ChatQueries<Snapshot>, any Error>, _ budget: inout Int
+        _ queries: Result<ChatQueries<ClusterRows>, any Error>, _ budget: inout Int
     ) -> Bool {
         let touch = batch.touches[batchPlace]
         guard let shard = shard(touch.shard), !shard.mustRebuild else { return true }

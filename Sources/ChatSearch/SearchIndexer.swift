@@ -63,10 +63,11 @@ package final class SearchIndexer: @unchecked Sendable {
     let isEnding = Atomic<Bool>(false)
 
     /// The rows as they are now.
-    var rows: ChatQueries<Snapshot> {
+    var rows: ChatQueries<ClusterRows> {
         get throws {
-            let (rows, map) = try owners.snapshot()
-            return ChatQueries(rows, shards: map)
+            let now = try owners.holdings()
+            return ChatQueries(
+                ClusterRows(now.rows, remote: now.vacant, in: now.map), shards: now.map)
         }
     }
 

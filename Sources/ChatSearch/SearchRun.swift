@@ -1,6 +1,6 @@
 package import ChatEngine
 package import ChatModel
-package import LSMTree
+import LSMTree
 package import Platform
 package import Replication
 import SearchIndex
@@ -8,7 +8,7 @@ import SearchIndex
 /// One search under way: rights, the engine, and the entries of the hits, all on one lane.
 package struct SearchRun {
     /// The rows.
-    package typealias Queries = ChatQueries<Snapshot>
+    package typealias Queries = ChatQueries<ClusterRows>
     /// Hits that are looked at in one go when some may have to be passed over for want of a copy.
     private static let copiesMin = 64
 

@@ -1,6 +1,6 @@
 package import ChatEngine
 package import ChatModel
-package import LSMTree
+import LSMTree
 import Synchronization
 
 /// Conversations that a member's list may not have yet: new ones, and those that somebody joined.
@@ -18,7 +18,7 @@ package final class UnlistedConversations: Sendable {
         /// All that there may be; not complete when there are too many, or when others look for
         /// them just now.
         package func all(
-            _ queries: ChatQueries<Snapshot>, nowNs: UInt64
+            _ queries: ChatQueries<ClusterRows>, nowNs: UInt64
         ) throws -> (conversations: [ConversationID], isComplete: Bool) {
             try conversations.all(queries, wanted, nowNs)
         }
@@ -70,7 +70,7 @@ package final class UnlistedConversations: Sendable {
     package func look() -> Look { Look(conversations: self, wanted: state.withLock { $0.wanted }) }
 
     private func all(
-        _ queries: ChatQueries<Snapshot>, _ wanted: UInt64, _ nowNs: UInt64
+        _ queries: ChatQueries<ClusterRows>, _ wanted: UInt64, _ nowNs: UInt64
     ) throws -> (conversations: [ConversationID], isComplete: Bool) {
         try scanIfNeeded(queries, wanted, nowNs)
         var (known, isComplete) = state.withLock { state in
@@ -93,7 +93,7 @@ package final class UnlistedConversations: Sendable {
     }
 
     private func scanIfNeeded(
-        _ queries: ChatQueries<Snapshot>, _ wanted: UInt64, _ nowNs: UInt64
+        _ queries: ChatQueries<ClusterRows>, _ wanted: UInt64, _ nowNs: UInt64
     ) throws {
         let isOurs = state.withLock { state in
             if state.scanned >= wanted || state.isScanning || nowNs < state.scanDueNs {

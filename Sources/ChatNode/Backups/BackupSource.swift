@@ -135,7 +135,7 @@ package final class BackupSource: BackupPort {
                         "this node still fetches shard \(split.child): try again in a moment")
                 }
             }
-            let rows = Salvage(queries.view)
+            let rows = Salvage(queries.view.snapshot)
             if let files = try Self.unlessCorrupt({ try queries.livingBlobs() }) {
                 return (rows, files)
             }

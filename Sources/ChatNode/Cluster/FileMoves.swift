@@ -131,10 +131,17 @@ final class FileMoves: Sendable {
     }
 
     private func nextSets(_ spread: Spread, mayBalance: Bool) -> [ReplicaSet] {
-        let (stored, ended) = (spread.map.replicaSets, spread.afterFilledMoves)
+        let (stored, ended) = (
+            spread.map.replicaSets,
+            zip(spread.sets, spread.afterFilledMoves).map { set, next in
+                set.move.map { hasRows($0.target, of: set.shard) } == false ? set : next
+            }
+        )
         if !stored.isEmpty, ended != stored { return ended }
         let planner = spread.planner
-        let splitting = splits.underWay?.parent
+        // Accounts part first: each split by number before that would cost another shard.
+        if stored.isEmpty, splits.mixedShard != nil { return [] }
+        let splitting = splits.underWay?.parent ?? splits.mixedShard.map { _ in ShardMap.meta }
         let repairs = planner.steps.filter {
             $0.isRepair && spread.sets[$0.place].shard != splitting
         }
@@ -157,6 +164,14 @@ final class FileMoves: Sendable {
             planned.voters.allSatisfy(isFilled) || !first.voters.contains(where: isFilled)
                 ? planned : first
         }
+    }
+
+    /// Whether a node has caught up with a shard. With learners, every node follows every shard.
+    private func hasRows(_ node: NodeNumber, of shard: ShardID) -> Bool {
+        let cluster = maps.store.cluster
+        if cluster.map.hasLearners { return true }
+        return node == cluster.node
+            ? shards.isLocal(shard) : cluster.sources(of: shard).contains(node)
     }
 
     private func isFilled(_ node: NodeNumber) -> Bool { media.report(of: node)?.isFilled == true }

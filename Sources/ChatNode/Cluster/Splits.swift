@@ -31,6 +31,13 @@ package final class Splits: Sendable {
     /// The split whose first step this node has applied, and not yet its last.
     var underWay: Split? { shards.map.splits.first { !$0.isFinished } }
 
+    /// A shard that must give its accounts away before its learners can go.
+    var mixedShard: ShardID? {
+        let map = shards.map
+        return store.cluster.map.hasLearners
+            ? nil : map.dataShards.first { map.soleKind(of: $0) == nil }
+    }
+
     /// Begins a split, by default where it halves the shard's bytes. From the answer on it finishes
     /// by itself.
     package func split(_ shard: UInt32, at slot: UInt64?, answer: @escaping Answer<Split>) {
@@ -132,7 +139,10 @@ package final class Splits: Sendable {
         shards.read(.any, for: .node, orRefuse: rest) {
             try $0.nextSplitStep()
         } then: { [self] next in
-            guard let (step, split) = next else { return splitLargeShard() }
+            guard let (step, split) = next else {
+                guard let shard = mixedShard else { return splitLargeShard() }
+                return splitByKind(shard) { [self] _ in rest() }
+            }
             let propose: @Sendable (Split.Step, Int) -> Void = { [self] step, cutsLeft in
                 shards.propose(.split(step, split), orRefuse: rest) { [self] _ in
                     guard step == .finish else { return advance(cutsLeft: cutsLeft) }

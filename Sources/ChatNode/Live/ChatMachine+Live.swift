@@ -6,6 +6,7 @@ import Presence
 import Replication
 import Session
 import ShardStore
+import Synchronization
 
 /// Live sessions: who is attached, who watches whom, who is here.
 extension ChatMachine {
@@ -14,13 +15,35 @@ extension ChatMachine {
             let event = SharedEvent(.closed(.deviceRevoked))
             return endpoint.loop.deliver([Delivery(event: event, slots: [endpoint.slot])])
         }
+        let wasOnline = hub.isOnline(identity.user)
         guard hub.attach(endpoint, user: identity.user, device: identity.device) else { return }
+        if !wasOnline { flow.sources.note(identity.user, isOnline: true) }
         presence.attach(endpoint, for: identity.user)
     }
 
     func detach(_ endpoint: SessionEndpoint, isClean: Bool) {
-        hub.detach(endpoint)
+        if let user = hub.detach(endpoint)?.user, !hub.isOnline(user) {
+            flow.sources.note(user, isOnline: false)
+        }
         presence.note(isClean ? .left : .lost, of: endpoint)
+    }
+
+    func onlineUsers() -> [UserID] { hub.onlineUsers() }
+
+    func noteMissed() {
+        workers.bots.noteGap()
+        hub.publish(SharedEvent(.missed), to: hub.onlineUsers())
+        recheckAllWatches()
+    }
+
+    /// Makes up for blocks and departures of which no event has told.
+    func recheckAllWatches() {
+        relationChanges.add(1, ordering: .releasing)
+        for user in hub.onlineUsers() {
+            for (endpoint, watched) in hub.watches(of: user) {
+                recheckWatch(endpoint, user, watched)
+            }
+        }
     }
 
     /// Closes the sockets of these users for which the rows have no device any more.

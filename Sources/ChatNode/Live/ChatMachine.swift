@@ -15,7 +15,7 @@ import Synchronization
 /// The chat on the store's apply lane: commands become rows, answers and events; live sessions,
 /// presence and fan-out belong to it too, so that what a session hears has one order.
 // Confined to the store's apply lane; others come in through ``ShardStore/run(_:)``.
-final class ChatMachine: StateMachine, PresenceAudience, @unchecked Sendable {
+final class ChatMachine: StateMachine, PresenceAudience, EventAudience, @unchecked Sendable {
     /// The workers that act on what is applied. Each has its own lane or lock.
     struct Workers {
         let feeds: FeedWorker
@@ -53,6 +53,7 @@ final class ChatMachine: StateMachine, PresenceAudience, @unchecked Sendable {
     var busyConversations = BusyConversations()
     let presence: PresenceStore
     let presenceBarrier: PresenceBarrier
+    let flow: EventFlow
     /// Sockets that signed in with a key below this number are closed.
     private(set) var keyNumber: UInt64 = 0
 
@@ -80,9 +81,15 @@ final class ChatMachine: StateMachine, PresenceAudience, @unchecked Sendable {
         engines = Self.engines(for: shards, configuration)
         presence = PresenceStore(shards: rows, store: store, limits: limits)
         presenceBarrier = PresenceBarrier(shards: rows, store: store)
+        flow = EventFlow(
+            sources: rows.reads.sources,
+            subscribers: Subscribers(
+                shards: rows, store: store, smallGroupMembers: smallGroupMembers), store: store,
+            innerTimes: innerTimes)
+        flow.audience = self
         presence.audience = self
         presenceBarrier.release = { [weak self] in self?.publishShown(among: $0) {} }
-        for shard in shards.dataShards { note(turn: Self.turn(of: shard, tree), of: shard) }
+        for shard in shards.all { flow.begin(behind: newestEntry(of: shard)) }
     }
 
     private static func engines(for shards: ShardMap, _ configuration: NodeConfiguration)
@@ -128,12 +135,17 @@ final class ChatMachine: StateMachine, PresenceAudience, @unchecked Sendable {
         touches.note(entry.shard, upTo: entry.index, outcome.events)
         if outcome.hasOtherTimes { touches.noteOtherTimes(entry.shard, upTo: entry.index) }
         entry.answer(outcome.results)
-        publish(outcome.events)
-        note(turn: outcome.turn, of: entry.shard)
+        flow.take(
+            local: AppliedEntry(
+                shard: entry.shard, index: entry.index, turn: outcome.turn,
+                innerMs: outcome.innerMs, events: outcome.events),
+            commandBytes: entry.batch.commands.byteCount, isSplit: outcome.splits != nil)
         workers.pushes.note(outcome.events, of: entry.shard, at: entry.index)
         guard outcome.splits != nil else { return }
         for split in followSplits(of: entry.shard) {
-            note(turn: split.turn, of: split.child)
+            if flow.toldIndex(of: entry.shard) >= entry.index {
+                note(turn: split.turn, of: split.child)
+            }
             touches.note(split.child, upTo: entry.index, [])
             workers.pushes.note(split, at: entry.index)
         }
@@ -165,18 +177,20 @@ final class ChatMachine: StateMachine, PresenceAudience, @unchecked Sendable {
         if let level = try? ChatQueries(tree.snapshot()).level(of: UInt16(shard)) { note(level) }
         touches.noteInstalled(shard, upTo: index)
         workers.pushes.noteInstalled(shard, upTo: index)
-        workers.bots.noteGap()
         workers.media.compare()
-        // Nor did any tell of sign-outs and blocks.
-        let online = hub.onlineUsers()
-        hub.publish(SharedEvent(.missed), to: online)
-        note(turn: Self.turn(of: shard, tree), of: shard)
-        dismissSignedOut(online.filter { shards.shard(of: $0.slot) == shard })
-        for user in online {
-            for (endpoint, watched) in hub.watches(of: user) {
-                recheckWatch(endpoint, user, watched)
-            }
-        }
+        flow.noteReplaced(upTo: newestEntry(of: shard))
+        // Nor did any tell of sign-outs.
+        dismissSignedOut(hub.onlineUsers().filter { shards.shard(of: $0.slot) == shard })
+    }
+
+    func didVacate(_ shard: ShardID, hadRows: Bool) {
+        followSplits(of: shard)
+        flow.steer()
+        guard hadRows else { return }
+        engines[Int(shard)].forgetCaches()
+        touches.noteInstalled(shard, upTo: 0)
+        workers.pushes.noteInstalled(shard, upTo: 0)
+        flow.noteReplaced(upTo: AppliedEntry(shard: shard))
     }
 
     func didCut() { touches.noteCut() }
@@ -184,6 +198,7 @@ final class ChatMachine: StateMachine, PresenceAudience, @unchecked Sendable {
     func didPurge() { touches.noteErasing() }
 
     func endTurn() {
+        flow.flush()
         hub.flush()
         touches.flush()
         presence.flush()
@@ -195,13 +210,15 @@ final class ChatMachine: StateMachine, PresenceAudience, @unchecked Sendable {
         return position
     }
 
-    private func note(turn: Turn, of shard: ShardID) {
+    func note(turn: Turn, of shard: ShardID) {
         if shard != ShardMap.meta { position.set(turn, of: shard, in: shards) }
     }
 
     /// Too low a turn only makes a client's next list of changes longer.
-    private static func turn(of shard: ShardID, _ tree: Tree) -> Turn {
-        (try? ChatQueries(tree.snapshot()).turn(of: UInt16(shard))) ?? 0
+    private func newestEntry(of shard: ShardID) -> AppliedEntry {
+        let turn = try? ChatQueries(tree.snapshot()).turn(of: UInt16(shard))
+        return AppliedEntry(
+            shard: shard, index: store.position(of: shard)?.index ?? 0, turn: turn ?? 0)
     }
 
     private func note(_ level: ShardLevel) {
@@ -246,6 +263,7 @@ final class ChatMachine: StateMachine, PresenceAudience, @unchecked Sendable {
         // A busy event loop drops events.
         dismissSignedOut(
             leases.recentlyClosed(nowMs: Self.moment(clock).nowMs).filter(hub.isOnline))
+        flow.tick()
         presence.tick()
         presenceBarrier.tick()
         meters.presenceRecords.store(presence.recordCount, ordering: .relaxed)

@@ -11,19 +11,15 @@ import ShardStore
 final class LiveLookUps: Sendable {
     private let shards: Shards
     private let store: ShardStore
-    private let readers: FairLanes
-    private let work: WorkShares
     private let touches: SearchTouches
     private let names: Names
 
     init(
-        shards: Shards, store: ShardStore, readers: FairLanes, work: WorkShares,
+        shards: Shards, store: ShardStore,
         touches: SearchTouches, names: Names
     ) {
         self.shards = shards
         self.store = store
-        self.readers = readers
-        self.work = work
         self.touches = touches
         self.names = names
     }
@@ -33,15 +29,14 @@ final class LiveLookUps: Sendable {
     func hidden(
         among users: [UserID], from asker: UserID, then next: @escaping @Sendable ([UserID]) -> Void
     ) {
-        let bringBack: @Sendable ([UserID]) -> Void = { [store] hidden in
+        let bringBack: Answer<[UserID]> = { [store] result in
+            let hidden = (try? result.get()) ?? users
             if !hidden.isEmpty { store.runCompletion { next(hidden) } }
         }
-        let isQueued = readers.run(for: .node) { [self] in
-            let seen = shards.attempt { try $0.visiblePresence(of: users, for: asker, names) }
-            guard case .success(let seen) = seen else { return }
-            bringBack(seen.filter { !$0.isVisible }.map(\.user))
+        shards.readAdmitted(.any, for: .node, bringBack) { [names] in
+            try $0.visiblePresence(of: users, for: asker, names).filter { !$0.isVisible }.map(
+                \.user)
         }
-        if !isQueued { bringBack(users) }
     }
 
     /// Finds the changes of presence whose users want to be seen, and always calls `next`. A busy
@@ -49,13 +44,12 @@ final class LiveLookUps: Sendable {
     func shown(
         among changes: [PresenceView], then next: @escaping @Sendable ([PresenceView]) -> Void
     ) {
-        let isQueued = readers.run(for: .node) { [self] in
-            let shown = shards.attempt { queries in
-                try changes.filter { try queries.showsPresence($0.user) }
-            }
+        let bringBack: Answer<[PresenceView]> = { [store] shown in
             store.runCompletion { next((try? shown.get()) ?? Self.departures(among: changes)) }
         }
-        if !isQueued { store.runCompletion { next(Self.departures(among: changes)) } }
+        shards.readAdmitted(.any, for: .node, bringBack) { queries in
+            try changes.filter { try queries.showsPresence($0.user) }
+        }
     }
 
     private static func departures(among changes: [PresenceView]) -> [PresenceView] {
@@ -70,18 +64,20 @@ final class LiveLookUps: Sendable {
         ofProfile user: UserID, among online: [UserID],
         then next: @escaping @Sendable ([UserID]) -> Void
     ) {
-        _ = readers.run(for: .user(user)) { [self] in
-            let known = work.measure(.user(user)) {
-                let look = touches.unlisted.look()
-                return shards.attempt { queries in
-                    let unlisted = try look.all(queries, nowNs: shards.clock.monotonicNanoseconds())
-                    return try queries.acquaintances(
-                        of: user, among: Set(online), besides: unlisted.conversations)
-                }
+        let look = touches.unlisted.look()
+        shards.readAdmitted(.any, for: .user(user), bringBack(to: next)) { [shards] queries in
+            let unlisted = try look.all(queries, nowNs: shards.clock.monotonicNanoseconds())
+            return try queries.acquaintances(
+                of: user, among: Set(online), besides: unlisted.conversations
+            ).union([user]).sorted()
+        }
+    }
+
+    private func bringBack(to next: @escaping @Sendable ([UserID]) -> Void) -> Answer<[UserID]> {
+        { [store] result in
+            if case .success(let users) = result, !users.isEmpty {
+                store.runCompletion { next(users) }
             }
-            guard case .success(let users) = known else { return }
-            let audience = users.union([user]).sorted()
-            store.runCompletion { next(audience) }
         }
     }
 
@@ -90,19 +86,12 @@ final class LiveLookUps: Sendable {
     func changedProfiles(
         since ms: Milliseconds, for user: UserID, then next: @escaping @Sendable ([UserID]) -> Void
     ) {
-        _ = readers.run(for: .user(user)) { [self] in
-            let known = work.measure(.user(user)) {
-                shards.attempt { queries in
-                    // The client's last node may have had another clock, and newer rows.
-                    let changed = try queries.changedProfiles(
-                        since: ms - min(ms, NodeLimits.profileSlackMs),
-                        limit: NodeLimits.profileScanMax)
-                    return try queries.acquaintances(of: user, among: Set(changed))
-                }
-            }
-            guard case .success(let users) = known, !users.isEmpty else { return }
-            let told = Array(users.sorted().prefix(NodeLimits.profilesMax))
-            store.runCompletion { next(told) }
+        shards.readAdmitted(.any, for: .user(user), bringBack(to: next)) { queries in
+            // The client's last node may have had another clock, and newer rows.
+            let changed = try queries.changedProfiles(
+                since: ms - min(ms, NodeLimits.profileSlackMs), limit: NodeLimits.profileScanMax)
+            let known = try queries.acquaintances(of: user, among: Set(changed))
+            return Array(known.sorted().prefix(NodeLimits.profilesMax))
         }
     }
 
@@ -111,12 +100,12 @@ final class LiveLookUps: Sendable {
     func ifMayType(
         _ user: UserID, in id: ConversationID, then next: @escaping @Sendable (Audience?) -> Void
     ) {
-        _ = readers.run(for: .user(user)) { [self] in
+        _ = shards.readLane(for: .user(user))({ [self] in
             let audience = shards.attempt { queries -> Audience?? in
                 guard try queries.mayType(user, in: id) else { return nil }
                 return .some(try queries.smallAudience(of: id, asker: user))
             }
             if case .success(let known?) = audience { _ = store.run { next(known) } }
-        }
+        })
     }
 }

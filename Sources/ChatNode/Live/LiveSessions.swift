@@ -64,14 +64,29 @@ final class LiveSessions: PresencePort {
         store.cluster.tellAll(NodeFrame.typing(id, identity.user).encoded)
     }
 
-    /// Tells sockets of this node that a user types, here or on another node.
+    /// Tells sockets of this node that a user types, here or on another node. For a remote shard,
+    /// its source does that.
     func showTyping(_ id: ConversationID, _ user: UserID) {
-        lookUps.ifMayType(user, in: id) { [machine] audience in machine.type(id, user, audience) }
+        guard shards.isLocal(shards.shard(of: id.slot)) else { return }
+        lookUps.ifMayType(user, in: id) { [machine] audience in
+            machine.type(id, user, audience)
+            machine.flow.subscribers.type(id, user, audience)
+        }
     }
 
     /// Takes what another node says about presence.
     func take(_ frame: NodeFrame, from node: NodeNumber) {
         _ = store.run { [machine] in machine.presence.take(frame, from: node) }
+    }
+
+    /// Takes what a source says. A frame that a busy node drops ends its link.
+    func take(_ frame: SourceFrame<NoteFromSource>, from node: NodeNumber) {
+        _ = store.run { [machine] in machine.flow.sources.take(frame, from: node) }
+    }
+
+    /// The same for a node that has this one as its source.
+    func take(_ frame: SourceFrame<NoteToSource>, from node: NodeNumber) {
+        _ = store.run { [machine] in machine.flow.subscribers.take(frame, from: node) }
     }
 
     // MARK: Resuming
@@ -132,6 +147,7 @@ final class LiveSessions: PresencePort {
         let user = identity.user
         let changes = machine.relationChanges.load(ordering: .acquiring)
         shards.read(.all, by: identity, orRefuse: answer) { [names] queries in
+            try queries.prefetch(conversations) { try queries.isMember(user, of: $0) }
             for conversation in conversations {
                 guard try queries.isMember(user, of: conversation) else {
                     throw ServiceError.noConversation

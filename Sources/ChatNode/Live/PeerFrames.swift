@@ -21,6 +21,13 @@ struct PeerFrames: Sendable {
 
     func handle(_ frame: [UInt8], from node: NodeNumber) {
         do {
+            switch frame.first {
+            case NoteToSource.frameKind:
+                return live.take(try SourceFrame<NoteToSource>(unpacking: frame), from: node)
+            case NoteFromSource.frameKind:
+                return live.take(try SourceFrame<NoteFromSource>(unpacking: frame), from: node)
+            default: break
+            }
             let decoded = try NodeFrame.decode(frame)
             switch decoded {
             case .formationAsk:

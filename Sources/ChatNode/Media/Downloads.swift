@@ -42,17 +42,10 @@ final class Downloads: DownloadPort {
     /// and its first bytes, on a lane that reads files.
     private func open(_ link: MediaLink, readAhead: UInt64, answer: @escaping Answer<Opened>) {
         let slots = [link.blob.slot, link.place?.slot].compactMap { $0 }
-        shards.confirm(shards.fresh(.slots(slots))) { [self] error in
-            if let error { return shards.refuse(answer, error) }
-            let isQueued = media.onReadLane { [self] in
-                let found = shards.attempt { try find(link.blob, for: nil, by: link, in: $0) }
-                answer(
-                    found.map { blob in
-                        let first = 0..<min(readAhead, blob.record.size)
-                        return (blob, media.readHere(blob.record, first) ?? [])
-                    })
-            }
-            if !isQueued { shards.refuse(answer, .overloaded) }
+        shards.run(shards.fresh(.slots(slots)), on: { [media] in media.onReadLane($0) }, answer) {
+            [self] read in
+            let blob = try find(link.blob, for: nil, by: link, in: shards.queries(read))
+            return (blob, media.readHere(blob.record, 0..<min(readAhead, blob.record.size)) ?? [])
         }
     }
 

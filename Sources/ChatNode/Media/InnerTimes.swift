@@ -2,7 +2,7 @@ import ChatModel
 import ShardStore
 import Synchronization
 
-/// The inner time of each shard at the last entry that this node has applied since its start, or 0.
+/// The inner time of each shard at the last entry that this node has heard of since its start, or 0.
 /// The apply lane writes it, and any thread may read it.
 final class InnerTimes: Sendable {
     private let times = Mutex<[Milliseconds]>([])
@@ -13,7 +13,7 @@ final class InnerTimes: Sendable {
     func note(_ ms: Milliseconds, of shard: ShardID) {
         times.withLock { times in
             while times.count <= shard { times.append(0) }
-            times[Int(shard)] = ms
+            times[Int(shard)] = max(times[Int(shard)], ms)
         }
     }
 }

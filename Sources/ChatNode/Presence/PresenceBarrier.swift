@@ -38,7 +38,7 @@ final class PresenceBarrier: @unchecked Sendable {
         isAsking = true
         let asked = exchange(&waiting, with: [:])
         // A block lies in the shard of its pair, which differs from watcher to watcher.
-        shards.confirm(.all) { [self] error in
+        shards.confirmEvents { [self] error in
             store.runCompletion { self.finish(asked, isConfirmed: error == nil) }
         }
     }

@@ -17,9 +17,14 @@ extension Queries {
     ) throws -> [VisiblePresence] {
         var peers: Set = [asker]
         var others: Set<UserID> = []
-        for user in Set(users).sorted() where try user != asker && showsPresence(user) {
-            let (isFriend, isBlocked) = try standing(of: asker, with: user, names)
-            if isBlocked { continue }
+        let shown = try Set(users).sorted().filter { try $0 != asker && showsPresence($0) }
+        try prefetch(shown) { try standing(of: asker, with: $0, names) }
+        for user in shown {
+            guard
+                let (isFriend, isBlocked) = try unlessSilent({
+                    try standing(of: asker, with: user, names)
+                }), !isBlocked
+            else { continue }
             if try isFriend || isContact(user, in: pair(asker, user, names)) {
                 peers.insert(user)
             } else {

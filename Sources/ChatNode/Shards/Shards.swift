@@ -7,8 +7,8 @@ import Session
 import ShardStore
 import Synchronization
 
-/// Questions about the rows of one snapshot.
-typealias Queries = ChatQueries<Snapshot>
+/// Questions about the rows of the cluster.
+typealias Queries = ChatQueries<ClusterRows>
 
 /// The replicated rows as a feature of the node sees them: it reads them and proposes commands.
 ///
@@ -16,10 +16,14 @@ typealias Queries = ChatQueries<Snapshot>
 /// then looks at one snapshot. A command passes the node's own refusals and goes to the log. Any
 /// thread may call, and only ``attempt(for:_:)`` blocks. An `answer` comes exactly once, and never
 /// inline. A `next` runs inline when there is nothing to wait for.
+///
+/// A `body` that needs rows of another node runs several times (``QueryRun``), so it must have no
+/// effects before its last read.
 final class Shards: Sendable {
     let clock: any Clock
     /// Users' lists in memory. Apply tells it of each batch.
     let lists: ListCache
+    let reads: Read.Registry
     private let store: ShardStore
     private let limits: Limits
     private let tails: TailCache
@@ -31,7 +35,7 @@ final class Shards: Sendable {
 
     init(
         store: ShardStore, clock: any Clock, limits: Limits, tails: TailCache,
-        lists: ListCache, work: WorkShares, disk: DiskAdmission, lanes: NodeLanes,
+        lists: ListCache, sources: Sources, work: WorkShares, disk: DiskAdmission, lanes: NodeLanes,
         meters: NodeMeters, notice: @escaping @Sendable (String) -> Void
     ) {
         self.store = store
@@ -39,6 +43,7 @@ final class Shards: Sendable {
         self.limits = limits
         self.tails = tails
         self.lists = lists
+        reads = Read.Registry(sources: sources, store: store)
         self.work = work
         self.disk = disk
         self.lanes = lanes
@@ -59,6 +64,9 @@ final class Shards: Sendable {
         for shard in present where !known.contains(shard) { begin(shard) }
         later(after: .seconds(5)) { [weak self] in self?.forEachDataShard(but: present, begin) }
     }
+
+    /// Whether a shard is read from this node's own rows.
+    func isLocal(_ shard: ShardID) -> Bool { !store.owners.remote.contains(shard) }
 
     /// The rules that all nodes of the cluster know.
     var level: ShardLevel { store.cluster.level }
@@ -118,6 +126,21 @@ final class Shards: Sendable {
         if !store.confirm(slots: wanted, done: next) { next(.overloaded) }
     }
 
+    /// The same for all shards that are not down, with the events of remote ones told, too.
+    func confirmEvents(_ next: @escaping @Sendable (ServiceError?) -> Void) {
+        let remote = store.owners.remote
+        confirm(.all) { [self] error in
+            if error != nil || remote.isEmpty && store.owners.remote.isEmpty { return next(error) }
+            // A source's reply comes behind all that it has applied.
+            let done: Answer<Void> = {
+                if case .failure(let error) = $0 { next(error) } else { next(nil) }
+            }
+            readAdmitted(.any, for: .node, done) { queries in
+                try queries.prefetch(queries.shards.dataShards) { try queries.turn(of: UInt16($0)) }
+            }
+        }
+    }
+
     // MARK: Reading
 
     /// Answers with what `body` finds in rows that are new enough. It runs on a read lane when it
@@ -127,8 +150,10 @@ final class Shards: Sendable {
         _ body: @escaping @Sendable (Queries) throws -> Value
     ) {
         if let refusal = work.refusal(of: asker) { return refuse(answer, refusal) }
-        onReadLane(freshness, for: asker, orRefuse: answer) { [self] in
-            answer(work.measureOrRefuse(asker) { attempt(for: asker, body) })
+        run(freshness, for: asker, on: readLane(for: asker), answer) { [self] read in
+            // What ran while this waited may have used up the share.
+            if !read.isBegun, let refusal = work.refusal(of: asker) { throw refusal }
+            return try work.measure(asker) { Result { try body(queries(read, for: asker)) } }.get()
         }
     }
 
@@ -166,19 +191,9 @@ final class Shards: Sendable {
         _ freshness: Freshness, for asker: Asker, ifUnread: ServiceError? = nil,
         _ answer: @escaping Answer<Value>, _ body: @escaping @Sendable (Queries) throws -> Value
     ) {
-        let unread: Answer<Value> = { answer($0.mapError { ifUnread ?? $0 }) }
-        onReadLane(freshness, for: asker, orRefuse: unread) { [self] in
-            answer(work.measure(asker) { attempt(body) })
-        }
-    }
-
-    private func onReadLane<Value>(
-        _ freshness: Freshness, for asker: Asker, orRefuse answer: @escaping Answer<Value>,
-        _ job: @escaping @Sendable () -> Void
-    ) {
-        confirm(freshness) { [self] error in
-            if let error { return refuse(answer, error) }
-            if !lanes.readers.run(for: asker, job) { refuse(answer, .overloaded) }
+        let unread: Answer<Value> = { answer($0.mapError { $0.isPassing ? ifUnread ?? $0 : $0 }) }
+        run(freshness, for: asker, on: readLane(for: asker), unread) { [self] read in
+            try work.measure(asker) { Result { try body(queries(read)) } }.get()
         }
     }
 
@@ -187,33 +202,54 @@ final class Shards: Sendable {
         _ freshness: Freshness, _ answer: @escaping Answer<Value>,
         _ body: @escaping @Sendable (Queries) throws -> Value
     ) {
+        run(freshness, on: upkeepLane, answer) { [self] in try body(queries($0)) }
+    }
+
+    /// The lane of those reads.
+    var upkeepLane: QueryRun<Void>.Lane { { [lanes] in lanes.upkeep.run($0) } }
+
+    /// The lanes on which askers take turns.
+    func readLane(for asker: Asker) -> QueryRun<Void>.Lane {
+        { [lanes] in lanes.readers.run(for: asker, $0) }
+    }
+
+    /// Runs a query on a lane of the caller's choice. A success is answered on that lane.
+    func run<Value>(
+        _ freshness: Freshness, for asker: Asker = .node, on lane: @escaping QueryRun<Value>.Lane,
+        _ answer: @escaping Answer<Value>, _ query: @escaping @Sendable (Read) throws -> Value
+    ) {
+        let run = QueryRun(shards: self, asker: asker, lane: lane, answer: answer, query: query)
         confirm(freshness) { [self] error in
             if let error { return refuse(answer, error) }
-            if !lanes.upkeep.run({ [self] in answer(attempt(body)) }) {
-                refuse(answer, .overloaded)
-            }
+            run.enqueue { run.step() }
         }
     }
 
-    /// Runs `body` over the rows as they are now, on the caller's lane. A closed account is
-    /// refused.
+    /// Questions about the rows of a read. A closed account is refused.
+    func queries(_ read: Read, for asker: Asker = .node) throws -> Queries {
+        let queries = Queries(
+            read.rows, limits: limits, tails: tails, lists: lists, shards: read.map)
+        if case .user(let user) = asker, try !queries.isActive(user) {
+            throw ServiceError.accountClosed
+        }
+        return queries
+    }
+
+    /// Runs `body` once over this node's own rows as they are now, on the caller's lane. A closed
+    /// account is refused, and so is a read of a shard that the node lacks.
     func attempt<Value>(for asker: Asker = .node, _ body: (Queries) throws -> Value) -> Result<
         Value, ServiceError
     > {
-        do {
-            let (rows, map) = try store.owners.snapshot()
-            let queries = Queries(rows, limits: limits, tails: tails, lists: lists, shards: map)
-            if case .user(let user) = asker, try !queries.isActive(user) {
-                return .failure(.accountClosed)
-            }
-            return .success(try body(queries))
-        } catch let error as ServiceError {
-            return .failure(error)
-        } catch TreeError.notHeld {
-            return .failure(.notHeld)
-        } catch {
-            let incident = report(error)
-            return .failure(ServiceError(.internal, "see the server's log, incident \(incident)"))
+        Result { try body(queries(Read(reads, isHere: true), for: asker)) }.mapError(refusal)
+    }
+
+    /// What a client hears of an error in a query.
+    func refusal(for error: any Error) -> ServiceError {
+        switch error {
+        case let error as ServiceError: error
+        case RemoteError.silent: .shardIsDown
+        case RemoteError.pending, TreeError.notHeld: .notHeld
+        default: ServiceError(.internal, "see the server's log, incident \(report(error))")
         }
     }
 

@@ -218,7 +218,7 @@ struct NodeOpening {
 
     /// An older program must not go on with rows that it takes for something else.
     private func readLevels(_ store: ShardStore) throws {
-        for shard in store.owners.map.all {
+        for shard in store.owners.map.all where !store.owners.vacant.contains(shard) {
             let level = try read(store) { try $0.level(of: UInt16(shard)) }
             guard level <= configuration.newestLevel else {
                 throw StartFailure("\(directory.path): \(LaterRelease())")
@@ -264,6 +264,7 @@ struct NodeOpening {
         options.tick = configuration.tick
         options.scheme = ShardScheme(
             read: { [shards] in try shards.read(in: $0) }, ranges: { $0.ranges(of: $1) })
+        options.scheme.stub = { ShardMap.stub(of: $0, with: $1) }
         let hello = PeerHello(
             node: superblock.number, incarnation: superblock.incarnation,
             cluster: formation.cluster, clusterName: configuration.cluster?.name ?? "",
