@@ -64,6 +64,9 @@ extension ChatQueries {
             return found.count <= KeyEpochPage.countMax
         }
         if member.left == nil, found.last?.number != newest { found.append((newest, [])) }
+        try prefetch(in: conversation, found) {
+            try view.get(.conversations, KeySchema.keyEpoch(conversation, $0.number))
+        }
         let keyEpochs = try found.prefix(KeyEpochPage.countMax).map { number, keys in
             let key = KeySchema.keyEpoch(conversation, number)
             guard let row = try view.row(.conversations, key, KeyEpochRow.self) else {

@@ -18,6 +18,7 @@ extension ChatQueries {
             let last = try view.imported(conversation, run.last)
         else { return [] }
         let m = try view.messageNumber(conversation, at: first)
+        try prefetchMarks(in: conversation)
         return try members.compactMap { user in
             guard let member = try view.member(conversation, user),
                 try view.marks(conversation, user, member).readM + 1 >= m

@@ -6,6 +6,10 @@ extension ChatQueries {
         of question: ImportTraces.Question, in conversation: ConversationID
     ) throws -> ImportTraces? {
         guard try view.head(conversation) != nil else { return nil }
+        try prefetch(in: conversation, question.members) { try view.anyMember(conversation, $0) }
+        try prefetch(in: conversation, question.messages) { message in
+            try view.imported(conversation, message.cid).map { try view.entry(conversation, $0) }
+        }
         var traces = ImportTraces(conversation: conversation)
         traces.members = try question.members.count { try view.anyMember(conversation, $0) != nil }
         for message in question.messages {

@@ -17,10 +17,24 @@ extension ChatQueries {
         if let left = member.left { return try time(of: left.seq) }
         let headMs = times.shown(head.lastAtMs, of: head.seq)
         guard head.seq >= member.joinedSeq else { return headMs }
+        try prefetchActivity(conversation, head, member)
         let newest = try view.newestMessage(conversation, head)
         let messageMs = newest.map { times.shown($0.atMs, of: $0.seq) } ?? 0
         if messageMs >= headMs { return headMs }
         return min(max(messageMs, try time(of: member.joinedSeq)), headMs)
+    }
+
+    /// Fetches the entries among which the search for the last message nearly always ends.
+    private func prefetchActivity(
+        _ conversation: ConversationID, _ head: HeadRow, _ member: MemberRow
+    ) throws {
+        if isLocal(conversation.slot) { return }
+        if case .message = try view.existingEntry(conversation, head.seq).entry.body { return }
+        try prefetch([
+            (head.seq - min(head.seq, 64))...head.seq, member.joinedSeq...member.joinedSeq,
+        ]) {
+            try view.scanEntries(conversation, $0) { _ in true }
+        }
     }
 }
 

@@ -35,6 +35,7 @@ extension ChatQueries {
         let found = try find(isReversed ? below : above, isReversed: isReversed, count + 1)
         let isBehind = try !find(isReversed ? above : below, isReversed: !isReversed, 1).isEmpty
         let (hasMore, times) = (found.count > count, try times(of: conversation, head))
+        try prefetch(in: conversation, found.prefix(count)) { try view.entry(conversation, $0) }
         let entries = try found.prefix(count).sorted().map {
             times.shown(try view.existingEntry(conversation, $0).entry)
         }

@@ -8,39 +8,55 @@ extension ChatQueries {
     private static var choresMax: Int { 64 }
 
     /// The next commands for an account; none when all is done. `unlisted` are conversations that
-    /// may not have reached the user's list yet.
+    /// may not have reached the user's list yet. Shards that are down are passed over, so nothing
+    /// counts as done after ``hasMetSilence``.
     package func chores(of user: UserID, besides unlisted: [ConversationID] = []) throws
         -> [Command]
     {
         let account = try account(user)
-        var chores: [Command] = []
-        for admission in account.admissions
-        where try view.anyMember(admission.conversation, user) == nil {
-            chores.append(.people(.join(user, admission, isGuest: account.isGuest)))
-        }
+        var chores = try collect(account.admissions) { admission -> Command? in
+            try view.anyMember(admission.conversation, user) == nil
+                ? .people(.join(user, admission, isGuest: account.isGuest)) : nil
+        }.values
         for table in account.isDeleted ? [ShardTable.unanswered, .friends] : [.unanswered] {
-            for shard in table.prefixes(in: shards) where chores.count < Self.choresMax {
-                try view.scan(.meta, prefix: table.key(user.bytes, in: shard)) { rest, value in
-                    guard let peer = UserID(bytes: rest) else { return true }
-                    let pair: ConversationID = try view.row(.meta, rest, value: value)
-                    chores += try self.chores(of: user, account, with: peer, in: pair)
-                    return chores.count < Self.choresMax
-                }
+            try add(to: &chores, for: pairs(of: user, in: table)) {
+                try self.chores(of: user, account, with: $0.peer, in: $0.pair)
             }
         }
         guard account.isDeleted else { return chores }
-        try view.scan(.feeds, prefix: KeySchema.list(user)) { rest, _ in
-            guard let conversation = ConversationID(bytes: rest) else { return true }
-            chores += try farewell(of: user, account, in: conversation)
-            return chores.count < Self.choresMax
-        }
-        for conversation in unlisted.sorted()
-        where try chores.count < Self.choresMax
-            && view.get(.feeds, KeySchema.feed(user, conversation)) == nil
-        {
-            chores += try farewell(of: user, account, in: conversation)
+        let listed = try narrowedToAnswering().conversations(ever: user)
+        try add(to: &chores, for: listed + Set(unlisted).subtracting(listed).sorted()) {
+            try farewell(of: user, account, in: $0)
         }
         return chores
+    }
+
+    /// Adds the chores of items until there are enough. Each prefetch takes twice as many items.
+    private func add<Item>(
+        to chores: inout [Command], for items: [Item], _ find: (Item) throws -> [Command]
+    ) throws {
+        var (rest, count) = (items[...], Self.choresMax)
+        while !rest.isEmpty, chores.count < Self.choresMax {
+            try prefetch(rest.prefix(count), find)
+            for item in rest.prefix(count) where chores.count < Self.choresMax {
+                chores += try unlessSilent { try find(item) } ?? []
+            }
+            (rest, count) = (rest.dropFirst(count), 2 * count)
+        }
+    }
+
+    private func pairs(of user: UserID, in table: ShardTable) throws -> [(
+        peer: UserID, pair: ConversationID
+    )] {
+        var found: [(peer: UserID, pair: ConversationID)] = []
+        _ = try collect(table.prefixes(in: shards)) { shard in
+            try view.scan(.meta, prefix: table.key(user.bytes, in: shard)) { rest, value in
+                guard let peer = UserID(bytes: rest) else { return true }
+                found.append((peer, try view.row(.meta, rest, value: value)))
+                return true
+            }
+        }
+        return found
     }
 
     /// The command that brings a user's setting to one pair, if it matters there and is missing.
@@ -104,6 +120,7 @@ extension ChatQueries {
             try view.due(.guests, in: prefix, before: nowMs, limit: 4_096)
         }
         var users = Set(try due(.chores, in: shard, nowMs: nowMs, waitMaxMs: 600_000))
+        try prefetch(late) { try isOver($0, nowMs: nowMs) }
         for guest in late where try users.count < 2 * Self.choresMax && isOver(guest, nowMs: nowMs)
         {
             users.insert(guest)
@@ -113,11 +130,13 @@ extension ChatQueries {
 
     /// Whether an account is a guest's and is to be deleted. That cannot be undone, so the clock is
     /// not enough: their stay must also have passed in inner time since they joined their group.
+    /// That is not known while the group's shard is down.
     package func isOver(_ guest: UserID, nowMs: Milliseconds) throws -> Bool {
         let account = try account(guest)
         guard case .guest(let group, let untilMs) = account.kind, untilMs <= nowMs,
             !account.isDeleted
         else { return false }
+        guard try unlessSilent({ try isMember(guest, of: group) }) != nil else { return false }
         guard let seq = try view.anyMember(group, guest)?.joinedSeq,
             let time = try ShardTime(of: shard(group.slot), view, wallMs: nowMs)
         else { return account.admissions.isEmpty }

@@ -19,8 +19,9 @@ extension ChatQueries {
             let first = erasesMessages || areNotes ? min(start, head.seq) : head.seq
             let last = min(head.seq, first + left)
             if first < last { try count((first + 1)...last, in: id, of: user, &preview) }
-            // A conversation's own rows cost about as much as ten entries.
-            left -= min(left, last - first + 10)
+            // A conversation's own rows cost about as much as ten entries, if they are here.
+            let cost = isLocal(id.slot) ? 10 : Self.previewRowsMax / UInt64(Self.remoteStepsMax)
+            left -= min(left, last - first + cost)
             if left == 0 { preview.cursor = "\(id)_\(last)" }
             return left > 0
         }

@@ -11,18 +11,31 @@ extension ChatQueries {
     /// A page of all conversations, or of those that a user belongs or belonged to.
     package func conversationList(of user: UserID?, _ listing: Listing) throws -> ConversationList {
         let last: ConversationID? = try listing.place()
-        let count = clamp(listing.limit)
+        let isFarWalk = user == nil && view.remote != nil
+        let count = min(clamp(listing.limit), isFarWalk ? Self.remoteStepsMax : .max)
+        let answering = try narrowedToAnswering()
         var ids: [ConversationID] = []
         if let user {
-            try scanList(of: user, after: last, limit: count + 1) { id, _ in
+            try answering.scanList(of: user, after: last, limit: count + 1) { id, _ in
                 ids.append(id)
                 return true
             }
         } else {
-            let slots = Slot(rawValue: 0)...Slot(rawValue: .max)
-            ids = try conversations(in: slots, after: last, limit: count + 1)
+            for shard in shards.owners(of: .conversations)
+            where answering.scope?.contains(shard) ?? true {
+                guard let slots = shards.slots(of: shard),
+                    last?.slot ?? slots.upperBound <= slots.upperBound
+                else { continue }
+                ids += try conversations(
+                    in: slots, after: last.flatMap { slots.contains($0.slot) ? $0 : nil },
+                    limit: count + 1 - ids.count)
+            }
+        }
+        try prefetch(ids.prefix(count).filter { !isLocal($0.slot) }) {
+            (try view.head($0), try view.retention($0))
         }
         var (list, rowsRead) = (ConversationList(), 0)
+        if hasMetSilence { list.partial = true }
         for id in ids.prefix(count) where rowsRead < Self.memberRowsMax {
             // Friends who never wrote to each other have rows, but no conversation.
             if let head = try view.head(id) {

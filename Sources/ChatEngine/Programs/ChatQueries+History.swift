@@ -17,6 +17,8 @@ extension ChatQueries {
             isForward ? .after(seqs.lowerBound - 1) : .before(seqs.upperBound + 1)
         var (count, looked) = (request.limit + 1, 0)
         while let page = try page(of: conversation, asker: bot, anchor: anchor, limit: count) {
+            try prefetch(
+                in: conversation, page.entries.filter { $0.isIn(request.thread) }, botMessage)
             for entry in isForward ? page.entries : page.entries.reversed() {
                 guard seqs.contains(entry.seq) else { return found }
                 let isWanted = entry.isIn(request.thread)

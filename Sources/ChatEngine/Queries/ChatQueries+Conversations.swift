@@ -68,6 +68,7 @@ extension ChatQueries {
         let own = try view.marks(conversation, asker, member)
         var marks: [MarkView] = []
         if member.left == nil, head.isSmall(limits) {
+            try prefetchMarks(in: conversation)
             try view.scanMembers(conversation) { user, row in
                 if user != asker, row.left == nil, row.program == nil {
                     let mark = try view.marks(conversation, user, row)
@@ -171,6 +172,7 @@ extension ChatQueries {
         guard head.isSmall(limits) else {
             return ListView(items: [try mark(of: asker, member)], cursor: nil)
         }
+        try prefetchMarks(in: conversation)
         return try list(conversation, cursor, limit) { user, row in
             row.program == nil || user == asker ? try mark(of: user, row) : nil
         }

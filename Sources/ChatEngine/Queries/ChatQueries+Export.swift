@@ -123,6 +123,7 @@ extension ChatQueries {
         guard firstSeq <= lastSeq else { return ("", nil) }
         let start = KeySchema.ownReactions(conversation, to: firstSeq)
         var (lines, left, next) = ("", limits.pageMax, ReactionCursor?.none)
+        var found: [(seq: EntrySequence, id: UserID, row: OwnReactionsRow)] = []
         try view.scan(
             .conversations, from: cursor?.key ?? start,
             to: KeySchema.ownReactions(conversation, to: lastSeq &+ 1), isReversed: false
@@ -133,10 +134,16 @@ extension ChatQueries {
             }
             left -= 1
             guard let seq = OrderedKey.integer(UInt64.self, in: key, at: start.count - 8),
-                let id = UserID(bytes: key.dropFirst(start.count)),
-                try sight.map({ try showsReactions(to: seq, $0) }) ?? true
+                let id = UserID(bytes: key.dropFirst(start.count))
             else { return true }
-            let row: OwnReactionsRow = try view.row(.conversations, key, value: value)
+            found.append((seq, id, try view.row(.conversations, key, value: value)))
+            return true
+        }
+        func isShown(_ seq: EntrySequence) throws -> Bool {
+            try sight.map { try showsReactions(to: seq, $0) } ?? true
+        }
+        try prefetch(in: conversation, found.map(\.seq), isShown)
+        for (seq, id, row) in found where try isShown(seq) {
             let user = try person(id)
             for emoji in row.emoji {
                 lines += object([
@@ -144,7 +151,6 @@ extension ChatQueries {
                 ])
                 lines += "\n"
             }
-            return true
         }
         return (lines, next)
     }

@@ -52,6 +52,7 @@ extension ChatQueries {
     /// The files of a message that its sender uploaded.
     package func uploads(for entry: Entry) throws -> [BlobID] {
         guard case .message(let message) = entry.body else { return [] }
+        try prefetch(message.content.blobs, blob)
         return try message.content.blobs.filter {
             // The row of an upload may not have arrived here yet.
             try blob($0).map { $0.uploader == entry.from } ?? true

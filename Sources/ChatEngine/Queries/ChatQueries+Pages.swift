@@ -61,6 +61,7 @@ extension ChatQueries {
             case .around: hasMoreBefore || hasMoreAfter
             }
         let times = try times(of: conversation, head)
+        try prefetch(in: conversation, entries) { try showReactions(sight.shown($0), asker, sight) }
         let shown = try entries.map {
             try showReactions(times.shown(sight.shown($0)), asker, sight)
         }
@@ -137,6 +138,10 @@ extension ChatQueries {
     /// Entries of a conversation as they are now: an edit says what its message says, so what a
     /// later one took out is gone for everybody.
     func present(_ entries: [Entry], to sight: Sight?) throws -> [Entry] {
+        try prefetch(entries) { entry in
+            guard case .edit(let target, _) = entry.body else { return }
+            _ = try view.entry(entry.conversation, target)
+        }
         var messages: [EntrySequence: Message] = [:]
         return try entries.map { entry in
             guard case .edit(let target, _) = entry.body else { return entry }

@@ -27,6 +27,8 @@ extension Place {
 extension ChatQueries {
     /// Finding a conversation and its rows takes about as long as reading so many entries.
     private static var conversationCost: Int { 50 }
+    /// So does fetching a conversation, or a stretch of its entries, from another node.
+    private static var remoteCost: Int { 2_000 }
 
     /// The next part of ``RetentionRequest/forecast(_:unexempting:cursor:)``. It includes what a
     /// direct conversation spares for a day, and what all have just read.
@@ -51,7 +53,7 @@ extension ChatQueries {
         while var place = upcoming, left > 0 {
             var row = try view.retention(place.conversation)
             if only != nil { row.choice.isExempt = false }
-            left -= Self.conversationCost
+            left -= isLocal(place.conversation.slot) ? Self.conversationCost : Self.remoteCost
             try count(&place, row, policy.inForce(row.choice), wallMs, &forecast, &left)
             upcoming = place.seq == .max ? try next(after: place.conversation) : place
         }
@@ -96,6 +98,7 @@ extension ChatQueries {
                 place.isCounted = true
                 return true
             }
+            if !isLocal(conversation.slot) { left -= Self.remoteCost }
             if left <= 0 { return }
         }
         place.seq = .max

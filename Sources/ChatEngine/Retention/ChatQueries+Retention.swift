@@ -67,10 +67,12 @@ extension ChatQueries {
             ? .chooseUnder(try retentionPolicy(), by: user, choice) : .choose(by: user, choice)
     }
 
-    /// The first conversations that are exempt.
+    /// The first conversations that are exempt, without those of a shard that is down: an operator
+    /// must be able to change the policy then, too.
     package func exemptConversations() throws -> [ConversationID] {
-        let found: [TableRow<ConversationKindTag>] = try self.rows(
-            of: .exempt, limit: 1_000)
+        let found: [TableRow<ConversationKindTag>] = try answeringRows(
+            of: .exempt, prefix: [], after: nil, limit: 1_000
+        ).rows
         return found.map(\.id)
     }
 
@@ -109,6 +111,7 @@ extension ChatQueries {
         guard isText || rule.files?.endsWhenReceived == true else { return nil }
         let done = isText ? row.textSeq : row.filesSeq
         var least = try view.head(conversation)?.seq ?? 0
+        try prefetchMarks(in: conversation)
         try view.scanMembers(conversation) { user, member in
             if member.left == nil, member.program == nil {
                 least = min(least, try view.marks(conversation, user, member).read)
@@ -140,11 +143,12 @@ extension ChatQueries {
         guard let head = try view.head(conversation),
             let deletion = try view.deletion(conversation, head), !deletion.isComplete
         else { return nil }
-        let uploads = try deletion.nextEntries?.flatMap {
-            try ownUploads(of: view.existingEntry(conversation, $0).entry)
+        let entries = try deletion.nextEntries?.map {
+            try view.existingEntry(conversation, $0).entry
         }
         return DueRange(
-            command: .people(.purge(conversation, upTo: deletion.nextStep)), uploads: uploads ?? [],
+            command: .people(.purge(conversation, upTo: deletion.nextStep)),
+            uploads: try ownUploads(of: entries ?? []),
             isFull: true)
     }
 
@@ -181,8 +185,7 @@ extension ChatQueries {
             let seqs = terms.row.next(ofFiles: ofFiles, upTo: last)
         else { return nil }
         let times = try terms.time.sendingTimes(of: seqs, in: terms.conversation, view)
-        var (upTo, dueMs, hasMessage): (EntrySequence, Milliseconds, Bool) = (0, 0, false)
-        var uploads: [BlobID] = []
+        var (upTo, dueMs, messages): (EntrySequence, Milliseconds, [Entry]) = (0, 0, [])
         for seq in seqs {
             let entry = try view.existingEntry(terms.conversation, seq).entry
             if case .message = entry.body {
@@ -194,13 +197,13 @@ extension ChatQueries {
                     }
                     dueMs = max(dueMs, sentMs + ms)
                 }
-                hasMessage = true
-                uploads += try ownUploads(of: entry)
+                messages.append(entry)
             }
             upTo = seq
         }
         let isFull = upTo == seqs.upperBound && upTo < last
-        guard hasMessage || isFull else { return nil }
+        guard !messages.isEmpty || isFull else { return nil }
+        let uploads = try ownUploads(of: messages)
         let change = RetentionChange.expire(
             Expiry(upTo: upTo, isOfFiles: ofFiles), revision: terms.row.revision, dueMs: dueMs)
         return DueRange(
@@ -215,16 +218,19 @@ extension ChatQueries {
         let change = RetentionChange.expireImports(
             sentUpToMs: sentMs, isOfFiles: ofFiles, revision: terms.row.revision,
             dueMs: sentMs + ms)
-        let uploads = try due.flatMap {
-            try ownUploads(of: view.existingEntry(conversation, $0.seq).entry)
-        }
+        let uploads = try ownUploads(
+            of: due.map { try view.existingEntry(conversation, $0.seq).entry })
         return DueRange(
             command: .retention(conversation, change), uploads: uploads,
             isFull: due.count == Straggler.countMax)
     }
 
-    private func ownUploads(of entry: Entry) throws -> [BlobID] {
-        guard case .message(let message) = entry.body else { return [] }
-        return try message.content.blobs.filter { try blob($0)?.uploader == entry.from }
+    private func ownUploads(of entries: [Entry]) throws -> [BlobID] {
+        let files = entries.flatMap { entry -> [(id: BlobID, sender: UserID)] in
+            guard case .message(let message) = entry.body else { return [] }
+            return message.content.blobs.map { ($0, entry.from) }
+        }
+        try prefetch(files.map(\.id), blob)
+        return try files.filter { try blob($0.id)?.uploader == $0.sender }.map(\.id)
     }
 }

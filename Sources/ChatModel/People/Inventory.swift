@@ -57,6 +57,8 @@ package struct ConversationList: Codable, Equatable, Sendable {
     package var conversations: [ConversationFacts] = []
     /// Nil at the end.
     package var cursor: String?
+    /// True if the conversations of a shard that is down are missing.
+    package var partial: Bool?
 
     package init() {}
 }

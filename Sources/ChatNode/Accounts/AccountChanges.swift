@@ -49,19 +49,23 @@ final class AccountChanges: Sendable {
     }
 
     /// Proposes what the rows ask for, round after round, until nothing is left but what is refused
-    /// for good, such as joining a group that has been closed.
+    /// for good, such as joining a group that has been closed. While a shard is down, it does the
+    /// chores in all others and then fails.
     func doChores(of user: UserID, answer: @escaping Answer<Void>) {
         let look = touches.unlisted.look()
-        shards.read(.all, for: .node, orRefuse: answer) { [shards] queries -> [Command] in
-            guard try queries.account(user).isDeleted else { return try queries.chores(of: user) }
+        shards.read(.all, for: .node, orRefuse: answer) { [shards] queries -> ([Command], Bool) in
+            guard try queries.account(user).isDeleted else {
+                return (try queries.chores(of: user), queries.hasMetSilence)
+            }
             let unlisted = try look.all(queries, nowNs: shards.clock.monotonicNanoseconds())
             let chores = try queries.chores(of: user, besides: unlisted.conversations)
             if chores.isEmpty, !unlisted.isComplete { throw ServiceError.overloaded }
-            return chores
-        } then: { [self] chores in
+            return (chores, queries.hasMetSilence)
+        } then: { [self] chores, isPartial in
             work.charge(.user(user), (WorkShares.question + WorkShares.change) * chores.count)
             shards.propose(together: chores, orRefuse: answer) { [self] hasChanged in
-                if hasChanged { doChores(of: user, answer: answer) } else { answer(.success(())) }
+                if hasChanged { return doChores(of: user, answer: answer) }
+                answer(isPartial ? .failure(.shardIsDown) : .success(()))
             }
         }
     }

@@ -30,7 +30,8 @@ final class Profiles: ProfilePort {
         _ ids: [UserID], for identity: Identity, answer: @escaping Answer<[UserView]>
     ) {
         shards.read(.slots(ids.map(\.slot)), by: identity, answer) { queries in
-            try ids.compactMap { try queries.user($0, asker: identity.user) }
+            try queries.prefetch(ids) { try queries.user($0, asker: identity.user) }
+            return try ids.compactMap { try queries.user($0, asker: identity.user) }
         }
     }
 
@@ -43,8 +44,8 @@ final class Profiles: ProfilePort {
         }
     }
 
-    /// What the asker's files take, by this node's rows. Clients ask `/v1/me` to find a node that
-    /// works, so that call must not wait for the leaders of all shards.
+    /// What the asker's files take. Clients ask `/v1/me` to find a node that works, so that call
+    /// passes no read barrier here, and leaves out the shards that are down.
     func usage(of identity: Identity, answer: @escaping Answer<Usage>) {
         shards.readAdmitted(.any, for: .user(identity.user), answer) { [quotas] in
             try $0.usage(of: identity.user, under: quotas.media)

@@ -105,7 +105,7 @@ package final class ProviderAccounts: Sendable {
     /// The first grants that are due in each shard that this node leads. They may be outdated:
     /// ``claim(_:of:untilMs:answer:)`` finds out.
     package func dueGrants(answer: @escaping Answer<[(user: UserID, grant: Grant)]>) {
-        let led = shards.map.all.filter(shards.leads)
+        let led = shards.map.owners(of: .accounts).sorted().filter(shards.leads)
         let nowMs = shards.wallMs
         shards.read(.any, for: .node, answer) { queries in
             try led.flatMap { try queries.dueGrants(in: UInt16($0), nowMs: nowMs) }
@@ -116,7 +116,7 @@ package final class ProviderAccounts: Sendable {
     package func latestGrants(
         before ms: Milliseconds, answer: @escaping Answer<[(user: UserID, grant: Grant)]>
     ) {
-        let all = shards.map.all
+        let all = shards.map.owners(of: .accounts).sorted()
         shards.read(.any, for: .node, answer) { queries in
             try all.flatMap { try queries.latestGrants(in: UInt16($0), before: ms, limit: 8) }
         }

@@ -37,6 +37,6 @@ extension Queries {
 
     /// How much of the quota a user's files take.
     func usage(of user: UserID, under quota: MediaQuota) throws -> Usage {
-        Usage(usedBytes: try usage(of: user), quotaBytes: quota.limit)
+        Usage(usedBytes: try knownUsage(of: user), quotaBytes: quota.limit)
     }
 }

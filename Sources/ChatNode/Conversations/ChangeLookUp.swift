@@ -58,6 +58,7 @@ final class ChangeLookUp: Sendable {
             }
             try queries.refuseGuest(user)
             try queries.refuseProgram(user)
+            try queries.prefetch(members) { try requireWelcome(user, adding: $0, queries) }
             for member in members { try requireWelcome(user, adding: member, queries) }
             return Found(bots: try queries.bots(among: members))
         case .changeMember(let conversation, let member, let role?):

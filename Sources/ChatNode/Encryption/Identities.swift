@@ -44,7 +44,8 @@ final class Identities: IdentityPort {
     ) {
         guard shards.level.hasEncryption else { return shards.refuse(answer, .olderNodes) }
         shards.read(.slots(users.map(\.slot)), by: identity, answer) { queries in
-            try users.compactMap { user in
+            try queries.prefetch(users) { try queries.user($0, asker: identity.user) }
+            return try users.compactMap { user in
                 guard try queries.user(user, asker: identity.user) != nil else { return nil }
                 return try queries.identity(of: user).map { UserIdentity(user: user, identity: $0) }
             }

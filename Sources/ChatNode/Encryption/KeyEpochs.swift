@@ -30,6 +30,8 @@ final class KeyEpochs: KeyEpochPort {
             guard try queries.isMember(user, of: conversation) else {
                 throw ServiceError.noConversation
             }
+            // The members come first, so that the cryptography is seldom repeated.
+            try queries.prefetch(in: conversation, [conversation], queries.audience)
             let record = try Self.validRecord(of: keyEpoch, in: conversation)
             guard record.signer.user == user else {
                 throw ServiceError(.conflict, "record: only its signer posts it")

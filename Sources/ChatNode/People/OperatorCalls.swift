@@ -112,18 +112,23 @@ final class OperatorCalls: OperatorPort {
         for case .requireInvitation in changes where !shards.level.requiresInvitations {
             throw ServiceError.olderNodes
         }
+        try queries.prefetch(queries.defaultGroups()) { try queries.group($0, asker: nil) }
         var closed: [ConversationID] = []
         for case .setDefaultGroup(let group, true) in changes {
             guard try queries.group(group, asker: nil) != nil else {
                 throw ServiceError(.notFound, "addGroup: no such open group; its owner can open it")
             }
             // Default groups that were closed are not shown, and must not count to the limit.
-            closed = try queries.defaultGroups().filter { try queries.group($0, asker: nil) == nil }
+            closed = try queries.defaultGroups().filter { id in
+                try queries.unlessSilent { try queries.group(id, asker: nil) == nil } == true
+            }
         }
         let all = closed.map { ServerChange.setDefaultGroup($0, false) } + changes
         return .change(all.map(PeopleCommand.server)) { queries in
-            let groups = try queries.defaultGroups().compactMap {
-                try queries.group($0, asker: asker)
+            let ids = try queries.defaultGroups()
+            try queries.prefetch(ids) { try queries.group($0, asker: asker) }
+            let groups = try ids.compactMap { id in
+                try queries.unlessSilent { try queries.group(id, asker: asker) }.flatMap(\.self)
             }
             return .settings(
                 membersMayInvite: try queries.membersMayInvite(),

@@ -47,6 +47,6 @@ final class RetentionJob: Sendable {
             let chosen =
                 followers.isEmpty ? report.leader : followers[Int(report.shard) % followers.count]
             return chosen == cluster.node
-        }.map(\.shard).filter(shards.map.owners(of: .conversations).contains)
+        }.map(\.shard).filter(shards.map.owners(of: .conversations).contains).filter(shards.isLocal)
     }
 }

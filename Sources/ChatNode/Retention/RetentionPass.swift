@@ -55,7 +55,11 @@ final class RetentionPass: @unchecked Sendable {
         shards.onUpkeepLane(.all, found) { [self] queries in
             let startMs = shards.monotonicMs
             defer { spentMs += shards.monotonicMs - startMs }
-            return try page.flatMap { try due(in: $0, queries) }
+            try queries.prefetch(page) { try due(in: $0, queries) }
+            // A conversation waits while the shard of one of its due files is down.
+            return try page.flatMap { id in
+                try queries.unlessSilent { try due(in: id, queries) } ?? []
+            }
         }
     }
 
@@ -72,6 +76,7 @@ final class RetentionPass: @unchecked Sendable {
             in: conversation, received: isRipe ? min(receipt?.seq ?? 0, read ?? 0) : 0,
             wallMs: shards.wallMs)
         let isDone = receipt == nil || isRipe && ranges.isEmpty
+        // This pass never reads it, so a repeat of the query does no harm.
         nextReceipts[conversation] = read.flatMap { isDone ? ($0, nowMs) : receipt }
         // A range takes one entry for all its messages, so ranges go first.
         guard shards.level.expiresImports, !ranges.contains(where: \.isFull) else { return ranges }

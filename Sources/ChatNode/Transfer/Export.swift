@@ -96,7 +96,7 @@ final class Export: ExportStream, @unchecked Sendable {
     private func explainedStep(_ queries: Queries) throws -> [UInt8]? {
         do {
             return try step(queries)
-        } catch  where !(error is ServiceError) {
+        } catch  where !(error is ServiceError || error is RemoteError) {
             let what =
                 switch stage {
                 case .members(let id, _), .messages(let id, _), .reactions(let id, _, _),
@@ -111,14 +111,15 @@ final class Export: ExportStream, @unchecked Sendable {
         }
     }
 
+    /// A step may be run again, so it moves on only behind its last read of a conversation or file.
     private func step(_ queries: Queries) throws -> [UInt8]? {
         switch stage {
         case .people(let cursor):
             let page = try queries.exportPeople(for: reader, cursor: cursor)
-            stage = page.cursor.map(Stage.people) ?? .nextConversation
             if let reader, let picture = try queries.exportPicture(of: reader) {
                 files.append((picture.path, picture.record, atMs))
             }
+            stage = page.cursor.map(Stage.people) ?? .nextConversation
             let start = cursor == nil ? zip.begin(name: "people.jsonl", atMs: atMs) : []
             return start + write(page.lines) + (page.cursor == nil ? zip.end() : [])
         case .nextConversation: return try beginConversation(queries)
@@ -144,16 +145,7 @@ final class Export: ExportStream, @unchecked Sendable {
             return start + write(page.lines) + (page.next == nil ? zip.end() : [])
         case .files(let id, let seq?) where seq < lastSeq:
             let page = try queries.exportMessages(of: id, for: reader, after: seq)
-            for (entry, message, _) in page.messages where entry.seq <= lastSeq {
-                for (place, file) in message.content.media.enumerated() {
-                    let path = folder + file.exportPath(seq: entry.seq, place: place)
-                    if let record = try queries.blob(file.blob) {
-                        files.append((path, record, entry.atMs))
-                    } else {
-                        missing += "\(path)\n"
-                    }
-                }
-            }
+            try queueFiles(of: page.messages.filter { $0.entry.seq <= lastSeq }, queries)
             stage = .files(id, after: page.last)
             return []
         case .files:
@@ -163,19 +155,42 @@ final class Export: ExportStream, @unchecked Sendable {
         }
     }
 
+    private func queueFiles(of messages: [ExportedMessage], _ queries: Queries) throws {
+        let wanted = messages.flatMap { entry, message, _ in
+            message.content.media.enumerated().map { place, file in
+                (
+                    blob: file.blob, path: file.exportPath(seq: entry.seq, place: place),
+                    atMs: entry.atMs
+                )
+            }
+        }
+        try queries.prefetch(wanted) { try queries.blob($0.blob) }
+        let records = try wanted.map { try queries.blob($0.blob) }
+        for (file, record) in Swift.zip(wanted, records) {
+            if let record {
+                files.append((folder + file.path, record, file.atMs))
+            } else {
+                missing += "\(folder)\(file.path)\n"
+            }
+        }
+    }
+
     private func beginConversation(_ queries: Queries) throws -> [UInt8] {
         if conversations.isEmpty, let last = listed {
             let slots = Slot(rawValue: 0)...Slot(rawValue: .max)
-            conversations = try queries.conversations(in: slots, after: last, limit: 256)[...]
+            let limit = queries.view.remote == nil ? 256 : Queries.remoteStepsMax
+            conversations = try queries.conversations(in: slots, after: last, limit: limit)[...]
             listed = conversations.last.map { .some($0) }
         }
-        guard let id = conversations.popFirst() else {
+        guard let id = conversations.first else {
             stage = .over
             if missing.isEmpty { return zip.finish() }
             return write(missing, as: "missing-files.txt") + zip.finish()
         }
-        guard let head = try queries.exportHead(of: id, for: reader) else { return [] }
+        let head = try queries.exportHead(of: id, for: reader)
         let draft = try drafter.flatMap { try queries.ownSettings(of: $0, in: id)?.draft } ?? ""
+        conversations.removeFirst()
+        guard let head else { return [] }
         let title = ShownName.fileName(head.name)
         (folder, lastSeq) = ("\(title.isEmpty ? "" : title + " ")\(id)/", 0)
         stage = .members(id, from: nil)

@@ -33,7 +33,11 @@ final class Imports: ImportPort {
         case .conversation(let key, let conversation): open(key, conversation, answer)
         case .lacking(let conversation, let cids):
             shards.read(shards.fresh(conversation), for: .node, answer) { queries in
-                .lacking(try cids.filter { try queries.imported($0, into: conversation) == nil })
+                try queries.prefetch(in: conversation, cids) {
+                    try queries.imported($0, into: conversation)
+                }
+                return .lacking(
+                    try cids.filter { try queries.imported($0, into: conversation) == nil })
             }
         case .messages(let conversation, let messages): append(messages, to: conversation, answer)
         case .markRead(let conversation, let members, let first, let last):
@@ -157,6 +161,9 @@ final class Imports: ImportPort {
         let start = attachments.beginLookUp()
         shards.read(.all, for: .node, orRefuse: answer) { [self] queries -> [ImportedMessage] in
             if try queries.isEncrypted(conversation) { throw ServiceError.onlyEncrypted }
+            try queries.prefetch(messages) {
+                try attachments.lookUp($0.content.media, for: $0.author.user, queries)
+            }
             // A later export brings nothing more of a deleted account.
             return try messages.filter { try !queries.account($0.author.user).isDeleted }.map {
                 var message = $0
