@@ -51,21 +51,24 @@ final class PushBacklog: Sendable {
     /// Of one shard.
     private var burstsMax: Int {
         // Half of it takes a page of a sweep.
-        max(PushLimits.burstsMax / dataShards.load(ordering: .relaxed), 2 * PushLimits.sweepPage)
+        max(PushLimits.burstsMax / sharers.load(ordering: .relaxed), 2 * PushLimits.sweepPage)
     }
-    private let dataShards: Atomic<Int>
+    private let sharers = Atomic(1)
 
     /// - Parameter applied: how far each shard is in the tables; what follows will be noted.
     init(applied: [LogIndex]) {
         shards = Mutex(applied.map { Shard(applied: $0, gapUpTo: $0) })
-        dataShards = Atomic(max(1, applied.count - 1))
+    }
+
+    /// Divides the room among the shards that have conversations.
+    func divide(among map: ShardMap) {
+        sharers.store(map.owners(of: .conversations).count, ordering: .relaxed)
     }
 
     private func change<Value: Sendable>(_ shard: GroupID, _ body: (inout Shard) -> Value) -> Value
     {
         shards.withLock { shards in
             while shards.count <= shard {
-                dataShards.store(shards.count, ordering: .relaxed)
                 shards.append(Shard(applied: 0, gapUpTo: 0))
             }
             return body(&shards[Int(shard)])
@@ -134,7 +137,7 @@ final class PushBacklog: Sendable {
         }
     }
 
-    /// A shard's rows came from another node.
+    /// A shard's rows came from another node, or (index 0) were dropped.
     func noteInstalled(_ shard: GroupID, upTo index: LogIndex) {
         change(shard) { $0 = Shard(applied: index, gapUpTo: index) }
     }

@@ -6,8 +6,8 @@ enum PushLimits {
     static let readingMs: Milliseconds = 3_000
     /// So long after its first message a burst takes further ones.
     static let burstMs: Milliseconds = 5_000
-    /// Bursts that wait, shared evenly by the data shards. Messages beyond them are found in the
-    /// rows later.
+    /// Bursts that wait, shared evenly by the shards of conversations. Messages beyond them are
+    /// found in the rows later.
     static let burstsMax = 32_768
     /// Conversations that a sweep of the rows looks at before other work has its turn.
     static let sweepPage = 256

@@ -32,6 +32,8 @@ struct PushQueue {
         var owed: Debt?
         var underWay: Debt?
         var failures = 0
+        /// The last pause for want of rows.
+        var postponedMs: Milliseconds = 0
     }
 
     private struct Service {
@@ -102,13 +104,31 @@ struct PushQueue {
         return nil
     }
 
-    /// Ends a request; `outcome` is nil when there was nothing to push.
-    mutating func finish(_ target: Target, _ outcome: PushOutcome?, nowMs: Milliseconds) {
+    private mutating func endRequest(_ target: Target) -> (Delivery, tried: Debt) {
         guard var delivery = deliveries[target], let tried = delivery.underWay.take() else {
             preconditionFailure("a request ends once")
         }
         requests -= 1
         userRequests[target.user] = userRequests[target.user].flatMap { $0 > 1 ? $0 - 1 : nil }
+        return (delivery, tried)
+    }
+
+    /// Ends a request that was not made, because its rows are out of reach. That uses up no try,
+    /// and does not count against the service.
+    mutating func postpone(_ target: Target, nowMs: Milliseconds) {
+        var (delivery, tried) = endRequest(target)
+        let pauseMs = min(max(1_000, 2 * delivery.postponedMs), PushLimits.pauseMsMax)
+        (delivery.owed, delivery.postponedMs) = (tried.adding(delivery.owed), pauseMs)
+        deliveries[target] = delivery
+        change(delivery.service) {
+            $0.requests -= 1
+            $0.paused[(nowMs + pauseMs + 999) / 1_000, default: []].append(target)
+        }
+    }
+
+    /// Ends a request; `outcome` is nil when there was nothing to push.
+    mutating func finish(_ target: Target, _ outcome: PushOutcome?, nowMs: Milliseconds) {
+        var (delivery, tried) = endRequest(target)
         var pauseMs: Milliseconds?
         if case .unavailable(_, let retryAfterMs) = outcome {
             delivery.failures += 1

@@ -156,24 +156,35 @@ final class PushWorker: @unchecked Sendable {
     // MARK: Requests
 
     private func send() {
-        isSendingDue = false
+        // The loop itself goes on behind a request that ends inline.
+        isSendingDue = true
+        defer { isSendingDue = false }
         let nowMs = shards.wallMs
         while let (target, seqs) = queue.next() {
-            let push = try? shards.attempt {
+            // Whether the receiver blocks the sender may stand in a shard of other nodes.
+            shards.read(on: lane) { [names] in
                 try $0.push(
                     of: target.conversation, seqs, to: target.user, target.device, names,
                     nowMs: nowMs)
-            }.get()
-            guard let push else {
-                queue.finish(target, nil, nowMs: shards.monotonicMs)
-                continue
-            }
-            let endpoint = push.subscription.endpoint
-            sender.send(push) { [self] outcome in
-                lane.submit { [self] in finish(target, outcome, at: endpoint) }
+            } then: { [self] in
+                send($0, to: target)
             }
         }
         figures.withLock { ($0.waiting, $0.dropped) = (queue.count, queue.dropped) }
+    }
+
+    private func send(_ found: Result<Push?, ServiceError>, to target: PushQueue.Target) {
+        switch found {
+        case .success(let push?):
+            let endpoint = push.subscription.endpoint
+            return sender.send(push) { [self] outcome in
+                lane.submit { [self] in finish(target, outcome, at: endpoint) }
+            }
+        case .failure(let error) where error.isPassing:
+            queue.postpone(target, nowMs: shards.monotonicMs)
+        case .success(nil), .failure: queue.finish(target, nil, nowMs: shards.monotonicMs)
+        }
+        goOn(behind: target)
     }
 
     private func finish(_ target: PushQueue.Target, _ outcome: PushOutcome, at endpoint: String) {
@@ -185,10 +196,14 @@ final class PushWorker: @unchecked Sendable {
             }
         }
         queue.finish(target, outcome, nowMs: shards.monotonicMs)
+        leads[shards.shard(of: target.conversation.slot)]?.hasPushed = true
+        goOn(behind: target)
+    }
+
+    private func goOn(behind target: PushQueue.Target) {
         let shard = shards.shard(of: target.conversation.slot)
         // A node that leads no more may have outdated rows.
         if leads[shard] == nil { queue.forget(shard) }
-        leads[shard]?.hasPushed = true
         if isSendingDue { return }
         isSendingDue = true
         lane.submit { [self] in send() }

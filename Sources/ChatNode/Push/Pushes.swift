@@ -26,6 +26,7 @@ package final class Pushes: Sendable {
         self.names = names
         self.quotas = quotas
         self.scheduler = scheduler
+        backlog?.divide(among: shards.map)
     }
 
     /// 32 bytes to make the VAPID key of. All nodes have them, and unlike ``ClusterSecrets`` they
@@ -62,10 +63,14 @@ package final class Pushes: Sendable {
     }
 
     /// Notes that a log entry has finished a split.
-    func note(_ split: Split, at index: LogIndex) { backlog?.note(split, at: index) }
+    func note(_ split: Split, at index: LogIndex) {
+        backlog?.divide(among: shards.map)
+        backlog?.note(split, at: index)
+    }
 
     /// Notes that a shard's rows were replaced by a snapshot.
     func noteInstalled(_ shard: ShardID, upTo index: LogIndex) {
+        backlog?.divide(among: shards.map)
         backlog?.noteInstalled(shard, upTo: index)
     }
 

@@ -40,6 +40,19 @@ import Testing
         #expect(queue.limits.isEmpty && queue.count == 0)
     }
 
+    @Test("A push whose rows are out of reach holds the cursor, and is never given up for that")
+    mutating func postponing() throws {
+        add(1, seq: 5)
+        for round in 0...UInt64(PushLimits.triesMax) {
+            let target = try next().target
+            queue.postpone(target, nowMs: round * PushLimits.pauseMsMax)
+            #expect(drain() == [])
+            #expect(queue.limits == [1: PushCursor(index: 5, ms: 5)])
+            queue.resume(nowMs: (round + 1) * PushLimits.pauseMsMax)
+        }
+        #expect(try next().seqs == 5...5)
+    }
+
     @Test("After the last try a push is given up")
     mutating func givingUp() throws {
         add(1)
