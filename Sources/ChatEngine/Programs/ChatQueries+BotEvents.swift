@@ -18,6 +18,20 @@ package struct BotNews: Sendable {
 extension ChatQueries {
     /// One question looks at about so many entries.
     static var entriesPerBotQuestion: Int { 2_000 }
+    /// Remote rows are newer than this node's accounts. So long a message waits for its author's.
+    private static var authorWaitMs: Milliseconds { 60_000 }
+
+    /// The news of several seats, in their order. One whose shard is down has a failure.
+    package func news(
+        at seats: [(seat: BotSeat, known: BotEvent.Position?)], limit: Int, nowMs: Milliseconds
+    ) throws -> [Result<BotNews?, ServiceError>] {
+        try collect(seats) { seat, known -> Result<BotNews?, ServiceError>? in
+            let found = try unlessSilent {
+                try news(at: seat, after: known, limit: limit, nowMs: nowMs)
+            }
+            return found.map { .success($0) } ?? .failure(.shardIsDown)
+        }.values
+    }
 
     /// Up to `limit` events behind a position, or behind the bot's cursor if that is further. Nil
     /// unless the bot is a member.
@@ -37,8 +51,16 @@ extension ChatQueries {
                     of: channel.id, asker: seat.bot, anchor: .after(news.end.cursor), limit: count)
             else { return nil }
             news.hasMore = true
+            try prefetch(in: channel.id, page.entries) {
+                try events(of: $0, in: channel, for: seat.bot, settings)
+            }
             for entry in page.entries {
                 let ageMs = nowMs - min(entry.atMs, nowMs)
+                if !isLocal(channel.id.slot), ageMs < Self.authorWaitMs, case .message = entry.body,
+                    try user(entry.from) == nil
+                {
+                    return news
+                }
                 let due =
                     ageMs < BotEvent.lifeMs
                     ? try events(of: entry, in: channel, for: seat.bot, settings) : []

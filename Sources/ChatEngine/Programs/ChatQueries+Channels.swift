@@ -52,6 +52,7 @@ extension ChatQueries {
             of: .botSeats, prefix: bot.bytes + [ConversationKind.group.rawValue],
             limit: Self.namedGroupsMax)
         let wanted = BotChannel.name(of: name)
+        try prefetch(seats) { try view.head($0.id) }
         let found = try seats.filter {
             try view.head($0.id).map { BotChannel.name(of: $0.title) } == wanted
         }
@@ -66,20 +67,27 @@ extension ChatQueries {
     }
 
     /// The seats with entries above their cursors, among the next rows of the list of one bot or
-    /// of all; and the place after which to go on, if any.
+    /// of all, in the shards of the ``scope``; and the place after which to go on, if any.
     package func seatsWithNews(of bot: UserID?, after last: [UInt8]?, limit: Int) throws
-        -> (seats: [BotSeat], last: [UInt8]?)
+        -> (seats: [BotSeat], last: [UInt8]?, isPartial: Bool)
     {
-        let rows: [TableRow<ConversationKindTag>] = try self.rows(
-            of: .botSeats, prefix: bot?.bytes ?? [], after: last, limit: limit)
-        let seats = try rows.compactMap { row -> BotSeat? in
+        let owners = shards.owners(of: .conversations).filter { scope?.contains($0) ?? true }
+        let parts = try collect(owners) { shard -> [TableRow<ConversationKindTag>]? in
+            try view.rows(
+                of: .botSeats, in: shards.tablePrefixes(of: shard), prefix: bot?.bytes ?? [],
+                after: last, limit: limit)
+        }
+        let rows = parts.values.joined().sorted { $0.place.lexicographicallyPrecedes($1.place) }
+            .prefix(limit)
+        let seats = try collect(rows) { row -> BotSeat? in
             guard let bot = UserID(bytes: row.place.prefix(16)),
                 let cursor = try view.cursor(of: bot, in: row.id),
                 try view.head(row.id)?.seq ?? 0 > cursor
             else { return nil }
             return BotSeat(bot, in: row.id)
         }
-        return (seats, rows.count == limit ? rows.last.map { Array($0.place) } : nil)
+        let next = rows.count == limit ? rows.last.map { Array($0.place) } : nil
+        return (seats.values, next, hasMetSilence)
     }
 
     /// The people whom a program's message in a conversation names.
@@ -88,13 +96,18 @@ extension ChatQueries {
     ) throws -> NamedPeople {
         var named = NamedPeople()
         var members: Set<UserID> = []
-        for name in wanted {
+        let users = try wanted.map { name -> UserView? in
             let ids =
                 switch name {
                 case .id(let id): [id]
                 case .username(let text): names.users(text)
                 }
-            let user = try ids.compactMap { try self.user($0) }.first { !$0.username.isEmpty }
+            return try ids.compactMap { try self.user($0) }.first { !$0.username.isEmpty }
+        }
+        try prefetch(in: conversation, users.compactMap { $0?.id }) {
+            try isMember($0, of: conversation)
+        }
+        for user in users {
             named.usernames.append(user?.username)
             if let user, try isMember(user.id, of: conversation) { members.insert(user.id) }
         }

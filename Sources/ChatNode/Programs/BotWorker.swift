@@ -20,11 +20,17 @@ final class BotWorker: @unchecked Sendable {
         var queue = BotQueue()
         let socket: (port: any BotSocket, ticket: SocketTicket)?
         var requests = 0
+        var isReading = false
 
         init(socket: (port: any BotSocket, ticket: SocketTicket)? = nil) { self.socket = socket }
 
-        var hasTurn: Bool { queue.hasReady && requests < (socket == nil ? postsMax : 1) }
+        var hasTurn: Bool { queue.hasReady && !isReading && room > 0 }
+
+        /// How many more events may set out now.
+        var room: Int { socket == nil ? postsMax - requests : requests == 0 ? batchMax : 0 }
     }
+
+    private typealias Part = (seat: BotSeat, news: BotNews)
 
     private static let postsMax = 8
     /// Events that are on their way over one socket.
@@ -32,6 +38,7 @@ final class BotWorker: @unchecked Sendable {
     /// Conversations of one bot that a turn reads.
     private static let readsMax = 64
     private static let sweepPage = 256
+    private static let sweepRest = Duration.seconds(5)
     private static let watchedMax = 16_384
     /// By then a command is past its life, and the cursor of one that arrived is stored.
     private static let commandWait = Duration.milliseconds(BotEvent.commandLifeMs + 12_000)
@@ -48,8 +55,7 @@ final class BotWorker: @unchecked Sendable {
     private let notes = Mutex(BotNotes())
     private let isAwake = Atomic(false)
     private var served: [UserID: Served] = [:]
-    /// Where each sweep goes on: that of one bot, or of all (nil). It begins at the empty place.
-    private var sweeps: [UserID?: [UInt8]] = [:]
+    private var sweeps = BotSweeps()
     private var watchedCount = 0
     private var isWaiting = false
 
@@ -135,7 +141,7 @@ final class BotWorker: @unchecked Sendable {
         let taken = notes.withLock { exchange(&$0, with: BotNotes()) }
         // Rows that can't be read are logged, and would fail again.
         _ = shards.attempt { try take(taken, $0) }
-        _ = shards.attempt { try sweep($0) }
+        for (bot, place) in sweeps.take() { sweep(bot, after: place) }
         guard served.values.contains(where: \.hasTurn) else { return }
         // Behind the barrier, no erased text is sent, and none under a token that has ended.
         isWaiting = true
@@ -154,25 +160,35 @@ final class BotWorker: @unchecked Sendable {
     }
 
     private func take(_ notes: BotNotes, _ queries: Queries) throws {
-        if notes.needsSweep { sweeps[nil] = [] }
+        if notes.needsSweep { sweeps.begin(nil) }
         for bot in notes.accounts.union(notes.needsSweep ? Array(served.keys) : []).sorted() {
             try checkSocket(of: bot, queries)
             served[bot]?.queue.resumeAll()
-            if try queries.botSettings(bot) != nil { sweeps[bot] = [] }
+            if try queries.botSettings(bot) != nil { sweeps.begin(bot) }
         }
         for seat in notes.seats.sorted() { try enqueue(seat, queries) }
         for (seat, seq) in notes.commands { watch(seq, at: seat) }
     }
 
-    /// Finds in the rows what the notes may lack, a page of each sweep at a time.
-    private func sweep(_ queries: Queries) throws {
-        for bot in sweeps.keys.sorted(by: { $0 ?? .server < $1 ?? .server }) {
-            let place = sweeps.removeValue(forKey: bot).flatMap { $0.isEmpty ? nil : $0 }
-            let page = try queries.seatsWithNews(of: bot, after: place, limit: Self.sweepPage)
-            for seat in page.seats { try enqueue(seat, queries) }
-            sweeps[bot] = page.last
+    /// Finds in a page of the rows what the notes may lack. Only a socket takes the events of
+    /// shards that other nodes lead.
+    private func sweep(_ bot: UserID?, after place: [UInt8]?) {
+        let hasSocket = bot.flatMap { served[$0]?.socket } != nil
+        shards.read(on: lane) { [shards] in
+            try $0.narrowed(to: hasSocket ? nil : Set($0.shards.dataShards.filter(shards.leads)))
+                .seatsWithNews(of: bot, after: place, limit: Self.sweepPage)
+        } then: { [self] result in
+            let mustRest: Bool
+            switch result {
+            case .success(let page):
+                _ = shards.attempt { for seat in page.seats { try enqueue(seat, $0) } }
+                mustRest = sweeps.finish(bot, at: page.last, isPartial: page.isPartial)
+            case .failure(let error):
+                mustRest = sweeps.finish(bot, at: nil, isPartial: error.isPassing)
+            }
+            if mustRest { run(after: Self.sweepRest) { [self] in sweeps.resume(bot) } }
+            wake()
         }
-        if !sweeps.isEmpty { wake() }
     }
 
     private func enqueue(_ seat: BotSeat, _ queries: Queries) throws {
@@ -204,15 +220,43 @@ final class BotWorker: @unchecked Sendable {
 
     // MARK: Requests
 
+    /// Reads the conversations that have waited longest, which share the room evenly.
     private func serve(_ bot: UserID) {
-        guard served[bot]?.hasTurn == true else { return }
+        var reads = 0
+        while reads < Self.readsMax, let own = served[bot], own.hasTurn {
+            var seats: [(seat: BotSeat, known: BotEvent.Position?)] = []
+            while seats.count < own.room, let (conversation, position) = own.queue.take() {
+                let seat = BotSeat(bot, in: conversation)
+                seats.append((seat, [position, cursors[seat]].compactMap(\.self).max()))
+            }
+            reads += seats.count
+            own.isReading = true
+            let limit = own.socket == nil ? 1 : own.room / seats.count
+            shards.read(on: lane) { [shards, seats] in
+                try $0.news(at: seats, limit: limit, nowMs: shards.wallMs)
+            } then: { [self, seats = seats.map(\.seat)] result in
+                own.isReading = false
+                switch result {
+                case .success(let found): deliver(Array(zip(seats, found)), to: bot, own)
+                case .failure(let error): deliver(seats.map { ($0, .failure(error)) }, to: bot, own)
+                }
+                wake()
+            }
+        }
+    }
+
+    /// The bot's account is read anew, because it may have changed while rows were fetched.
+    private func deliver(
+        _ found: [(BotSeat, Result<BotNews?, ServiceError>)], to bot: UserID, _ own: Served
+    ) {
         let result = shards.attempt { queries in
             try checkSocket(of: bot, queries)
-            guard let own = served[bot] else { return }
+            guard served[bot] === own else { return }
+            let parts = try found.compactMap { try part(at: $0, $1, own) }
             if own.socket == nil {
-                try post(to: bot, own, queries)
+                try post(parts, to: bot, own, queries)
             } else {
-                try send(to: bot, own, queries)
+                send(parts, own)
             }
         }
         if case .failure = result { dismiss(bot, because: "see the server's log") }
@@ -223,26 +267,26 @@ final class BotWorker: @unchecked Sendable {
         if let own = served[bot], own.socket == nil, own.queue.isEmpty { served[bot] = nil }
     }
 
-    /// Takes the next conversation that has events; those before it are finished.
-    private func next(
-        for bot: UserID, _ own: Served, limit: Int, reads: inout Int, _ queries: Queries
-    ) throws -> (seat: BotSeat, news: BotNews)? {
-        while reads < Self.readsMax, let (conversation, position) = own.queue.take() {
-            reads += 1
-            let seat = BotSeat(bot, in: conversation)
-            let known = [position, cursors[seat]].compactMap(\.self).max()
-            guard own.socket != nil || leads(seat),
-                let news = try queries.news(
-                    at: seat, after: known, limit: limit, nowMs: shards.wallMs)
-            else {
-                own.queue.drop(conversation)
-                continue
-            }
-            for command in news.lateCommands { replies.noteUnanswered(command, by: bot) }
+    /// What is to be sent of a conversation. One without events is finished, and one whose rows are
+    /// out of reach rests.
+    private func part(at seat: BotSeat, _ found: Result<BotNews?, ServiceError>, _ own: Served)
+        throws -> Part?
+    {
+        let isOurs = own.socket != nil || leads(seat)
+        if isOurs, case .failure(let error) = found, error.isPassing {
+            rest(seat, own)
+        } else if isOurs, let news = try found.get() {
+            for command in news.lateCommands { replies.noteUnanswered(command, by: seat.bot) }
             if !news.events.isEmpty { return (seat, news) }
             finish(seat, news, own)
+        } else {
+            own.queue.drop(seat.conversation)
         }
         return nil
+    }
+
+    private func rest(_ seat: BotSeat, _ own: Served) {
+        run(after: own.queue.fail(seat.conversation)) { own.queue.resume(seat.conversation) }
     }
 
     private func finish(_ seat: BotSeat, _ news: BotNews, _ own: Served) {
@@ -257,18 +301,11 @@ final class BotWorker: @unchecked Sendable {
             event, to: bot.user, permit: event.slashCommand.map { permits.command($0, to: bot) })
     }
 
-    private func send(to bot: UserID, _ own: Served, _ queries: Queries) throws {
-        guard let (socket, ticket) = own.socket else { return }
-        var parts: [(seat: BotSeat, news: BotNews)] = []
-        var (room, reads) = (Self.batchMax, 0)
-        while room > 0, let part = try next(for: bot, own, limit: room, reads: &reads, queries) {
-            parts.append(part)
-            room -= part.news.events.count
-        }
-        if parts.isEmpty { return }
+    private func send(_ parts: [Part], _ own: Served) {
+        guard let (socket, ticket) = own.socket, !parts.isEmpty else { return }
         let batch = parts.flatMap(\.news.events).map { delivery($0, to: ticket.bot) }
         own.requests += 1
-        socket.send(batch) { [self, parts] in
+        socket.send(batch) { [self] in
             run { [self] in
                 own.requests -= 1
                 figures.withLock { $0.received += batch.count }
@@ -277,15 +314,12 @@ final class BotWorker: @unchecked Sendable {
         }
     }
 
-    private func post(to bot: UserID, _ own: Served, _ queries: Queries) throws {
+    private func post(_ parts: [Part], to bot: UserID, _ own: Served, _ queries: Queries) throws {
         guard let endpoint = try queries.endpoint(of: bot, names),
             let device = try queries.devices(bot).first?.id
         else { return served[bot] = nil }
         let identity = Identity(program: bot, device: device, nowMs: shards.wallMs)
-        var reads = 0
-        while own.hasTurn,
-            let (seat, news) = try next(for: bot, own, limit: 1, reads: &reads, queries)
-        {
+        for (seat, news) in parts {
             own.requests += 1
             poster.post(delivery(news.events[0], to: identity), to: endpoint) { [self] outcome in
                 run { [self] in settle(outcome, of: seat, news, own) }
@@ -299,9 +333,7 @@ final class BotWorker: @unchecked Sendable {
         if let command = news.events[0].slashCommand {
             if outcome != .taken { replies.noteUnanswered(command, by: seat.bot) }
         } else if case .unavailable = outcome {
-            return run(after: own.queue.fail(seat.conversation)) {
-                own.queue.resume(seat.conversation)
-            }
+            return rest(seat, own)
         }
         finish(seat, news, own)
         forgetIfIdle(seat.bot)
