@@ -42,13 +42,15 @@ enum Console {
     }
 
     /// A broken promise: how to see it again, what was broken, and what came before.
-    static func show(_ failure: SimulationFailure) {
+    static func show(_ failure: SimulationFailure, of plan: SimulationPlan) {
         for line in failure.trace { print(line) }
         let plant = failure.plant.map { " --plant \($0.rawValue)" } ?? ""
+        let nodes = plan.nodes.map { " --nodes \($0)" } ?? ""
+        let learners = plan.dropsLearners ? " --learners-off" : ""
         print("")
         print(failure.options)
         print("FAILED  seed \(failure.seed)")
         print("        \(failure.violation)")
-        print("again:  magpie-sim --seed \(failure.seed)\(plant) --verbose")
+        print("again:  magpie-sim --seed \(failure.seed)\(nodes)\(learners)\(plant) --verbose")
     }
 }

@@ -37,6 +37,12 @@ struct MagpieSim: ParsableCommand {
     @Option(help: "Nodes of each cluster, from six on in zones; without it the seed decides.")
     var nodes: Int?
 
+    @Flag(help: "Keep each conversation on three of five to nine nodes, as every eighth seed does.")
+    var learnersOff = false
+
+    @Option(help: "How many events before a failure to print, with the nodes' notices.")
+    var trace: Int?
+
     @Option(help: "Plant a bug that the checkers must find; see --list-plants.")
     var plant: String?
 
@@ -56,6 +62,10 @@ struct MagpieSim: ParsableCommand {
         if seeds == 0 { throw ValidationError("--seeds must be at least 1") }
         if jobs < 0 { throw ValidationError("--jobs must not be negative") }
         if let nodes, !(1...9).contains(nodes) { throw ValidationError("--nodes is 1 to 9") }
+        if learnersOff, nodes ?? 5 < 5 {
+            throw ValidationError("--learners-off needs 5 to 9 nodes")
+        }
+        if let trace, trace < 1 { throw ValidationError("--trace must be at least 1") }
         if let plant, Plant(rawValue: plant) == nil {
             throw ValidationError("no bug is called \(plant); --list-plants names them")
         }
@@ -69,6 +79,8 @@ struct MagpieSim: ParsableCommand {
         if listPlants { return showPlants() }
         var plan = SimulationPlan(firstSeed: seed, seedCount: seeds)
         plan.nodes = nodes
+        plan.dropsLearners = learnersOff
+        plan.traceEvents = trace
         plan.plant = plant.flatMap { Plant(rawValue: $0) }
         plan.replayEvery = replayEvery
         plan.isVerbose = verbose
@@ -79,7 +91,7 @@ struct MagpieSim: ParsableCommand {
         if verbose || seeds == 1, report.failure == nil, let options = report.lastOptions {
             print(options)
         }
-        if let failure = report.failure { Console.show(failure) }
+        if let failure = report.failure { Console.show(failure, of: plan) }
         print(report.summary)
         if report.failure != nil { throw ExitCode(1) }
     }

@@ -50,6 +50,8 @@ enum Workers {
         ]
         if let nodes = part.nodes { arguments += ["--nodes", "\(nodes)"] }
         if let plant = part.plant { arguments += ["--plant", plant.rawValue] }
+        if part.dropsLearners { arguments.append("--learners-off") }
+        if let events = part.traceEvents { arguments += ["--trace", "\(events)"] }
         if part.isVerbose { arguments.append("--verbose") }
         return arguments
     }
@@ -64,7 +66,7 @@ enum Workers {
         var report = SimulationReport()
         report.seeds = UInt64(max(1, seeds.count))
         report.failure = SimulationFailure(
-            seed: seed, options: SimulationOptions(seed: seed, nodes: part.nodes).description,
+            seed: seed, options: part.options(of: seed).description,
             violation: Violation(invariant: .traps, text: reason ?? "the process was ended"),
             trace: Array(lines.prefix(60)), plant: part.plant)
         return report

@@ -38,6 +38,7 @@ package enum Invariant: String, Sendable, Codable, CaseIterable {
     case encryption = "an encrypted message is there once, under a key epoch of exactly the members"
     case backups = "a backup has what was acknowledged, and nothing that was erased"
     case zones = "the loss of any zone leaves a majority, and every file"
+    case holders = "exactly its holders have a shard, and every node answers as if it had all"
     case presence = "nobody with a live socket is shown offline"
     case relays = "an event crosses a link once, in order, and only for entitled sockets"
     case liveness = "liveness: a majority finishes everything"

@@ -9,10 +9,11 @@ package enum FaultKind: Int, Sendable, CaseIterable {
     case mapChange
     case zoneLoss, voterChange
     case relayTrouble
+    case shardLoss
 
-    /// Those that come with zones or relays are not left to chance.
+    /// Those that come with zones, relays or remote shards are not left to chance.
     static let drawable = allCases.filter {
-        ![.zoneLoss, .voterChange, .relayTrouble].contains($0)
+        ![.zoneLoss, .voterChange, .relayTrouble, .shardLoss].contains($0)
     }
 
     /// Needs others to talk to.

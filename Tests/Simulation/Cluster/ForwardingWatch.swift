@@ -42,7 +42,12 @@ final class ForwardingWatch: FrameWatch, @unchecked Sendable {
 
     init(world: SimulatedWorld) { self.world = world }
 
+    func loses(_ frame: [UInt8], to receiver: NodeNumber) -> Bool {
+        receiver == world.deafNode && frame.first == HoldingChecker.sourceFrameKind
+    }
+
     func takes(_ frame: [UInt8], from sender: NodeNumber, on receiver: NodeNumber) {
+        world.holdings?.takes(frame, from: sender, on: receiver)
         guard case .batch(let request, let epoch)? = ForwardedFrame(frame),
             let node = world.members.first(where: { $0.number == receiver })?.node
         else { return }

@@ -3,6 +3,7 @@ import ChatNode
 import Platform
 import RecordLog
 import Replication
+import ShardStore
 
 /// Fate: strikes the cluster with the run's kinds of faults at drawn times, and takes them back
 /// after drawn times.
@@ -15,6 +16,7 @@ final class Nemesis: @unchecked Sendable {
     private let world: SimulatedWorld
     private let kinds: [FaultKind]
     private let weight: UInt64
+    private var nextShardLossMs: UInt64 = 0
 
     init(world: SimulatedWorld) {
         self.world = world
@@ -64,6 +66,7 @@ final class Nemesis: @unchecked Sendable {
             case .clientReset: breakSocket()
             case .mapChange: changeMap()
             case .zoneLoss: loseZone()
+            case .shardLoss: loseShard()
             case .voterChange: changeVoters()
             case .relayTrouble: world.pick(world.relays)?.strike(forMs: lastingMs) ?? false
             }
@@ -122,6 +125,27 @@ final class Nemesis: @unchecked Sendable {
         for member in lost where member.isRunning {
             member.cutPower(seed: world.generator.next())
             world.restartLater(member)
+        }
+        return true
+    }
+
+    /// The holders of a shard stop or are cut off, for longer than sources keep their backlog.
+    private func loseShard() -> Bool {
+        guard let map = world.pick(world.serving)?.node?.store.cluster.map,
+            let set = world.pick(map.replicaSets), world.nowMs >= nextShardLossMs
+        else { return false }
+        let (inside, ms) = (map.dispensableNodes(of: set), 20_000 + UInt64(world.draw(25_000)))
+        // Clients wait for the lost shard, and need time to get something done between two losses.
+        nextShardLossMs = world.nowMs + 4 * ms
+        world.trace.note("the holders \(inside) of shard \(set.shard) are lost for \(ms) ms")
+        if world.isDrawn(2) {
+            let outside = world.network.numbers.filter { !inside.contains($0) }
+            cut(inside.flatMap { one in outside.flatMap { [(one, $0), ($0, one)] } }, forMs: ms)
+            return true
+        }
+        for member in world.members where inside.contains(member.number) {
+            member.kill()
+            world.later(ms: ms) { member.boot() }
         }
         return true
     }
@@ -212,11 +236,11 @@ final class Nemesis: @unchecked Sendable {
         return true
     }
 
-    private func cut(_ links: [(NodeNumber, NodeNumber)]) {
+    private func cut(_ links: [(NodeNumber, NodeNumber)], forMs ms: UInt64? = nil) {
         let network = world.network
         for (from, to) in links { network.cut(from: from, to: to) }
-        let isTogether = world.isDrawn(2)
-        let wait = lastingMs
+        let isTogether = ms != nil || world.isDrawn(2)
+        let wait = ms ?? lastingMs
         // All at once, or one by one in another order.
         for (from, to) in links {
             world.later(ms: isTogether ? wait : lastingMs) { network.heal(from: from, to: to) }

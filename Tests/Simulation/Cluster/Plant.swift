@@ -47,6 +47,10 @@ package enum Plant: String, Sendable, Codable, CaseIterable {
     case shortDueList = "short-due-list"
     case dropBeforeConfirmed = "drop-before-confirmed"
     case confirmOldEpoch = "confirm-old-epoch"
+    case absentIsNo = "absent-is-no"
+    case reclaimOnSilence = "reclaim-on-silence"
+    case reusedReplica = "reused-replica"
+    case switchWithoutMissed = "switch-without-missed"
 
     /// What is wrong with it.
     package var summary: String {
@@ -91,6 +95,10 @@ package enum Plant: String, Sendable, Codable, CaseIterable {
         case .shortDueList: "a file is deleted by due times that omit a child"
         case .dropBeforeConfirmed: "a copy is dropped before all its holders have the file"
         case .confirmOldEpoch: "a node confirms a file under another map than the asker's"
+        case .absentIsNo: "a row of a shard that is down counts as absent"
+        case .reclaimOnSilence: "a shard that is down counts as showing no file"
+        case .reusedReplica: "a dropped replica returns under its old name"
+        case .switchWithoutMissed: "sockets are not told of a gap between two sources"
         }
     }
 
@@ -155,6 +163,10 @@ package enum Plant: String, Sendable, Codable, CaseIterable {
             case .shortDueList: .shortDueList
             case .dropBeforeConfirmed: .dropBeforeConfirmed
             case .confirmOldEpoch: .confirmOldEpoch
+            case .absentIsNo: .absentIsNo
+            case .reclaimOnSilence: .reclaimOnSilence
+            case .reusedReplica: .reusedReplica
+            case .switchWithoutMissed: .switchWithoutMissed
             }
         }
     #endif

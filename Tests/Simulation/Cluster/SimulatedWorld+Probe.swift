@@ -74,6 +74,7 @@ extension SimulatedWorld {
                 verdict.fail(
                     .consensus, "node \(member.number), shard \(shard): not so: \(rule)")
             }
+            holdings?.saw(replica, of: shard, in: store)
             replicas.saw(
                 member.number, shard: shard, term: replica.term,
                 isLeader: replica.role == .leader)
@@ -95,7 +96,7 @@ extension SimulatedWorld {
     func noteSplits(of member: SimulatedMember) {
         guard let store = member.node?.store else { return }
         for split in store.owners.map.splits where split.isFinished {
-            if store.position(of: split.child)?.index == 0 { marks.reach(.childFetched) }
+            if store.awaits(split.child) { marks.reach(.childFetched) }
             if map.splits.contains(split) { continue }
             map = map.with(map.splits + [split])
             marks.reach(split.isByKind ? .splitByKind : .shardSplit)
@@ -129,7 +130,8 @@ extension SimulatedWorld {
         guard let store = member.node?.store else { return "no process" }
         return shards.compactMap { shard in
             guard let status = store.replicator.status(of: shard) else { return nil }
-            return "shard \(shard): \(status.role) in term \(status.term), commit "
+            let stage = holdings?.account(of: shard, in: store) ?? ""
+            return "shard \(shard): \(stage)\(status.role) in term \(status.term), commit "
                 + "\(status.commitIndex), applied \(status.appliedIndex), durable "
                 + "\(status.durableIndex), last \(status.lastIndex), base \(status.baseIndex), "
                 + "voters \(status.configuration.voters.map { $0 >> 48 }), "
@@ -145,6 +147,9 @@ extension SimulatedWorld {
     /// counts.
     private func votesEverywhere(_ store: ShardStore) -> Bool {
         shards.allSatisfy { shard in
+            if store.owners.vacant.contains(shard) {
+                return hasParted(shard, from: store.cluster.node)
+            }
             guard let replica = store.replicator.replica(of: shard) else { return false }
             let configuration = replica.configuration
             let own = configuration.members.filter {
@@ -157,26 +162,35 @@ extension SimulatedWorld {
         }
     }
 
-    /// True when every member serves and has its place in every shard, with nobody else beside:
+    /// Whether a group has decided to do without any replica of a node.
+    private func hasParted(_ shard: GroupID, from node: NodeNumber) -> Bool {
+        let replicas = members.compactMap { $0.node?.store.replicator.replica(of: shard) }
+        guard let newest = replicas.max(by: { $0.commitIndex < $1.commitIndex }),
+            replicas.contains(where: { $0.role == .leader })
+        else { return false }
+        return !newest.configuration(at: newest.commitIndex).members.map(ReplicaName.node(of:))
+            .contains(node)
+    }
+
+    /// True when every member serves and has its place in its shards, with nobody else beside:
     /// then one of them may lose its disk.
     var isWhole: Bool {
-        let voices = members.compactMap { member -> [Configuration]? in
-            guard member.isServing, !member.isUnsound, let store = member.node?.store else {
-                return nil
-            }
-            return shards.compactMap { store.replicator.status(of: $0)?.configuration }
+        guard members.allSatisfy({ $0.isServing && !$0.isUnsound }), files.isSpread else {
+            return false
         }
-        guard voices.count == members.count, files.isSpread else { return false }
-        return shards.indices.allSatisfy { shard in
-            let configurations = voices.compactMap { $0.count > shard ? $0[shard] : nil }
-            guard let first = configurations.first, configurations.count == members.count else {
+        return shards.allSatisfy { shard in
+            let holders = members.filter { $0.isHolder(of: shard) }
+            let configurations = holders.compactMap {
+                $0.node?.store.replicator.status(of: shard)?.configuration
+            }
+            guard let first = configurations.first, configurations.count == holders.count else {
                 return false
             }
             let voters = first.voters.map(ReplicaName.node(of:))
             let isSettled =
-                first.members.count == members.count
+                first.members.count == holders.count
                 && (members.count == 1
-                    || members.allSatisfy { $0.node?.voters(of: shards[shard]) == voters })
+                    || members.allSatisfy { $0.node?.voters(of: shard) == voters })
             return isSettled && configurations.allSatisfy { $0 == first } && !first.isJoint
         }
     }
@@ -185,7 +199,9 @@ extension SimulatedWorld {
     var isLevel: Bool {
         guard members.allSatisfy({ $0.node?.store.tree.isQuiet == true }) else { return false }
         return shards.allSatisfy { shard in
-            let indexes = members.map { $0.node?.store.position(of: shard)?.index }
+            let indexes = members.filter { $0.isHolder(of: shard) }.map {
+                $0.node?.store.position(of: shard)?.index
+            }
             return indexes.allSatisfy { $0 != nil && $0 == indexes[0] }
         }
     }
@@ -235,11 +251,13 @@ extension SimulatedWorld {
     /// all does.
     func feedProblem(of people: [UserID]) -> String? {
         for member in members {
-            guard let store = member.node?.store else { return "node \(member.number) is down" }
-            let queries = ChatQueries(store.tree.snapshot())
+            guard let queries = member.rows else { return "node \(member.number) is down" }
             for person in people {
-                if let problem = try? queries.feedProblem(of: person) {
-                    return "node \(member.number): \(problem)"
+                switch Result(catching: { try queries.feedProblem(of: person) }) {
+                case .success(let problem?): return "node \(member.number): \(problem)"
+                case .failure(TreeError.notHeld):
+                    return "no holder shows what node \(member.number) lacks"
+                default: break
                 }
             }
         }
@@ -286,9 +304,12 @@ extension ChatNode {
 
     /// Whether it has learnt of a child from a snapshot, and has not fetched it yet.
     var awaitsChild: Bool {
-        store.owners.map.splits.contains { store.position(of: $0.child)?.index == 0 }
+        store.owners.map.splits.contains { store.awaits($0.child) }
     }
+}
 
-    /// The rows as they are now. While the tree is not quiet, their table of slots may be ahead.
-    var rows: ChatQueries<Snapshot> { ChatQueries(store.tree.snapshot(), shards: store.owners.map) }
+extension ShardStore {
+    fileprivate func awaits(_ child: GroupID) -> Bool {
+        position(of: child)?.index == 0 && !owners.vacant.contains(child)
+    }
 }

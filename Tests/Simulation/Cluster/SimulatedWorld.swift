@@ -30,6 +30,9 @@ final class SimulatedWorld: @unchecked Sendable {
     /// The table with every split that some node has finished.
     var map: ShardMap
     private(set) lazy var moves = options.spreadsFiles ? MoveChecker(world: self) : nil
+    private(set) lazy var holdings = options.hasLearners ? nil : HoldingChecker(world: self)
+    /// All frames that sources send to this node are lost.
+    var deafNode: NodeNumber?
     private(set) lazy var relays = (0..<options.relays).map { _ in SimulatedRelay(world: self) }
     /// The lane of clients, of the operator, and of fate.
     let lane: any Lane
@@ -55,7 +58,7 @@ final class SimulatedWorld: @unchecked Sendable {
         map = ShardMap(dataShards: options.dataShards)
         clock = SimulatedClock()
         scheduler = SimulatedScheduler(seed: options.seed, clock: clock)
-        trace = SimulationTrace(clock: clock)
+        trace = SimulationTrace(clock: clock, capacity: options.traceEvents)
         generator = SplitMix64(seed: options.seed ^ 0x776F_726C_6421)
         lane = scheduler.lane("world")
         network = SimulatedNetwork(
@@ -210,6 +213,7 @@ final class SimulatedWorld: @unchecked Sendable {
             host.lane.submit { [self] in
                 guard let node = member.node else { return }
                 body(node.ports) { result in
+                    if case .failure(.shardIsDown) = result { self.marks.reach(.shardDown) }
                     self.lane.submit(after: .milliseconds(1)) { finish(.answer(result)) }
                 }
             }

@@ -20,6 +20,8 @@ package struct SimulationOptions: Sendable, CustomStringConvertible {
     package var splitsByKind = false
     /// Each file is kept by three of the nodes.
     package var spreadsFiles = false
+    /// Without them, each shard of conversations lives on three nodes, and keeps moving.
+    package var hasLearners = true
     /// Milliseconds of a tick of the consensus lane.
     package var tickMs = 100
     /// Bytes of a log segment.
@@ -53,6 +55,8 @@ package struct SimulationOptions: Sendable, CustomStringConvertible {
     package var plant: Plant?
     /// Frequent events stand in the trace of a failure too.
     package var isVerbose = false
+    /// Events that the trace of a failure shows.
+    package var traceEvents = 400
     /// Seconds from one fault to the next, on average.
     package var faultSeconds: UInt64 = 15
     /// Milliseconds that a fault lasts or a node stays down, on average.
@@ -60,15 +64,18 @@ package struct SimulationOptions: Sendable, CustomStringConvertible {
 
     /// The options of a seed.
     ///
-    /// - Parameter count: nodes, when the seed is not to decide it.
-    package init(seed: UInt64, nodes count: Int? = nil) {
+    /// - Parameters:
+    ///   - count: nodes, when the seed is not to decide it.
+    ///   - dropsLearners: does for any seed what every eighth does.
+    package init(seed: UInt64, nodes count: Int? = nil, dropsLearners: Bool = false) {
         self.seed = seed
         var generator = SplitMix64(seed: seed ^ 0x6F70_7469_6F6E_7321)
         func draw(_ bound: UInt64) -> UInt64 { generator.next() % bound }
         func isDrawn(_ of: UInt64) -> Bool { generator.next() % of == 0 }
 
         let drawn = isDrawn(12) ? 1 : 3
-        nodes = count ?? drawn
+        hasLearners = !dropsLearners && (count != nil || seed % 8 != 0)
+        nodes = count ?? (hasLearners ? drawn : 5 + Int((seed / 8 + seed % 8) % 5))
         dataShards = UInt32(1 + draw(3))
         tickMs = [100, 200, 250, 300][Int(draw(4))]
         segmentBytes = [8, 16, 32, 64][Int(draw(4))] << 10
@@ -100,14 +107,17 @@ package struct SimulationOptions: Sendable, CustomStringConvertible {
         if faults.isEmpty { faults = [.kill] }
         searchTailEvents = [8, 32, 128, 2_048][Int(draw(4))]
         isMixed = nodes > 1 && isDrawn(3)
-        if nodes > 5 || count == nil && nodes > 1 && seed % 16 == 5 {
-            nodes = count ?? 4 + Int(seed / 16 % 6)
+        let hasZones =
+            hasLearners
+            ? nodes > 5 || count == nil && nodes > 1 && seed % 16 == 5 : nodes > 5 && isDrawn(3)
+        if hasZones {
+            if hasLearners { nodes = count ?? 4 + Int(seed / 16 % 6) }
             zoneDelayMs = [1, 10, 40][Int(draw(3))]
             tickMs = [50, 100, 200, 300][Int(draw(4))]
             faults += [.zoneLoss, .voterChange]
             isMixed = false
         }
-        if count == nil, nodes > 1, seed % 16 == 3 {
+        if hasLearners, count == nil, nodes > 1, seed % 16 == 3 {
             (nodes, isMixed, spreadsFiles) = ([4, 6][Int(seed / 16 % 2)], false, true)
             faults.append(.voterChange)
         } else if count == nil, nodes == 5 || nodes == 6 {
@@ -115,7 +125,13 @@ package struct SimulationOptions: Sendable, CustomStringConvertible {
         }
         if seed % 3 == 0 { splits = 4 - Int(dataShards) }
         splitsByKind = seed % 6 == 3
-        if seed % 5 == 2 {
+        if !hasLearners {
+            // The planner adds more splits. Each founder costs a shard of accounts on all nodes.
+            (isMixed, spreadsFiles, splits, splitsByKind) = (false, true, 3, false)
+            (dataShards, tickMs) = (min(dataShards, 2), max(tickMs, nodes > 6 ? 200 : 100))
+            faults.append(.shardLoss)
+        }
+        if (hasLearners ? seed % 5 : seed % 7) == 2 {
             relays = 2
             faults.append(.relayTrouble)
         }
@@ -137,7 +153,7 @@ package struct SimulationOptions: Sendable, CustomStringConvertible {
             \(isMixed ? "older programs too" : "one program")
               \(zoneDelayMs.map { "zones \($0) ms apart" } ?? "no zones"), \(relays) relays, \
             \(splits) splits\(splitsByKind ? " and one by kind" : ""), \
-            files on \(spreadsFiles ? "three" : "all") nodes
+            files on \(spreadsFiles ? "three" : "all") nodes, learners \(hasLearners ? "on" : "off")
               people \(users), more devices \(extraDevices), groups \(groups), \
             think \(thinkMs) ms, safety phase \(seconds) s
               network: \(network)

@@ -67,14 +67,16 @@ extension SimulationRun {
                 ms: world.moves == nil ? 60_000 : 300_000,
                 until: {
                     world.splitter.isAtRest && world.moves?.isAtRest != false && world.isLevel
+                        && world.holdings?.problem == nil
                 })
         else {
             explain()
+            if let problem = world.holdings?.problem { world.verdict.fail(.holders, problem) }
             return world.verdict.fail(.liveness, "the nodes do not come to the same index")
         }
         world.compareRows()
         for member in world.members {
-            guard let row = try? member.node?.rows.misplacedTableRow() else { continue }
+            guard let row = try? member.rows?.misplacedTableRow() else { continue }
             world.verdict.fail(.ownership, "node \(member.number): \(row)")
         }
         checkMaps()

@@ -79,6 +79,8 @@ package final class SimulationRun {
         }
         town = builder.town
         setPlacement()
+        // In the other runs, the replicas leave during the storm.
+        if !world.options.hasLearners, world.isDrawn(2) { checkRows() }
         clients = town.devices.indices.map { index in
             SimulatedClient(index: index, world: world, town: town)
         }
@@ -96,6 +98,7 @@ package final class SimulationRun {
         nemesis.start()
         world.splitter.start(with: nemesis)
         world.moves?.start(with: nemesis)
+        if !world.options.hasLearners { Mover(world: world).start() }
         episodes.start()
         world.album.start()
         world.diary.start()
@@ -186,6 +189,7 @@ package final class SimulationRun {
             _ = fail("not all nodes are ready two minutes after the faults ended")
             return
         }
+        setLearners(false)
         // Not earlier: a restriction may have to wait until all nodes run the newest program.
         finishEpisodes()
         checkHuddle()
@@ -200,6 +204,7 @@ package final class SimulationRun {
             return
         }
         readEverything()
+        compareWithModel()
         searchEverything()
         episodes.revisitDeletions()
         finishEpisodes()
@@ -207,11 +212,14 @@ package final class SimulationRun {
         checkBackups()
         checkFiles(beside: shown)
         if world.verdict.violation == nil { world.history.finish() }
+        stopHolders()
+        silenceSources()
         if world.verdict.violation == nil { deposeLeader() }
         if world.verdict.violation == nil { checkRelay() }
         if world.verdict.violation == nil { restartOwnerOfPresence() }
         if world.verdict.violation == nil { promoteEmptyNode() }
         if world.verdict.violation == nil { splitBehindNode() }
+        checkHolders()
     }
 
     private func finishEpisodes() {
@@ -270,8 +278,12 @@ package final class SimulationRun {
             }
             pass(ms: 31_000) { outcome.withLock { $0 != nil } }
             if let value = outcome.withLock({ $0?.value }) { return value }
+            if !world.options.hasLearners {
+                world.trace.note("\(what): \(outcome.withLock { $0 ?? .silence })")
+            }
             pass(ms: 2_000) { false }
         }
+        if world.verdict.violation == nil { explain() }
         _ = fail("this never succeeds on node \(member.number): \(what)")
         return nil
     }
@@ -288,6 +300,10 @@ package final class SimulationRun {
 
     /// Puts down how all nodes are, before a run fails for want of progress.
     func explain() {
+        if let node = world.serving.first?.node, world.options.spreadsFiles {
+            world.trace.note(node.reports.clusterMap.account)
+            world.trace.note("the plan: \((try? node.placements.plan(without: nil))?.steps ?? [])")
+        }
         for member in world.members {
             world.trace.note("node \(member.number): \(world.account(of: member))")
         }

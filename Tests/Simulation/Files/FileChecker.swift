@@ -79,7 +79,7 @@ final class FileChecker: @unchecked Sendable {
         return blobs.first { blob in
             let name = BlobName.file(blob).hash
             return node.blobs.contains(name) && member.node?.blobs.contains(name) != true
-                && (try? node.rows.fate(blob))?.isKept == true
+                && (try? witness.rows?.fate(blob))?.isKept == true
         }
     }
 
@@ -139,8 +139,7 @@ final class FileChecker: @unchecked Sendable {
     /// called kept must stay until the grace has passed, whatever is erased meanwhile.
     func followBackup(on member: SimulatedMember) {
         guard let node = member.node, node.store.tree.isQuiet, !node.awaitsChild else { return }
-        let rows = node.rows
-        guard let times = try? rows.innerTimes() else { return }
+        guard let rows = member.rows, let times = try? rows.innerTimes() else { return }
         followDueFiles(rows, times)
         func nowMs(_ blob: BlobID) -> Milliseconds { times[rows.shards.place(of: blob.slot)] }
         // A backup reads a file that has moved from another node.
@@ -166,7 +165,7 @@ final class FileChecker: @unchecked Sendable {
 
     /// A late send may land in a child that a file's due times do not name. So if a split comes
     /// before any of those times, the file's next step must not be its deletion.
-    private func followDueFiles(_ rows: ChatQueries<Snapshot>, _ times: [Milliseconds]) {
+    private func followDueFiles(_ rows: ChatQueries<ModelRows>, _ times: [Milliseconds]) {
         if rows.shards.splits.isEmpty { return }
         for blob in blobs.suffix(16) {
             guard let fate = try? rows.fate(blob) else { continue }
@@ -206,8 +205,8 @@ final class FileChecker: @unchecked Sendable {
                 }
                 let isOnDisk = marks.contains(content.number) && !needed.contains(content.number)
                 guard bytes != nil || isOnDisk else { continue }
-                let fate = (try? node.rows.fate(blob)).map { "\($0.state)" } ?? "unknown"
-                let times = (try? node.rows.innerTimes()) ?? []
+                let fate = (try? member.rows?.fate(blob)).map { "\($0.state)" } ?? "unknown"
+                let times = (try? member.rows?.innerTimes()) ?? []
                 return Violation(
                     invariant: .erasure,
                     text: "nothing shows \(blob), but its bytes stay on node \(member.number); "
@@ -217,10 +216,16 @@ final class FileChecker: @unchecked Sendable {
         return nil
     }
 
+    /// The files that are kept, each with the step of its fate.
+    func keptFiles(in rows: ChatQueries<ModelRows>) throws -> [BlobID: UInt64] {
+        try blobs.reduce(into: [:]) { kept, blob in
+            if let fate = try rows.fate(blob), fate.isKept { kept[blob] = fate.step }
+        }
+    }
+
     /// Counts what the rows say has happened to files.
     func noteFates() {
-        guard let node = world.members.first?.node else { return }
-        let rows = node.rows
+        guard let rows = world.members.first?.rows else { return }
         for fate in blobs.compactMap({ try? rows.fate($0) }) {
             if fate.state == .deleted { world.marks.reach(.fileDeleted) }
             if fate.step > (fate.isKept ? 1 : 4) { world.marks.reach(.filePardoned) }

@@ -57,6 +57,7 @@ final class MoveChecker: @unchecked Sendable {
             world.marks.reach(.struckMove)
             nemesis.strike()
         }
+        if !world.options.hasLearners { world.trace.note(map.account) }
         newest = map
     }
 
@@ -76,8 +77,8 @@ final class MoveChecker: @unchecked Sendable {
     }
 
     private func checkDrop(of blob: BlobID, by node: NodeNumber) {
-        let fates = world.members.compactMap(\.node).map { node in
-            Result { try node.rows.fate(blob) }
+        let fates = world.members.compactMap(\.rows).map { rows in
+            Result { try rows.fate(blob) }
         }
         guard world.files.bytes(of: blob) != nil,
             (try? fates.allSatisfy { try $0.get()?.isKept != false }) == true

@@ -57,8 +57,9 @@ extension SimulationRun {
     ) -> EntrySequence? {
         guard let node = home.node else { return nil }
         let burst = Burst()
-        pass(ms: 60_000) { node.store.owners.map.nextShard > split.child }
-        while burst.count < 200, node.store.replicator.leader(of: split.child) == nil {
+        let holder = world.members.first { $0.isHolder(of: split.parent) }?.node ?? node
+        pass(ms: 60_000) { holder.store.owners.map.nextShard > split.child }
+        while burst.count < 200, holder.store.replicator.leader(of: split.child) == nil {
             let number = burst.count
             let message = MessageRequest.send(
                 .conversation(room), cid: world.messageID(ofRequest: world.nextRequestNumber()),
@@ -69,7 +70,7 @@ extension SimulationRun {
                 if case .success(.sent(let sent)) = result { burst.seqs[number] = sent.seq }
             }
             pass(ms: 1 + UInt64(number / 16)) { false }
-            checkTurn(of: room, on: node)
+            checkTurn(of: room, on: home)
         }
         pass(ms: 60_000) { burst.answers == burst.count }
         let seqs = burst.seqs.sorted { $0.key < $1.key }.map(\.value)
@@ -82,8 +83,8 @@ extension SimulationRun {
     }
 
     /// A change that the parent made behind the split would be missing from feeds.
-    private func checkTurn(of room: ConversationID, on node: ChatNode) {
-        guard (try? node.rows.isAheadOfShard(room)) == true else { return }
+    private func checkTurn(of room: ConversationID, on member: SimulatedMember) {
+        guard (try? member.rows?.isAheadOfShard(room)) == true else { return }
         world.verdict.fail(.ownership, "\(room) was changed by a shard that does not own it")
     }
 }

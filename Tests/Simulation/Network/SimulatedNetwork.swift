@@ -252,6 +252,8 @@ package final class SimulatedNetwork: Sendable {
 package protocol FrameWatch: AnyObject, Sendable {
     /// A process sends a frame, whatever becomes of it.
     func sends(_ frame: [UInt8], from sender: NodeNumber, to receiver: NodeNumber)
+    /// Whether the frame is lost, whatever the state of its link.
+    func loses(_ frame: [UInt8], to receiver: NodeNumber) -> Bool
     /// A process gets a frame next.
     func takes(_ frame: [UInt8], from sender: NodeNumber, on receiver: NodeNumber)
 }

@@ -30,6 +30,7 @@ final class SimulatedTransport: PeerTransport {
 
     func send(_ frame: [UInt8], to node: NodeNumber) -> Bool {
         network.watch?.sends(frame, from: network.numbers[place], to: node)
+        if network.watch?.loses(frame, to: node) == true { return true }
         return network.send(frame, from: self, to: node)
     }
 

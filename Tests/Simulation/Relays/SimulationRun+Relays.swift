@@ -76,7 +76,7 @@ extension SimulationRun {
     }
 
     @discardableResult
-    private func submit(
+    func submit(
         _ change: MessageChange, to target: SendTarget, by writer: Identity,
         on member: SimulatedMember
     ) -> Sent? {
@@ -86,7 +86,7 @@ extension SimulationRun {
             $0.ports.changes.submit(.message(request), by: writer, answer: $1)
         }
         if case .sent(let sent) = result { return sent }
-        _ = fail("a message for a relay's client is refused: \(String(describing: result))")
+        _ = fail("node \(member.number) refuses a message: \(String(describing: result))")
         return nil
     }
 }

@@ -104,6 +104,14 @@ package enum ReachMark: String, Sendable, CaseIterable {
     case copyDropped = "a node dropped a copy that three others had"
     case nodeReplaced = "a move replaced a node that was away"
     case inquiryRefused = "a node with another map confirmed nothing"
+    case replicaDropped = "a node dropped its replica of a shard"
+    case replicaReturned = "a shard came back to a node that had dropped it"
+    case stubSplit = "a node learnt of the split of a shard that it lacked"
+    case sourceChanged = "a new source replayed all that a node had missed"
+    case sourceChangedWithGap = "a new source began behind a gap"
+    case shardDown = "a request was refused because its shard was down"
+    case partialAnswer = "a list was partial"
+    case learnersReturned = "all nodes got all shards back"
     case coreOnly = "a majority alone finished everything"
 }
 

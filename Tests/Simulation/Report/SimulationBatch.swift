@@ -11,6 +11,10 @@ package struct SimulationPlan: Sendable {
     package var jobs = 1
     /// Nodes of each cluster; nil: the seed decides.
     package var nodes: Int?
+    /// Every seed runs without learners.
+    package var dropsLearners = false
+    /// Events in the trace of a failure; nil: the usual number.
+    package var traceEvents: Int?
     /// A bug to plant.
     package var plant: Plant?
     /// Every so many-th seed is run twice; 0: none.
@@ -22,6 +26,15 @@ package struct SimulationPlan: Sendable {
     package init(firstSeed: UInt64, seedCount: UInt64) {
         self.firstSeed = firstSeed
         self.seedCount = seedCount
+    }
+
+    /// The options of one of its seeds.
+    package func options(of seed: UInt64) -> SimulationOptions {
+        var options = SimulationOptions(seed: seed, nodes: nodes, dropsLearners: dropsLearners)
+        options.plant = plant
+        options.isVerbose = isVerbose
+        if let traceEvents { options.traceEvents = traceEvents }
+        return options
     }
 }
 
@@ -109,10 +122,7 @@ package final class SimulationBatch: Sendable {
     }
 
     private func run(_ seed: UInt64) -> SimulationOutcome {
-        var options = SimulationOptions(seed: seed, nodes: plan.nodes)
-        options.plant = plan.plant
-        options.isVerbose = plan.isVerbose
-        return SimulationRun(options).run()
+        SimulationRun(plan.options(of: seed)).run()
     }
 
     private func report(since began: UInt64) -> SimulationReport {

@@ -44,7 +44,11 @@ extension Diary {
 
     /// The stamp can leap when a clock jumps or is put right, and from then on with each leader.
     private func check(_ innerMs: Milliseconds, of shard: GroupID, on member: SimulatedMember) {
-        guard let term = member.node?.store.replicator.replica(of: shard)?.term else { return }
+        let isVacant = member.node?.store.owners.vacant.contains(shard) == true
+        let terms = (isVacant ? world.members : [member]).compactMap {
+            $0.node?.store.replicator.replica(of: shard)?.term
+        }
+        guard let term = terms.max(), term > 0 || !isVacant else { return }
         let firstMs = firstInnerMs[shard] ?? innerMs
         firstInnerMs[shard] = firstMs
         let jumps = world.marks.count(.clockJumped)
@@ -57,8 +61,8 @@ extension Diary {
         world.map.shard(of: room.slot)
     }
 
-    private func rows(of member: SimulatedMember) -> ChatQueries<Snapshot>? {
+    private func rows(of member: SimulatedMember) -> ChatQueries<ModelRows>? {
         guard let node = member.node, node.store.tree.isQuiet, !node.awaitsChild else { return nil }
-        return node.rows
+        return member.rows
     }
 }

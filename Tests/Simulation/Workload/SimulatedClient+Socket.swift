@@ -113,6 +113,9 @@ extension SimulatedClient {
         world.trace.note(.clientLive, UInt64(index), UInt64(connection?.member.number ?? 0))
         if lastNode != 0, lastNode != connection?.member.number { world.marks.reach(.resumed) }
         epoch = ready.epoch
+        if ready.changes.isPartial, let member = connection?.member {
+            world.notePartial("a resume", from: member)
+        }
         for view in ready.changes.changed { changed(view) }
         // Until all changes are listed the position is not ours to keep: a pong says so.
         if ready.changes.isComplete { position = ready.changes.position }

@@ -53,6 +53,8 @@ final class SimulatedClient: @unchecked Sendable {
     var lastNode: UInt16 = 0
     /// Own messages that stand, for edits and erasures.
     var ownMessages: [(conversation: ConversationID, seq: EntrySequence)] = []
+    /// Conversations that a list has shown, and that the user never leaves.
+    var listedRooms: Set<ConversationID> = []
     var isPulling = false
     var pullCount: UInt64 = 0
     var pulledConversation: ConversationID?
@@ -86,6 +88,9 @@ final class SimulatedClient: @unchecked Sendable {
             if let room = world.pick(rooms) { readNewest(room, limit: 5) }
         }
         repeatedly(meanMs: world.options.thinkMs * 7) { [self] in search() }
+        if !world.options.hasLearners {
+            repeatedly(meanMs: world.options.thinkMs * 5) { [self] in readLists() }
+        }
         heartbeat()
     }
 

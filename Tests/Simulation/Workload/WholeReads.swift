@@ -59,6 +59,10 @@ struct WholeReads {
         retry { node, answer in
             node.sockets.changes(since: .start, after: last, for: identity, answer: answer)
         } done: { (changes: FeedChanges) in
+            if changes.isPartial {
+                world.notePartial("the list of changes", from: member, isHealed: true)
+                return world.later(ms: 300) { feed(done: done) }
+            }
             let all = known + changes.changed
             if changes.isComplete { return done(all) }
             feed(after: changes.last, known: all, done: done)
@@ -79,6 +83,7 @@ struct WholeReads {
             world.call(member) { node, answer in
                 node.searches.search(query, for: identity, answer: answer)
             } done: { (outcome: SimulatedWorld.Outcome<SearchView>) in
+                if let view = outcome.value { checkFlags(view) }
                 guard case .answer(.success(let view)) = outcome, !view.isIndexing, !view.isPartial
                 else { return world.later(ms: 300) { search(text, start, done: done) } }
                 var paging = paging
@@ -97,9 +102,15 @@ struct WholeReads {
         retry { node, answer in
             node.searches.search(query, for: identity, answer: answer)
         } done: { (view: SearchView) in
+            checkFlags(view)
             guard view.isIndexing || view.isPartial else { return done(view.hits.map(\.entry)) }
             world.later(ms: 300) { hits(of: query, done: done) }
         }
+    }
+
+    private func checkFlags(_ view: SearchView) {
+        guard view.isPartial, !view.isIndexing, !world.options.hasLearners else { return }
+        world.notePartial("a search", from: member, isHealed: true)
     }
 
     private func retry<Value: Sendable>(

@@ -8,6 +8,7 @@ extension SimulationRun {
         if world.options.spreadsFiles {
             var change = PlacementChange()
             (change.spreadsFiles, change.moveBytesPerSecond) = (true, 10_000)
+            change.hasLearners = world.options.hasLearners
             // The replacement for a whole zone would have to stand in another.
             if world.zones == nil { change.replaceAfterMs = 20_000 }
             insist("spread the files", on: world.members[0]) { [change] in
