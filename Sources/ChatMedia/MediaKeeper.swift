@@ -56,7 +56,7 @@ package final class MediaKeeper: Sendable {
     private static let inquiriesMax = 256
 
     private let site: MediaSite
-    private let reader: PeerReader
+    private let peerReader: PeerReader
     private let copier: Copier
     private let offers: Offers
     private let stock: Stocktaking
@@ -67,6 +67,7 @@ package final class MediaKeeper: Sendable {
     private let stockReports = Mutex<[NodeNumber: StockReport]>([:])
     /// The ``ClusterLinks/holding`` changes for which a comparison was asked.
     private let seenChanges = Atomic(0)
+    private let seenRemoteShards = Mutex<Set<ShardID>>([])
     private let waitingInquiries = Atomic(0)
     private let peerReports = Mutex<[NodeNumber: MediaReport]>([:])
 
@@ -79,19 +80,25 @@ package final class MediaKeeper: Sendable {
             store: store, blobs: blobs, options: options, clock: clock,
             scheduler: scheduler, hooks: hooks)
         let firstNumber = random.word()
-        reader = PeerReader(site, firstNumber: firstNumber)
+        peerReader = PeerReader(site, firstNumber: firstNumber)
         offers = Offers(site)
         compactor = Compactor(site)
         surplus = Surplus(site, compactor, firstNumber: firstNumber)
         let stock = Stocktaking(site, surplus)
         self.stock = stock
-        copier = Copier(site, reader) { [site] record in
+        copier = Copier(site, peerReader) { [site] record in
             site.upkeep.submit { stock.check(copy: record) }
         }
         stock.copier = copier
         site.stock = stock
         verifier = Verifier(site)
         reclaimer = Reclaimer(site)
+    }
+
+    /// Runs the workers' queries. The node sets it before the start.
+    package var reader: (@Sendable (MediaQuery) -> Void)? {
+        get { site.reader }
+        set { site.reader = newValue }
     }
 
     /// Begins to answer other nodes, and to look after the files.
@@ -132,11 +139,13 @@ package final class MediaKeeper: Sendable {
         return present * 2 > voters.count ? nil : .tooFewCopies
     }
 
-    /// Draws the id of an upload, if possible in a shard whose files this node keeps.
+    /// Draws the id of an upload, if possible in a shard that is up and whose files this node
+    /// keeps.
     package func newBlobID(_ random: any RandomSource) -> BlobID {
         var blob = BlobID(hash: random.bytes(16))
         for _ in 0..<Self.drawsMax {
-            if site.holds(blob) { break }
+            let owners = site.store.owners
+            if site.holds(blob), !owners.remote.contains(owners.shard(of: blob.slot)) { break }
             blob = BlobID(hash: random.bytes(16))
         }
         return blob
@@ -177,7 +186,7 @@ package final class MediaKeeper: Sendable {
     private func readFromPeers(
         _ record: BlobRecord, _ range: Range<UInt64>, _ answer: @escaping Answer<[UInt8]>
     ) {
-        reader.read(record, range) { [site] found in
+        peerReader.read(record, range) { [site] found in
             switch found {
             case .piece(let bytes, _): answer(.success(bytes))
             case .unreachable: answer(.failure(Self.unreachable))
@@ -269,7 +278,10 @@ package final class MediaKeeper: Sendable {
     /// Compares when this node is to keep other files, and tells the planner how far it is.
     private func followMap() {
         let (cluster, (map, changes)) = (site.cluster, site.cluster.holding)
-        if seenChanges.exchange(changes, ordering: .relaxed) != changes { compare() }
+        let remote = site.store.owners.remote
+        let hasMoreRows = !seenRemoteShards.withLock { exchange(&$0, with: remote) }.isSubset(
+            of: remote)
+        if seenChanges.exchange(changes, ordering: .relaxed) != changes || hasMoreRows { compare() }
         guard map.layout?.policy.spreadsFiles == true else {
             return stockReports.withLock { $0 = [:] }
         }
@@ -314,7 +326,7 @@ package final class MediaKeeper: Sendable {
                 _ = site.readers.run { [site] in
                     site.send(.piece(number: number, site.read(names, range)), to: node)
                 }
-            case .piece(let number, let bytes): reader.take(bytes, number: number, from: node)
+            case .piece(let number, let bytes): peerReader.take(bytes, number: number, from: node)
             case .offer(let record) where stock.claim(record.name):
                 site.send(.reply(record.blob, .held), to: node)
             case .offer(let record): copier.take(offer: record, from: node)

@@ -8,7 +8,7 @@ import ShardStore
 import Synchronization
 
 /// The state that the media workers of a node share.
-// `stock` is set once, before anything runs; the rest is immutable or locked.
+// `stock` and `reader` are set once, before anything runs; the rest is immutable or locked.
 final class MediaSite: @unchecked Sendable {
     let store: ShardStore
     let blobs: BlobStore
@@ -28,6 +28,7 @@ final class MediaSite: @unchecked Sendable {
     /// Nil before the first comparison, and on a node that is alone.
     let sizes = Mutex<FileSizes?>(nil)
     weak var stock: Stocktaking?
+    var reader: (@Sendable (MediaQuery) -> Void)?
     /// How many more pieces all copies together may fetch ahead.
     let sparePieces = Mutex(7)
     private let clock: any Clock
@@ -64,12 +65,30 @@ final class MediaSite: @unchecked Sendable {
     var nowNs: UInt64 { clock.monotonicNanoseconds() }
     var nowMs: Milliseconds { nowNs / 1_000_000 }
 
-    /// Over the rows as they are now.
+    /// Over this node's own rows as they are now.
     var queries: ChatQueries<Snapshot> {
         get throws {
             let (rows, map) = try store.owners.snapshot()
             return ChatQueries(rows, shards: map)
         }
+    }
+
+    /// Runs `body` over the rows of all shards, or else calls `failed`. All of it belongs to the
+    /// upkeep lane. The operator hears of errors in the `work`, unless they are other nodes'.
+    func query(
+        _ work: String, _ body: @escaping @Sendable (ChatQueries<ClusterRows>) throws -> Void,
+        failed: @escaping @Sendable () -> Void
+    ) {
+        guard let reader else { return failed() }
+        let query = MediaQuery(lane: upkeep) { [self] queries in
+            do { try body(queries) } catch let error where !(error is RemoteError) {
+                note(error, in: work)
+                failed()
+            }
+        } done: { [upkeep] result in
+            if case .failure = result { upkeep.submit(failed) }
+        }
+        reader(query)
     }
 
     /// Has volumes and rows compared. Any thread.

@@ -5,7 +5,8 @@ import Platform
 import ShardStore
 
 /// Takes files that nothing shows through their ``BlobFate``. The leader of the meta shard does it,
-/// and keeps nothing but the rows: another node can go on at any step.
+/// and keeps nothing but the rows: another node can go on at any step. While a shard is down,
+/// nothing happens, since that shard may show any file.
 // Confined to the upkeep lane.
 final class Reclaimer: @unchecked Sendable {
     private typealias Verdict = (blob: BlobID, fate: BlobFate)
@@ -15,6 +16,8 @@ final class Reclaimer: @unchecked Sendable {
     /// Passes take at most one part in so many of the time.
     private static let pauseFactor: Milliseconds = 100
     private static let pauseMsMax: Milliseconds = 600_000
+    /// What rows of other nodes count as. A wait for them is no work.
+    private static let bytesPerMs = 50_000
 
     private let site: MediaSite
     /// How long the last pass over the rows took.
@@ -34,35 +37,36 @@ final class Reclaimer: @unchecked Sendable {
         guard site.store.leadership.leads(ShardMap.meta), site.cluster.level >= .discreet else {
             return rest()
         }
-        behindBarrier { [self] in
+        behindBarrier { [self] queries in
             let startMs = site.nowMs
-            let verdicts = try site.queries.verdicts(unsentMs: site.options.unsentMs)
-            passMs = site.nowMs - startMs
+            let verdicts = try queries.verdicts(unsentMs: site.options.unsentMs)
+            let fetchedMs = Milliseconds((queries.view.remote?.byteCount ?? 0) / Self.bytesPerMs)
+            passMs = site.nowMs - startMs + fetchedMs
             guard verdicts.contains(where: { $0.fate.state == .due([]) }) else {
                 return propose(verdicts[...])
             }
-            behindBarrier { [self] in try propose(dated(verdicts)[...]) }
+            behindBarrier { [self] in try propose(dated(verdicts, $0)[...]) }
         }
     }
 
     /// A send whose look-up found a file was begun before the file was condemned, so its hold ends
     /// before the times that are read now, plus the grace. Every shard must get there, since each
     /// has an inner time of its own.
-    private func dated(_ verdicts: [Verdict]) throws -> [Verdict] {
+    private func dated(_ verdicts: [Verdict], _ queries: ChatQueries<ClusterRows>) throws
+        -> [Verdict]
+    {
         let due = BlobFate.State.due(
-            try site.queries.innerTimes().map { $0 + site.options.graceMs })
+            try queries.innerTimes().map { $0 + site.options.graceMs })
         return verdicts.map { blob, fate in
             (blob, fate.state == .due([]) ? BlobFate(step: fate.step, due) : fate)
         }
     }
 
-    private func behindBarrier(_ job: @escaping @Sendable () throws -> Void) {
+    private func behindBarrier(_ job: @escaping @Sendable (ChatQueries<ClusterRows>) throws -> Void)
+    {
         site.confirm { [self] isFresh in
             guard isFresh else { return rest() }
-            do {
-                try job()
-            } catch {
-                site.note(error, in: "looking for files that nothing shows")
+            site.query("looking for files that nothing shows", job) { [self] in
                 if site.store.tree.hasCorruption { passMs = Self.pauseMsMax }
                 rest()
             }

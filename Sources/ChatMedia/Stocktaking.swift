@@ -57,10 +57,10 @@ final class Stocktaking: @unchecked Sendable {
 
     /// A copy is complete. Its file may have been deleted or moved away while it was made.
     func check(copy record: BlobRecord) {
-        do {
-            if try site.queries.fate(record.blob)?.state == .deleted { remove(record) }
+        site.query("checking a copy") { [self] queries in
+            if try queries.fate(record.blob)?.state == .deleted { remove(record) }
             noteIfSurplus(record)
-        } catch {
+        } failed: { [self] in
             compare()
         }
     }
@@ -78,34 +78,53 @@ final class Stocktaking: @unchecked Sendable {
         if isRunning { return }
         (isRunning, isDue) = (true, false)
         site.confirm { [self] isFresh in
-            let isDone = isFresh && compareOrTell()
-            site.upkeep.submit(after: Self.retryInterval) { [weak self] in
-                self?.isRunning = false
-                if !isDone || self?.isDue == true { self?.compare() }
+            guard isFresh else { return end(isDone: false) }
+            // Both must be older than the rows.
+            let (holding, released) = (site.cluster.holding, released)
+            site.query("comparing files with their records") { [self] queries in
+                try compareRows(queries, under: holding, released)
+                end(isDone: true)
+            } failed: { [self] in
+                // Damage in a table lasts until the next round at least.
+                end(isDone: site.store.tree.hasCorruption)
             }
         }
     }
 
-    private func compareOrTell() -> Bool {
-        do {
-            try compareRows()
-            return true
-        } catch {
-            site.note(error, in: "comparing files with their records")
-            // Damage in a table lasts until the next round at least.
-            return site.store.tree.hasCorruption
+    private func end(isDone: Bool) {
+        site.upkeep.submit(after: Self.retryInterval) { [weak self] in
+            self?.isRunning = false
+            if !isDone || self?.isDue == true { self?.compare() }
         }
     }
 
-    private func compareRows() throws {
-        let (blobs, queries) = (site.blobs, try site.queries)
+    /// The shards that are down; their files stay as they are. Throws if one is moving here, since
+    /// this node must not report that it lacks nothing of it.
+    private func silentShards(_ queries: ChatQueries<ClusterRows>, _ map: ClusterMap) throws -> Set<
+        ShardID
+    > {
+        try queries.prefetchMedia()
+        let silent = queries.view.remote?.silent ?? []
+        if map.replicaSets.contains(where: {
+            silent.contains($0.shard) && $0.move?.target == site.cluster.node
+        }) {
+            throw RemoteError.silent
+        }
+        return silent
+    }
+
+    private func compareRows(
+        _ queries: ChatQueries<ClusterRows>, under holding: (map: ClusterMap, changes: Int),
+        _ released: Set<BlobHash>
+    ) throws {
+        let (blobs, silent) = (site.blobs, try silentShards(queries, holding.map))
         var missing: [(blob: BlobID, size: UInt64)] = []
         var named = Set<BlobHash>()
-        let (map, changes) = site.cluster.holding
+        let (map, changes) = holding
         var sizes = site.cluster.isAlone ? nil : FileSizes()
         var (foreign, shared): ([Surplus.Item], [BlobHash: [BlobID]]) = ([], [:])
         func isOwn(_ blob: BlobID) -> Bool { map.isHolder(site.cluster.node, of: blob.slot) }
-        try queries.visitBlobs { record in
+        try queries.visitBlobs(without: silent) { record in
             sizes?.note(record)
             if blobs.contains(record.name) { return }
             named.formUnion(record.formerNames)
@@ -115,18 +134,24 @@ final class Stocktaking: @unchecked Sendable {
                 missing.append((record.blob, record.size))
             }
         }
-        site.sizes.withLock { [sizes] in $0 = sizes }
+        site.sizes.withLock { [sizes] in if silent.isEmpty || $0 == nil { $0 = sizes } }
         var unknown: [BlobHash] = []
         for hash in blobs.hashes {
             switch BlobName(hash) {
             case .file(let blob):
+                if silent.contains(queries.shards.shard(of: blob.slot)) { continue }
                 if try queries.blob(blob) != nil {
                     if !isOwn(blob) { foreign.append((hash, [blob])) }
                     continue
                 }
                 if try queries.fate(blob) == nil { unknown.append(hash) } else { drop(hash) }
+                // Its record may have come while the rows were fetched.
+                if queries.view.remote != nil, !isOwn(blob), blobs.contains(hash) {
+                    foreign.append((hash, [blob]))
+                }
             case .part: continue
             case nil:
+                guard silent.isEmpty else { continue }
                 if let files = shared[hash], !files.contains(where: isOwn) {
                     foreign.append((hash, files))
                 }
@@ -135,7 +160,7 @@ final class Stocktaking: @unchecked Sendable {
                 if isDone { drop(hash) } else { unknown.append(hash) }
             }
         }
-        released = []
+        if silent.isEmpty { self.released.subtract(released) }
         surplus.replace(by: foreign)
         if site.options.isReclaiming { age(unknown) }
         site.lane.submit { [self, missing] in

@@ -87,14 +87,31 @@ final class Surplus: @unchecked Sendable {
     private func advance() {
         guard round == nil else { return }
         if queue.isEmpty { return rest() }
+        var (items, count) = ([Item](), 0)
+        while count < MediaFrame.filesMax, let item = queue.popFirst() {
+            items.append(item)
+            count += item.blobs.count
+        }
         nextNumber &+= 1
-        var next = Round(number: nextNumber, map: site.cluster.map)
+        round = Round(number: nextNumber, map: site.cluster.map)
+        site.query("looking up surplus copies") { [self, items, nextNumber] queries in
+            try queries.prefetch(items.flatMap(\.blobs), queries.blob)
+            if let round, round.number == nextNumber { inquire(about: items, in: round, queries) }
+        } failed: { [self, items, nextNumber] in
+            if round?.number == nextNumber { resting += items }
+            end(nextNumber)
+        }
+    }
+
+    private func inquire(about items: [Item], in begun: Round, _ queries: ChatQueries<ClusterRows>)
+    {
+        var next = begun
         var questions: [NodeNumber: [BlobRecord]] = [:]
-        while next.awaited.count < MediaFrame.filesMax, let item = queue.popFirst() {
+        for item in items {
             // The next comparison finds whatever is passed over here.
             guard
                 !item.blobs.contains(where: { next.map.isHolder(site.cluster.node, of: $0.slot) }),
-                let records = try? item.blobs.compactMap(site.queries.blob), !records.isEmpty
+                let records = try? item.blobs.compactMap(queries.blob), !records.isEmpty
             else { continue }
             next.items.append((item.name, records.map(\.blob)))
             for record in records {

@@ -10,22 +10,34 @@ extension ChatQueries {
 
     /// Bytes of a user's uploads that are not deleted.
     package func usage(of user: UserID) throws -> UInt64 {
-        try ShardTable.usage.prefixes(in: shards).reduce(0) { sum, shard in
-            let key = ShardTable.usage.key(user.bytes, in: shard)
-            return sum &+ (try view.row(.meta, key, UInt64.self) ?? 0)
+        func part(_ shard: UInt16) throws -> UInt64 {
+            try view.row(.meta, ShardTable.usage.key(user.bytes, in: shard)) ?? 0
         }
+        let prefixes = ShardTable.usage.prefixes(in: shards)
+        try prefetch(prefixes, part)
+        return try prefixes.map(part).reduce(0, &+)
     }
 
     /// The inner time of each data shard, in the order of their slots.
     package func innerTimes() throws -> [Milliseconds] {
-        try dataShards.map {
-            try view.row(.meta, KeySchema.stamp(shard: $0), StampRow.self)?.innerMs ?? 0
+        func time(_ shard: UInt16) throws -> Milliseconds {
+            try view.row(.meta, KeySchema.stamp(shard: shard), StampRow.self)?.innerMs ?? 0
         }
+        try prefetch(dataShards, time)
+        #if PlantedBugs
+            if PlantedBug.reclaimOnSilence.isOn {
+                let known = try dataShards.map { shard in try unlessSilent { try time(shard) } }
+                return known.map { $0 ?? known.compactMap(\.self).max() ?? 0 }
+            }
+        #endif
+        return try dataShards.map(time)
     }
 
-    /// Visits the record of every blob.
-    package func visitBlobs(_ body: (BlobRecord) throws -> Void) throws {
-        try visit(.media, field: 0) { try body(view.row(.media, $0, value: $1)) }
+    /// Visits the record of every blob, but for those of some remote shards.
+    package func visitBlobs(without shards: Set<UInt32> = [], _ body: (BlobRecord) throws -> Void)
+        throws
+    {
+        try visit(.media, field: 0, without: shards) { try body(view.row(.media, $0, value: $1)) }
     }
 
     /// The next step of every blob that has one to take. ``BlobFate/State/due(_:)`` comes without
@@ -82,6 +94,7 @@ extension ChatQueries {
 
     /// All that a message, a group or a profile shows.
     package func shownBlobs() throws -> Set<BlobID> {
+        try prefetchMedia()
         var shown = Set<BlobID>()
         try visit(.media, field: 1) { key, _ in
             let id = key.dropFirst(KeySchema.partitionBytes + 1).prefix(16)
@@ -99,11 +112,14 @@ extension ChatQueries {
 
     /// Visits the rows of one field in all partitions.
     private func visit(
-        _ keyspace: Keyspace, field: UInt8,
+        _ keyspace: Keyspace, field: UInt8, without shards: Set<UInt32> = [],
         _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws -> Void
     ) throws {
         let (lower, upper) = KeySchema.bounds(slots: Slot(rawValue: 0)...Slot(rawValue: .max))
-        try view.scan(keyspace, from: lower, to: upper, isReversed: false) { key, value in
+        #if PlantedBugs
+            let shards = PlantedBug.reclaimOnSilence.isOn ? view.remote?.silent ?? [] : shards
+        #endif
+        try view.scan(keyspace, from: lower, to: upper, without: shards) { key, value in
             if key.dropFirst(KeySchema.partitionBytes).first == field { try body(key, value) }
             return true
         }

@@ -1,4 +1,5 @@
 import ChatEngine
+import ChatMedia
 import ChatModel
 import FanOut
 import LSMTree
@@ -32,6 +33,7 @@ extension ChatMachine {
 
     func noteMissed() {
         workers.bots.noteGap()
+        if lacksShards { workers.media.compare() }
         hub.publish(SharedEvent(.missed), to: hub.onlineUsers())
         recheckAllWatches()
     }

@@ -103,6 +103,8 @@ final class ChatMachine: StateMachine, PresenceAudience, EventAudience, @uncheck
         }
     }
 
+    var lacksShards: Bool { !store.owners.remote.isEmpty }
+
     // MARK: Commands
 
     func apply(_ entry: DecidedBatch) throws {

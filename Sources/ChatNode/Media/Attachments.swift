@@ -55,6 +55,8 @@ final class Attachments: Sendable {
             }
             return record
         }
+        try queries.prefetch(
+            media.flatMap { [$0.blob, $0.look.thumbnail].compactMap(\.self) }, record)
         return try media.map { item in
             let file = try record(item.blob)
             let thumbnail = try item.look.thumbnail.map(record)

@@ -2,8 +2,8 @@ import ChatModel
 import ShardStore
 import Synchronization
 
-/// The inner time of each shard at the last entry that this node has heard of since its start, or 0.
-/// The apply lane writes it, and any thread may read it.
+/// The inner time of each shard at the last entry that this node has heard of since its start, or
+/// 0. The apply lane writes it, and any thread may read it.
 final class InnerTimes: Sendable {
     private let times = Mutex<[Milliseconds]>([])
 
