@@ -1,3 +1,4 @@
+import Bytes
 package import ChatModel
 package import LSMTree
 
@@ -64,6 +65,25 @@ package struct ClusterRows: RowView, Sendable {
                 return goesOn
             }
         }
+    }
+
+    /// The first rows of a remote piece, packed as the tree does, and the key behind them. They are
+    /// forgotten afterwards, so a whole shard can pass through.
+    package func chunk(of keyspace: Keyspace, _ keys: KeyRange, in shard: UInt32) throws -> (
+        packed: [UInt8], next: [UInt8]
+    ) {
+        var (writer, next) = (ByteWriter(), keys.upper)
+        if let gap = remote?.gap(keyspace, keys) {
+            if gap == keys.lower { try remote?.require(keyspace, keys, of: shard) }
+            next = gap
+        }
+        try scan(keyspace, from: keys.lower, to: next, isReversed: false) { key, value in
+            writer.write(prefixed: key)
+            writer.write(prefixed: value)
+            return true
+        }
+        remote?.forgetRows()
+        return (writer.bytes, next)
     }
 
     /// Divides a range among those who have it, ascending.

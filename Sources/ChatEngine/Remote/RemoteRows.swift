@@ -140,6 +140,11 @@ package final class RemoteRows: @unchecked Sendable {
                 bytesMax: min(bytes, WantedRows.replyBytesMax)), of: shard)
     }
 
+    /// The first key of a range that is still to be fetched.
+    func gap(_ keyspace: Keyspace, _ range: KeyRange) -> [UInt8]? {
+        (fetched[keyspace] ?? FetchedRows()).gap(from: range.lower, to: range.upper)?.lower
+    }
+
     /// Throws until all of a range within one shard is here.
     func require(_ keyspace: Keyspace, _ range: KeyRange, of shard: UInt32) throws {
         guard let gap = (fetched[keyspace] ?? FetchedRows()).gap(from: range.lower, to: range.upper)

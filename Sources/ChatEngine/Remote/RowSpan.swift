@@ -129,12 +129,22 @@ package struct RowSpan: Equatable, Portable {
 }
 
 extension RowView {
-    /// The spans for as many of the wanted rows as fit into a reply. The reader asks again for the rest.
+    /// The spans for as many of the wanted rows as fit into a reply. The reader asks again for the
+    /// rest.
     package func spans(for wanted: [WantedRows]) throws -> [RowSpan] {
         var (spans, room) = ([RowSpan](), WantedRows.replyBytesMax)
+        var sent: [Keyspace: FetchedRows] = [:]
         for next in wanted where room > 0 {
-            spans.append(try RowSpan(next, in: self))
-            room -= spans[spans.count - 1].byteCount
+            // Neighbouring keys come with the first of them.
+            if !next.isReversed, let rows = sent[next.keyspace],
+                rows.gap(from: next.lower, to: next.upper)?.lower != next.lower
+            {
+                continue
+            }
+            let span = try RowSpan(next, in: self)
+            spans.append(span)
+            sent[next.keyspace, default: FetchedRows()].add(span)
+            room -= span.byteCount
         }
         return spans
     }

@@ -16,6 +16,8 @@ package final class BackupSource: BackupPort {
         static let idleMsMax: Milliseconds = 600_000
         static let countMax = 2
 
+        /// It keeps the snapshots of remote shards at their sources.
+        let read: Read
         let rows: Salvage
         let records: [BlobRecord]
         var usedMs: Milliseconds
@@ -109,9 +111,10 @@ package final class BackupSource: BackupPort {
     /// way. It was acknowledged before, so it is there behind a second barrier.
     private func pinRows(_ answer: @escaping Answer<BackupAnswer>) {
         let origin = origin
-        let complete: Answer<(Salvage, (records: [BlobRecord], unknown: [BlobID]))> =
-            unlessRefused(answer) { [self] rows, files in
+        let complete: Answer<(Read, Salvage, (records: [BlobRecord], unknown: [BlobID]))> =
+            unlessRefused(answer) { [self] read, rows, files in
                 shards.onUpkeepLane(.all, answer) { [self] queries in
+                    try queries.prefetch(files.unknown, queries.blob)
                     let late = try files.unknown.compactMap { blob in
                         try Self.unlessCorrupt { try queries.blob(blob) }
                     }
@@ -121,12 +124,21 @@ package final class BackupSource: BackupPort {
                         if pins.count == Pin.countMax {
                             pins[pins.min { $0.value.usedMs < $1.value.usedMs }?.key ?? 0] = nil
                         }
-                        pins[id] = Pin(rows: rows, records: records, usedMs: shards.monotonicMs)
+                        pins[id] = Pin(
+                            read: read, rows: rows, records: records, usedMs: shards.monotonicMs)
                     }
                     return .begun(pin: id, origin)
                 }
             }
-        shards.onUpkeepLane(.all, complete) { [self] queries in
+        shards.run(.all, on: shards.upkeepLane, complete) { [self] read in
+            let queries = try shards.queries(read)
+            try queries.prefetchMedia()
+            if let shard = read.rows.remote?.silent.min() {
+                throw ServiceError(
+                    .unavailable,
+                    "no node of shard \(shard) answers, and a backup needs all shards: start them first"
+                )
+            }
             // A parent's snapshot may have come since the barrier, ahead of its child's.
             for split in queries.shards.splits where split.isFinished {
                 if try Self.unlessCorrupt({ try queries.turn(of: UInt16(split.child)) }) == 0 {
@@ -137,12 +149,13 @@ package final class BackupSource: BackupPort {
             }
             let rows = Salvage(queries.view.snapshot)
             if let files = try Self.unlessCorrupt({ try queries.livingBlobs() }) {
-                return (rows, files)
+                read.rows.remote?.forgetRows()
+                return (read, rows, files)
             }
             let files = try ChatQueries(SalvagedRows(rows)).livingBlobs()
             let records = Dictionary(files.records.map { ($0.blob, $0) }) { $1 }
             salvagedRecords.withLock { $0 = records }
-            return (rows, files)
+            return (read, rows, files)
         }
     }
 
@@ -168,13 +181,22 @@ package final class BackupSource: BackupPort {
         _ id: UInt64, _ answer: @escaping Answer<BackupAnswer>,
         _ body: @escaping @Sendable (Pin) throws -> BackupAnswer
     ) {
-        shards.onUpkeepLane(.any, answer) { [self] _ in
+        let begin: @Sendable () -> Void = { [self] in
             let pin = pinned.withLock { pins in
                 pins[id]?.usedMs = shards.monotonicMs
                 return pins[id]
             }
-            return try pin.map(body) ?? .gone
+            guard let pin else { return answer(.success(.gone)) }
+            // A source that has lost its snapshot makes the backup begin again.
+            let orGone: Answer<BackupAnswer> = {
+                answer($0 == .failure(.slotMoved) ? .success(.gone) : $0)
+            }
+            QueryRun(
+                shards: shards, asker: .node, lane: shards.upkeepLane, answer: orGone,
+                query: { _ in try body(pin) }, mayRestart: false
+            ).step(pin.read)
         }
+        if !shards.upkeepLane(begin) { shards.refuse(answer, .overloaded) }
     }
 
     private func rows(
@@ -184,12 +206,19 @@ package final class BackupSource: BackupPort {
         guard KeySchema.all.contains(where: { $0.keyspace == keyspace }),
             key.count <= TreeOptions.keyBytesMax
         else { throw ServiceError(.invalidArgument, "keyspace or key: is none of this release") }
-        let chunk = try pin.rows.rows(keyspace, from: key, to: [0xFF], bytesMax: 1 << 20)
-        if chunk.next == nil, keyspace == KeySchema.all.last?.keyspace {
+        let piece = pin.read.rows.pieces(of: keyspace, from: key, to: [0xFF]).first
+        if case (let keys, let shard?)? = piece {
+            let chunk = try pin.read.rows.chunk(of: keyspace, keys, in: shard)
+            return .rows(chunk.packed, next: chunk.next)
+        }
+        let end = piece?.keys.upper ?? [0xFF]
+        let chunk = try pin.rows.rows(keyspace, from: key, to: end, bytesMax: 1 << 20)
+        let next = chunk.next ?? (end == [0xFF] ? nil : end)
+        if next == nil, keyspace == KeySchema.all.last?.keyspace {
             pinned.withLock { $0[id] = nil }
         }
         return chunk.isDamaged
-            ? .salvaged(chunk.packed, next: chunk.next) : .rows(chunk.packed, next: chunk.next)
+            ? .salvaged(chunk.packed, next: next) : .rows(chunk.packed, next: next)
     }
 
     /// What this node lacks comes from another. A file that no node has may just have been deleted.
