@@ -72,6 +72,8 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
     case upwardFrame
     /// What a node says to a relay.
     case downwardFrame
+    /// A request to the source of a shard, or the rows that it sends.
+    case sourceRows
     /// The body of an incoming webhook.
     case webhook
     /// A form or a file from a bot.
@@ -120,6 +122,7 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .encryptedLayout: FuzzEncryptedLayouts.run(input)
         case .upwardFrame: FuzzRelay.upward(input)
         case .downwardFrame: FuzzRelay.downward(input)
+        case .sourceRows: FuzzSource.run(input)
         case .webhook: FuzzWebhooks.body(input)
         case .multipart: FuzzMultipart.body(input)
         }
@@ -159,6 +162,7 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .encryptedLayout: FuzzEncryptedLayouts.seeds
         case .upwardFrame: FuzzRelay.upwardSeeds
         case .downwardFrame: FuzzRelay.downwardSeeds
+        case .sourceRows: FuzzSource.seeds
         case .webhook: FuzzWebhooks.seeds
         case .multipart: FuzzMultipart.seeds
         }
