@@ -110,6 +110,10 @@ package final class ChatNode: Sendable {
         flow = parts.machine.flow
         participation = parts.participation
 
+        flow.subscribers.search = { [searches = parts.searches] in
+            searches.answer($0, $1, for: $2, by: $3, $4)
+        }
+        media.reader = { [shards] in shards.read(for: $0) }
         storage.indexer.start()
         participation.readMap()
         try store.start(
@@ -166,8 +170,9 @@ package final class ChatNode: Sendable {
         upkeep.watchDisk()
         parts.accounts.start()
         if shards.isAlone { return }
-        every(.seconds(1)) { [participation, placements] in
+        every(.seconds(1)) { [participation, placements, work = parts.work] in
             participation.tick()
+            work.tick()
             placements.tick()
         }
     }

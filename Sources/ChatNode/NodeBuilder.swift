@@ -51,6 +51,7 @@ final class NodeBuilder {
     private lazy var loadMeter = LoadMeter(
         store: store, meters: meters, clock: seams.clock,
         cores: configuration.cores)
+    lazy var work = WorkReports(store: store, meter: loadMeter)
 
     // MARK: Accounts and people
 
@@ -91,7 +92,7 @@ final class NodeBuilder {
         attachments: attachments, names: names)
     private lazy var conversations = Conversations(shards: shards)
     lazy var earlierMentions = EarlierMentions(shards: shards)
-    private lazy var searches = Searches(
+    lazy var searches = Searches(
         shards: shards, indexer: storage.indexer, touches: storage.touches, names: names,
         work: quotas.work, lanes: lanes.searchers)
     lazy var retention = RetentionJob(
@@ -164,11 +165,13 @@ final class NodeBuilder {
     // MARK: The cluster and its operators
 
     private lazy var maps = MapChanges(shards: shards, store: store)
-    private lazy var fileMoves = FileMoves(maps: maps, splits: splits, media: media, notice: notice)
+    private lazy var fileMoves = FileMoves(
+        maps: maps, splits: splits, media: media, work: work, notice: notice)
     lazy var membership = Membership(maps: maps, media: media, moves: fileMoves)
-    lazy var splits = Splits(shards: shards, store: store, notice: notice)
+    lazy var splits = Splits(shards: shards, store: store, work: work, notice: notice)
     lazy var placements = Placements(
         maps: maps, splits: splits, fileMoves: fileMoves, store: store, reports: reports,
+        work: work,
         configuration: configuration,
         notice: notice)
     lazy var participation = Participation(
@@ -182,7 +185,8 @@ final class NodeBuilder {
         formerData: FormerData(in: configuration.directory, seams.fileSystem),
         formation: storage.formation, notice: notice)
     lazy var peerFrames = PeerFrames(
-        cluster: store.cluster, formation: storage.formation, live: live, notice: notice)
+        cluster: store.cluster, formation: storage.formation, live: live, work: work, notice: notice
+    )
     lazy var upkeep = StorageUpkeep(
         shards: shards, store: store, blobs: storage.blobs, disk: storage.disk, lanes: lanes,
         configuration: configuration, fail: storage.opening.fail)
@@ -191,7 +195,7 @@ final class NodeBuilder {
         directory: configuration.directory, files: seams.fileSystem, random: random)
     lazy var reports = NodeReports(
         store: store, media: media, disk: storage.disk, meters: meters, quotas: quotas,
-        loadMeter: loadMeter, tails: tails, searchFigures: storage.searchFigures,
+        loadMeter: loadMeter, work: work, tails: tails, searchFigures: storage.searchFigures,
         publicURL: configuration.publicURL)
 
     // MARK: What the front end asks

@@ -41,7 +41,7 @@ import Testing
         var map = Samples.zonedMap
         let parts = [
             "020101000000", "01", "0172017a00", "0000000ae0a71280dddb01c0cf2400",
-            "80e8eda1ba010000c0ee6d", "0101", "00", "010101",
+            "80e8eda1ba010000c0ee6d", "46", "0101", "00", "010101",
         ]
         #expect(Hex.encode(encode(map)) == parts.joined())
         #expect(try decode(encode(map)) == map)
@@ -53,7 +53,10 @@ import Testing
     func sets() throws {
         var map = Samples.spreadMap
         #expect(
-            Hex.encode(encode(map)).hasSuffix("02" + "010001020300" + "02ac02010203010104" + "00"))
+            Hex.encode(encode(map)).hasSuffix(
+                "02" + "01000102030000" + "02ac0201020300010104" + "00"))
+        #expect(try decode(encode(map)) == map)
+        map.layout?.sets[0].relieve(by: .init(source: 2, target: 4))
         #expect(try decode(encode(map)) == map)
         map.nodes.removeLast()
         #expect(throws: DecodeError.self) { try decode(encode(map)) }

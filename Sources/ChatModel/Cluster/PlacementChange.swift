@@ -26,6 +26,8 @@ package struct PlacementChange: Equatable, Sendable {
     package var moveBytesPerSecond: UInt64?
     /// See ``PlacementPolicy/replaceAfterMs``.
     package var replaceAfterMs: UInt64?
+    /// See ``PlacementPolicy/busyPercent``.
+    package var busyPercent: UInt64?
     /// Gives the leaders that an operator has chosen back to the planner.
     package var unpins = false
 
@@ -37,6 +39,7 @@ package struct PlacementChange: Equatable, Sendable {
         if let leaderRegion { layout.policy.leaderRegion = leaderRegion }
         if let roundTripMs { layout.policy.roundTripMs = roundTripMs }
         if let gainPercent { layout.policy.gainPercent = gainPercent }
+        if let busyPercent { layout.policy.busyPercent = busyPercent }
         if let sustainMs { layout.policy.sustainMs = sustainMs }
         if let cooldownMs { layout.policy.cooldownMs = cooldownMs }
         if let warmupMs { layout.policy.warmupMs = warmupMs }

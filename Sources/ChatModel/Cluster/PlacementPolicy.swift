@@ -35,8 +35,16 @@ package struct PlacementPolicy: Equatable, Codable, Sendable {
     package var moveBytesPerSecond: UInt64 = 0
     /// How long a node may be away before others take its place in its sets.
     package var replaceAfterMs: UInt64 = 1_800_000
+    /// Without learners, a node gives shards away while its apply lane is at least this busy.
+    package var busyPercent: UInt64 = 70
 
     package init() {}
+
+    /// ``busyPercent`` as a share.
+    package var busyRatio: Double { Double(busyPercent) / 100 }
+
+    /// ``gainPercent`` as a share.
+    package var gainRatio: Double { Double(gainPercent) / 100 }
 
     /// The rate of a node with this setting.
     package func moveRate(or own: UInt64) -> UInt64 {
@@ -52,6 +60,7 @@ package struct PlacementPolicy: Equatable, Codable, Sendable {
             return "--learners off needs --replicas 3: give --learners on to keep all on every node"
         }
         if shardBytes < 1_000_000 { return "shard size: at least 1 MB" }
+        if !(1...100).contains(busyPercent) { return "busy: 1 to 100 percent" }
         if !(1...100).contains(gainPercent) { return "gain: 1 to 100 percent" }
         guard
             [sustainMs, cooldownMs, warmupMs, replaceAfterMs].allSatisfy(
@@ -77,6 +86,7 @@ package struct PlacementPolicy: Equatable, Codable, Sendable {
         (spreadsFiles, hasLearners) = (spread > 0, spread < 2)
         moveBytesPerSecond = try reader.readVarint()
         replaceAfterMs = try reader.readVarint()
+        busyPercent = try reader.readVarint()
         guard objection == nil else { throw .invalid(offset: start, what: "placement policy") }
     }
 
@@ -91,5 +101,6 @@ package struct PlacementPolicy: Equatable, Codable, Sendable {
         writer.write(varint: !hasLearners ? 2 : spreadsFiles ? 1 : 0)
         writer.write(varint: moveBytesPerSecond)
         writer.write(varint: replaceAfterMs)
+        writer.write(varint: busyPercent)
     }
 }

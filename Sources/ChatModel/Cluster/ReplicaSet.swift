@@ -28,6 +28,8 @@ package struct ReplicaSet: Equatable, Sendable {
     package var voters: [UInt16]
     /// The move that is under way.
     package var move: Move?
+    /// The last nodes that it has left because of load. It does not return to even out disks.
+    package private(set) var relieved: [UInt16] = []
 
     package init(shard: UInt32, firstSlot: Slot, voters: [UInt16]) {
         (self.shard, self.firstSlot, self.voters) = (shard, firstSlot, voters)
@@ -38,9 +40,17 @@ package struct ReplicaSet: Equatable, Sendable {
 
     /// The set after a move.
     package func after(_ move: Move) -> ReplicaSet {
-        ReplicaSet(
-            shard: shard, firstSlot: firstSlot,
-            voters: voters.map { $0 == move.source ? move.target : $0 }.sorted())
+        var next = self
+        next.voters = voters.map { $0 == move.source ? move.target : $0 }.sorted()
+        next.move = nil
+        next.relieved.removeAll { $0 == move.target }
+        return next
+    }
+
+    /// Begins a move because of load.
+    package mutating func relieve(by move: Move) {
+        self.move = move
+        relieved = relieved.suffix(Self.size - 1) + [move.source]
     }
 
     init(from reader: inout ByteReader, nodes: [UInt16]) throws(DecodeError) {
@@ -51,6 +61,9 @@ package struct ReplicaSet: Equatable, Sendable {
         for _ in 0..<Self.size {
             voters.append(try reader.readNode(among: nodes.filter { $0 > voters.last ?? 0 }))
         }
+        for _ in 0..<(try reader.readCount(max: Self.size)) {
+            relieved.append(UInt16(try reader.readCount(max: Int(UInt16.max))))
+        }
         guard try reader.readFlag() else { return }
         move = Move(
             source: try reader.readNode(among: voters),
@@ -60,6 +73,8 @@ package struct ReplicaSet: Equatable, Sendable {
     func write(to writer: inout ByteWriter) {
         writer.write(varint: UInt64(shard))
         for number in [firstSlot.rawValue] + voters { writer.write(varint: UInt64(number)) }
+        writer.write(varint: UInt64(relieved.count))
+        for node in relieved { writer.write(varint: UInt64(node)) }
         writer.write(flag: move != nil)
         guard let move else { return }
         for node in [move.source, move.target] { writer.write(varint: UInt64(node)) }

@@ -90,6 +90,12 @@ package struct ShardMap: Equatable, Sendable {
     /// The number above all that are taken.
     package var nextShard: UInt32 { (splits.last?.child ?? founders.upperBound) + 1 }
 
+    /// How many more shards splits can make.
+    package var freeShards: Int { max(0, Int(Self.dataShardsMax) + 1 - Int(nextShard)) }
+
+    /// The shards that have both accounts and conversations.
+    package var mixedShards: [UInt32] { dataShards.filter { soleKind(of: $0) == nil } }
+
     /// The data shard of a slot.
     package func shard(of slot: Slot) -> UInt32 { run(of: slot).shard }
 

@@ -34,6 +34,12 @@ package struct Slot: Hashable, Comparable, Sendable {
 }
 
 extension ClosedRange<Slot> {
+    /// How many slots it has.
+    package var width: Int { Int(upperBound.rawValue - lowerBound.rawValue) + 1 }
+
+    /// Whether an upper part can begin at a slot.
+    package func isDivided(by slot: Slot) -> Bool { slot > lowerBound && slot <= upperBound }
+
     /// The first slot of the upper half by some weight. Nil if no slot leaves a tenth of the weight
     /// on each side, as when one conversation has nearly all.
     package func median(by weight: (Self) -> UInt64) -> Slot? {

@@ -14,6 +14,8 @@ struct ClusterSurvey {
     let fileBytesPerSecond: UInt64
     let split: Split?
     let spread: Spread?
+    let rows: RowSurvey
+    let load: LoadSurvey
     let moves: [Balancer.Move]
     let nowMs: Milliseconds
 
@@ -30,17 +32,26 @@ struct ClusterSurvey {
         let survived = FailureDomain.allCases.filter { allVoters.allSatisfy($0.isSurvived) }.map(
             \.rawValue)
         let arrivals = map.nodes.filter { !$0.isLeaving }.compactMap(arrival)
+        var rowSteps = rows.steps + nodes.compactMap(rows.awaitedReport)
+        if !map.hasLearners, spread == nil {
+            rowSteps.append(
+                Step(action: "this node counts the files", reason: "moves depend on them"))
+        }
+        let risks: [[String]] = [
+            nodeRisks, shortfalls.map { "N\($0.text.dropFirst())." },
+            FailureDomain.allCases.compactMap(risk), restoreRisks, load.limits,
+        ]
         return ClusterPlan(
             policy: layout.policy, files: layout.sets.isEmpty ? [] : spread?.shares ?? [],
             voters: layout.voters, leaders: layout.leaders.map(\.node),
             pinned: layout.leaders.indices.filter { layout.leaders[$0].isPinned },
             survives: (voters.count >= 3 ? ["node"] : []) + survived,
-            risks: nodeRisks + shortfalls.map { "N\($0.text.dropFirst())." }
-                + FailureDomain.allCases.compactMap(risk) + restoreRisks,
+            risks: Array(risks.joined()),
             steps: Array(
                 [
                     splitSteps.filter { step in !fileSteps.contains { $0.action == step.action } },
-                    arrivals, fileSteps, handOvers, map.nodes.compactMap(departure),
+                    arrivals, load.steps, fileSteps, rowSteps, handOvers,
+                    map.nodes.compactMap(departure),
                     moves.map(step),
                 ].joined()))
     }
@@ -58,10 +69,12 @@ struct ClusterSurvey {
                     + "in shard 0. Start or remove it."
         }
         let spare = groups.map { ($0.count - 1) / 2 - $0.count(where: absent.contains) }.min() ?? 0
+        let scope = map.hasLearners ? "" : " in some shard"
         let margin =
             spare < 0
-            ? "No majority is left. If the voters are lost for good, see 'magpie recover --help'."
-            : "The loss of one more voter stops the service."
+            ? "No majority is left\(scope). If the voters are lost for good, see "
+                + "'magpie recover --help'."
+            : "The loss of one more voter stops the service\(scope)."
         return (voters.count < 3 ? [few] : []) + away + (away.isEmpty || spare > 0 ? [] : [margin])
     }
 
@@ -106,7 +119,9 @@ struct ClusterSurvey {
                 shouldVote(number, in: $0)
                     && (!$0.voters.contains(number) || $0.learners.contains(number))
             }
-        let isNew = shards.contains { !($0.voters + $0.learners).contains(number) }
+        let isNew = shards.contains {
+            self.rows.isEverywhere($0.shard) && !($0.voters + $0.learners).contains(number)
+        }
         let lacksRows = isNew || report?.isConnected == true && report?.isReady == false
         // What a node fetches for a move is a step of its own.
         let media = layout.sets.contains { $0.move?.target == number } ? nil : report?.media
@@ -140,7 +155,7 @@ struct ClusterSurvey {
     }
 
     private var splitSteps: [Step] {
-        guard let split else { return [] }
+        guard let split, map.hasLearners || !split.isByKind else { return [] }
         return [
             Step(
                 action: "shard \(split.parent) splits",

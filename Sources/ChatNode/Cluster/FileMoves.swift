@@ -4,7 +4,7 @@ import Replication
 import ShardStore
 import Synchronization
 
-/// Keeps the replica sets in the cluster's map, as ``SpreadPlanner`` advises.
+/// Keeps the replica sets in the cluster's map, as ``SpreadPlanner`` and ``LoadPlanner`` advise.
 ///
 ///     the map names a target ──▶ it fetches the files ──▶ the map makes it a voter
 ///                                  the group follows ◀──┴──▶ the source drops its copies
@@ -23,20 +23,30 @@ final class FileMoves: Sendable {
     private let maps: MapChanges
     private let splits: Splits
     private let media: MediaKeeper
+    private let work: WorkReports
     private let notice: @Sendable (String) -> Void
     private let watch = Mutex(Watch())
+    private let loadPlanner = Mutex(LoadPlanner())
 
     init(
-        maps: MapChanges, splits: Splits, media: MediaKeeper,
+        maps: MapChanges, splits: Splits, media: MediaKeeper, work: WorkReports,
         notice: @escaping @Sendable (String) -> Void
     ) {
         self.maps = maps
         self.splits = splits
         self.media = media
+        self.work = work
         self.notice = notice
     }
 
     private var shards: Shards { maps.shards }
+
+    /// What is done for the busy nodes.
+    var loadSurvey: LoadSurvey {
+        LoadSurvey(
+            map: maps.store.cluster.map, findings: loadPlanner.withLock { $0.findings },
+            nowMs: shards.monotonicMs)
+    }
 
     /// How the files stand under a map; nil unless it spreads them and they are counted.
     func spread(under map: ClusterMap) -> Spread? {
@@ -64,7 +74,9 @@ final class FileMoves: Sendable {
         for shard in owners.dataShards {
             if let slots = owners.slots(of: shard) { sets.divide(at: slots.lowerBound, for: shard) }
         }
-        return Spread(map, sets: sets, rules: rules, stocks: media.stocks, sizes: sizes)
+        return Spread(
+            map, sets: sets, rules: rules, stocks: media.stocks, sizes: sizes,
+            work: map.hasLearners ? nil : work.all, freeShards: owners.freeShards)
     }
 
     /// Throws if going over to a map would fill a disk, or leave files with fewer copies.
@@ -75,17 +87,19 @@ final class FileMoves: Sendable {
             throw ServiceError(
                 .unavailable, "this node still counts the files: try again in a moment")
         }
-        let total = present.sizes.bytes(in: Slot(rawValue: 0)...Slot.last)
+        let what = map.hasLearners ? "files" : "rows and files"
         for node in next.staying
         where !map.site(of: node).isStandby
-            && (next.replicaSets.isEmpty || next.site(of: node).isStandby)
+            && (next.replicaSets.isEmpty || next.site(of: node).isStandby
+                || next.hasLearners && !map.hasLearners)
         {
-            guard let capacity = present.stocks[node]?.capacityBytes, capacity < total else {
+            let total = present.bytes(on: node, under: next)
+            guard let capacity = present.capacity(of: node), capacity < total else {
                 continue
             }
             throw ServiceError(
                 .conflict,
-                "node \(node) would keep all \(total / 1_000_000) MB of files, and has room for "
+                "node \(node) would keep all \(total / 1_000_000) MB of \(what), and has room for "
                     + "\(capacity / 1_000_000) MB: enlarge its disk, or raise its diskBudget")
         }
         let (before, after) = (SetRules(map, lost: []).fitNodes, SetRules(next, lost: []).fitNodes)
@@ -121,16 +135,48 @@ final class FileMoves: Sendable {
             if watch.present != present { (watch.present, watch.changedMs) = (present, nowMs) }
             return nowMs >= watch.changedMs + Self.settleMs
         }
+        let remedy = followLoad(under: map)
         guard shards.isCaughtUp, shards.leads(ShardMap.meta), let spread = spread(under: map) else {
             return
         }
         let mayBalance =
             map.layout?.policy.isPaused == false && (isSettled || map.replicaSets.isEmpty)
-        let sets = nextSets(spread, mayBalance: mayBalance)
+        let sets = nextSets(spread, mayBalance: mayBalance, remedy: remedy)
         if sets != map.replicaSets || canReplaceVoter(in: spread) { store(sets, after: spread) }
     }
 
-    private func nextSets(_ spread: Spread, mayBalance: Bool) -> [ReplicaSet] {
+    /// Returns what is due because of load.
+    private func followLoad(under map: ClusterMap) -> LoadPlanner.Remedy? {
+        guard !map.hasLearners, !map.replicaSets.isEmpty else {
+            loadPlanner.withLock { $0 = LoadPlanner() }
+            return nil
+        }
+        guard let spread = spread(under: map), let work = spread.work else { return nil }
+        let (maySplit, nowMs) = (shards.map.freeShards > 0, shards.monotonicMs)
+        var planner = loadPlanner.withLock { $0 }
+        let due = planner.step(
+            map, work: work, maySplit: maySplit, nowMs: nowMs, hasRoom: spread.hasRoom)
+        loadPlanner.withLock { [planner] in $0 = planner }
+        return due
+    }
+
+    /// Returns the sets once a remedy has begun.
+    private func begin(_ remedy: LoadPlanner.Remedy, in sets: [ReplicaSet]) -> [ReplicaSet] {
+        var next = sets
+        if let slot = remedy.slot {
+            splits.split(remedy.shard, at: UInt64(slot.rawValue)) { [notice] result in
+                guard case .success = result else { return }
+                notice("shard \(remedy.shard) splits, since node \(remedy.move.source) is too busy")
+            }
+        } else if let place = sets.firstIndex(where: { $0.shard == remedy.shard }) {
+            next[place].relieve(by: remedy.move)
+        }
+        return next
+    }
+
+    private func nextSets(_ spread: Spread, mayBalance: Bool, remedy: LoadPlanner.Remedy?)
+        -> [ReplicaSet]
+    {
         let (stored, ended) = (
             spread.map.replicaSets,
             zip(spread.sets, spread.afterFilledMoves).map { set, next in
@@ -140,18 +186,23 @@ final class FileMoves: Sendable {
         if !stored.isEmpty, ended != stored { return ended }
         let planner = spread.planner
         // Accounts part first: each split by number before that would cost another shard.
-        if stored.isEmpty, splits.mixedShard != nil { return [] }
-        let splitting = splits.underWay?.parent ?? splits.mixedShard.map { _ in ShardMap.meta }
+        let (isParting, splitting) = (splits.mixedShard != nil, splits.underWay?.parent)
+        if stored.isEmpty, isParting { return [] }
         let repairs = planner.steps.filter {
             $0.isRepair && spread.sets[$0.place].shard != splitting
+                && !spread.isSilent(spread.sets[$0.place])
         }
         if !stored.isEmpty, !repairs.isEmpty, let sets = spread.makingWayForRepairs { return sets }
-        if !stored.isEmpty, !mayBalance || splitting != nil || !repairs.isEmpty {
+        if !stored.isEmpty, !mayBalance || isParting || splitting != nil || !repairs.isEmpty {
             return spread.beginning(repairs)
         }
-        if mayBalance, let (shard, slot) = planner.usefulSplit,
-            shards.map.nextShard <= ShardMap.dataShardsMax
+        if let remedy { return begin(remedy, in: stored) }
+        // Disks wait for busy nodes, whose meters a move would spoil, and for all sizes.
+        if loadPlanner.withLock({ $0.next != nil }) || spread.sets.contains(where: spread.isSilent)
         {
+            return stored
+        }
+        if mayBalance, let (shard, slot) = planner.usefulSplit {
             splits.split(shard, at: UInt64(slot.rawValue)) { _ in }
             return stored
         }
@@ -195,6 +246,7 @@ final class FileMoves: Sendable {
             for set in sets where !stored.contains(set) {
                 let move = set.move.map {
                     "; node \($0.target) fetches them to relieve \($0.source)"
+                        + (set.relieved.contains($0.source) ? ", which is too busy" : "")
                 }
                 notice(
                     "the files of shard \(set.shard) are on the nodes \(set.voters)" + (move ?? ""))

@@ -12,6 +12,7 @@ package final class Placements: Sendable {
     private let fileMoves: FileMoves
     private let store: ShardStore
     private let reports: NodeReports
+    private let work: WorkReports
     private let fileBytesPerSecond: UInt64
     private let notice: @Sendable (String) -> Void
     private let balancer = Mutex(Balancer())
@@ -20,7 +21,7 @@ package final class Placements: Sendable {
 
     init(
         maps: MapChanges, splits: Splits, fileMoves: FileMoves, store: ShardStore,
-        reports: NodeReports,
+        reports: NodeReports, work: WorkReports,
         configuration: NodeConfiguration,
         notice: @escaping @Sendable (String) -> Void
     ) {
@@ -29,6 +30,7 @@ package final class Placements: Sendable {
         self.fileMoves = fileMoves
         self.store = store
         self.reports = reports
+        self.work = work
         self.notice = notice
         fileBytesPerSecond = configuration.media.bytesPerSecond
         configuredSite = Mutex(
@@ -93,9 +95,14 @@ package final class Placements: Sendable {
             },
             fileBytesPerSecond: cluster.layout.policy.moveRate(or: fileBytesPerSecond),
             split: splits.underWay, spread: fileMoves.spread(under: map),
+            rows: RowSurvey(map: map, owners: shards.map, work: work.all),
+            load: fileMoves.loadSurvey,
             moves: node == nil ? balancer.withLock { $0.moves } : [], nowMs: shards.monotonicMs
         ).plan
     }
+
+    /// What is done for busy nodes, or why nothing can be. Nil while every node has every shard.
+    package var relief: [String]? { cluster.map.hasLearners ? nil : fileMoves.loadSurvey.advice }
 
     /// Every node follows the load each second, so that a new leader of the meta shard can go on.
     func tick() {
@@ -113,7 +120,7 @@ package final class Placements: Sendable {
         if map.isPlain { return }
         let loads = Dictionary(
             uniqueKeysWithValues: reports.nodes().filter(\.isReady).map { ($0.number, $0.load) })
-        let measured = reports.load().shards
+        let measured = reports.loadOfAllShards().shards
         let rates = (0..<shards.map.nextShard).map { shard in
             measured.first { $0.shard == shard }?.commandsPerSecond ?? 0
         }
@@ -142,6 +149,7 @@ package final class Placements: Sendable {
     ) {
         maps.propose(answer) {
             try maps.requireMajority(under: $0)
+            try splits.check($0)
             try fileMoves.check($0)
         } change: { map in
             var layout = map.layout ?? cluster.layout

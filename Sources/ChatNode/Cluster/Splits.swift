@@ -18,24 +18,48 @@ package final class Splits: Sendable {
 
     private let shards: Shards
     private let store: ShardStore
+    private let work: WorkReports
     private let notice: @Sendable (String) -> Void
     private let isWorking = Atomic(false)
     private let ticks = Atomic(0)
 
-    init(shards: Shards, store: ShardStore, notice: @escaping @Sendable (String) -> Void) {
+    init(
+        shards: Shards, store: ShardStore, work: WorkReports,
+        notice: @escaping @Sendable (String) -> Void
+    ) {
         self.shards = shards
         self.store = store
+        self.work = work
         self.notice = notice
     }
 
-    /// The split whose first step this node has applied, and not yet its last.
-    var underWay: Split? { shards.map.splits.first { !$0.isFinished } }
+    /// The split whose first step is applied, and not yet its last.
+    var underWay: Split? {
+        let map = shards.map
+        return map.splits.first { !$0.isFinished }
+            ?? work.all.nodes.values.flatMap(\.splits).first { $0.child == map.nextShard }
+    }
 
     /// A shard that must give its accounts away before its learners can go.
     var mixedShard: ShardID? {
         let map = shards.map
-        return store.cluster.map.hasLearners
-            ? nil : map.dataShards.first { map.soleKind(of: $0) == nil }
+        if store.cluster.map.hasLearners || map.freeShards == 0 { return nil }
+        let mixed = map.mixedShards
+        return mixed.first { map.slots(of: $0).flatMap(move) == nil } ?? mixed.first
+    }
+
+    /// Throws if the accounts could not get their own shards, as a map demands.
+    func check(_ next: ClusterMap) throws {
+        guard store.cluster.map.hasLearners, !next.hasLearners else { return }
+        let map = shards.map
+        let coming = underWay.map { $0.isByKind ? -1 : map.soleKind(of: $0.parent) == nil ? 1 : 0 }
+        let needed = map.mixedShards.count + (coming ?? 0)
+        guard needed > map.freeShards else { return }
+        throw ServiceError(
+            .conflict,
+            "--learners off needs \(needed) more shards for the accounts, and only "
+                + "\(map.freeShards) of \(ShardMap.dataShardsMax) are left: keep the learners, "
+                + "and use --replicas 3 for space and relays for sockets")
     }
 
     /// Begins a split, by default where it halves the shard's bytes. From the answer on it finishes
@@ -94,6 +118,11 @@ package final class Splits: Sendable {
 
     private func plan(_ shard: ShardID, at slot: UInt64?, in map: ShardMap) throws -> Split {
         let slots = try divisibleSlots(of: shard, in: map)
+        // The child of a mixed shard is mixed, too.
+        let needed = map.mixedShards.count + (map.soleKind(of: shard) == nil ? 2 : 1)
+        guard store.cluster.map.hasLearners || needed <= map.freeShards else {
+            throw ServiceError(.conflict, "the shards that are left are needed for the accounts")
+        }
         let (first, last) = (slots.lowerBound.rawValue, slots.upperBound.rawValue)
         guard first < last else {
             throw ServiceError(
@@ -114,7 +143,11 @@ package final class Splits: Sendable {
         store.cluster.map.replicaSet(at: slots.lowerBound)?.move
     }
 
-    private func median(of slots: ClosedRange<Slot>) -> Slot? { slots.median(by: tableBytes) }
+    private func median(of slots: ClosedRange<Slot>) -> Slot? {
+        let shard = shards.map.shard(of: slots.lowerBound)
+        if shards.isLocal(shard) { return slots.median(by: tableBytes) }
+        return work.all[shard]?.sizeMedian.flatMap { slots.isDivided(by: $0) ? $0 : nil }
+    }
 
     private func tableBytes(of slots: ClosedRange<Slot>) -> UInt64 {
         store.tree.estimatedBytes(in: [shards.map.range(of: slots)])
@@ -124,6 +157,8 @@ package final class Splits: Sendable {
 
     /// The node calls it each second.
     func tick() {
+        // The leader goes by the tables of other nodes for the shards that it lacks.
+        if !store.cluster.map.hasLearners, !shards.leads(ShardMap.meta) { _ = beginSizeCheck() }
         guard shards.isCaughtUp, shards.level.splitsShards, shards.leads(ShardMap.meta),
             !isWorking.exchange(true, ordering: .acquiring)
         else { return }
@@ -168,24 +203,32 @@ package final class Splits: Sendable {
         }
     }
 
-    private func splitLargeShard() {
+    /// Returns whether it is time to look at the sizes.
+    private func beginSizeCheck() -> Bool {
         let (policy, map) = (store.cluster.layout.policy, shards.map)
         guard !shards.isAlone, !policy.isPaused, map.nextShard <= ShardMap.dataShardsMax,
             ticks.add(1, ordering: .relaxed).newValue.isMultiple(of: Self.sizeCheckTicks)
-        else { return rest() }
+        else { return false }
         // Only tables are measured, and a memtable may be larger than a small limit.
         if store.tree.memtableBytes > policy.shardBytes / 2 {
             _ = store.run { [store] in store.cut() }
         }
-        guard let (shard, slot) = largeShard else { return rest() }
+        return true
+    }
+
+    private func splitLargeShard() {
+        guard beginSizeCheck(), let (shard, slot) = largeShard else { return rest() }
         split(shard, at: UInt64(slot.rawValue)) { [self] _ in rest() }
     }
 
     /// The first shard above the policy's size that can be split now, and its middle.
     var largeShard: (shard: ShardID, slot: Slot)? {
         let (limit, map) = (store.cluster.layout.policy.shardBytes, shards.map)
+        let reported = work.all
         for shard in map.dataShards {
-            guard let slots = map.slots(of: shard), tableBytes(of: slots) > limit,
+            guard let slots = map.slots(of: shard),
+                (shards.isLocal(shard) ? tableBytes(of: slots) : reported.rowBytes(in: slots))
+                    > limit,
                 move(of: slots) == nil, let slot = median(of: slots)
             else { continue }
             return (shard, slot)

@@ -19,7 +19,7 @@ extension Spread {
                 action:
                     "shard \(sets[place].shard) moves from node \(move.source) "
                     + "to node \(move.target)",
-                reason: reason(for: move) + note, bytes: left,
+                reason: reason(for: move, of: sets[place]) + note, bytes: left,
                 seconds: left / max(1, bytesPerSecond))
         }
         var steps: [ClusterPlan.Step] = sets.enumerated().compactMap { place, set in
@@ -41,7 +41,8 @@ extension Spread {
         for planned in planner.steps where planned.isRepair || split == nil {
             steps.append(
                 step(
-                    planned.move, at: planned.place, left: bytes(at: planned.place),
+                    planned.move, at: planned.place,
+                    left: movedBytes(in: sets.slots(at: planned.place)),
                     planned.isRepair ? "" : paused))
         }
         if let split {
@@ -73,10 +74,11 @@ extension Spread {
             }
     }
 
-    private func reason(for move: ReplicaSet.Move) -> String {
+    private func reason(for move: ReplicaSet.Move, of set: ReplicaSet) -> String {
         if !map.staying.contains(move.source) { return "node \(move.source) leaves" }
         if rules.lost.contains(move.source) { return "node \(move.source) stays away" }
         if map.site(of: move.source).isStandby { return "node \(move.source) is a standby" }
-        return "that spreads the files better"
+        if set.relieved.contains(move.source) { return "node \(move.source) is too busy" }
+        return "that spreads the \(work == nil ? "files" : "rows and files") better"
     }
 }

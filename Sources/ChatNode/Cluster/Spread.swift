@@ -9,33 +9,69 @@ struct Spread {
     let rules: SetRules
     let stocks: [NodeNumber: StockReport]
     let sizes: FileSizes
+    /// Nil while every node has all rows, so that only files move.
+    let work: ClusterWork?
+    private let freeShards: Int?
     /// One for each shard, without the moves that cannot end.
     private(set) var sets: [ReplicaSet]
 
     init(
         _ map: ClusterMap, sets: [ReplicaSet], rules: SetRules, stocks: [NodeNumber: StockReport],
-        sizes: FileSizes
+        sizes: FileSizes, work: ClusterWork? = nil, freeShards: Int? = nil
     ) {
+        (self.work, self.freeShards) = (work, freeShards)
         (self.map, self.sets, self.rules, self.stocks, self.sizes) = (
             map, sets, rules, stocks, sizes
         )
         for (place, set) in sets.enumerated() {
             guard let target = set.move?.target else { continue }
-            let hasRoom = bytes(on: target) <= stocks[target]?.capacityBytes ?? .max
+            let hasRoom = bytes(on: target) <= capacity(of: target) ?? .max
             if !hasRoom || !rules.fitNodes.contains(target) { self.sets[place].move = nil }
         }
     }
 
     var planner: SpreadPlanner {
-        SpreadPlanner(
-            sets, rules: rules, capacities: stocks.mapValues(\.capacityBytes),
-            fileBytes: sizes.bytes)
+        var capacities: [NodeNumber: UInt64] = [:]
+        for node in stocks.keys { capacities[node] = capacity(of: node) }
+        return SpreadPlanner(
+            sets, rules: rules, capacities: capacities, fileBytes: movedBytes, work: work,
+            policy: map.layout?.policy ?? PlacementPolicy(), freeShards: freeShards)
+    }
+
+    /// What a node has room for, of all that moves with shards.
+    func capacity(of node: NodeNumber) -> UInt64? {
+        let rows = work?.rowBytes(on: node) ?? 0
+        return stocks[node].map { min($0.capacityBytes, .max - rows) + rows }
+    }
+
+    /// The files of some slots, and their rows if those move too.
+    func movedBytes(in slots: ClosedRange<Slot>) -> UInt64 {
+        sizes.bytes(in: slots) + (work?.rowBytes(in: slots) ?? 0)
+    }
+
+    func hasRoom(on node: NodeNumber, for slots: ClosedRange<Slot>) -> Bool {
+        Double(bytes(on: node) + movedBytes(in: slots))
+            < Double(capacity(of: node) ?? 0) * SpreadPlanner.fillMax
+    }
+
+    /// Whether nobody has the rows of a set to give. Its move must not hold up any other.
+    func isSilent(_ set: ReplicaSet) -> Bool { work?.silent.contains(set.shard) == true }
+
+    /// The bytes of the files, and of the rows of conversations, that a node keeps under a map.
+    func bytes(on node: NodeNumber, under next: ClusterMap) -> UInt64 {
+        let hasAll = next.replicaSets.isEmpty || next.site(of: node).isStandby
+        return sets.indices.map { place -> UInt64 in
+            let slots = sets.slots(at: place)
+            if hasAll || sets[place].nodes.contains(node) { return movedBytes(in: slots) }
+            return next.hasLearners ? work?.rowBytes(in: slots) ?? 0 : 0
+        }.reduce(0, +)
     }
 
     func bytes(at place: Int) -> UInt64 { sizes.bytes(in: sets.slots(at: place)) }
 
     private func bytes(on node: NodeNumber) -> UInt64 {
-        sets.indices.filter { sets[$0].nodes.contains(node) }.map(bytes(at:)).reduce(0, +)
+        sets.indices.filter { sets[$0].nodes.contains(node) }.map(sets.slots).map(movedBytes)
+            .reduce(0, +)
     }
 
     /// What a node lacks of a set; nil until it has said so under this map.
@@ -84,7 +120,8 @@ struct Spread {
     /// time, and a lost one in none.
     func beginning(_ steps: [SpreadPlanner.Step]) -> [ReplicaSet] {
         var next = sets
-        var busy = Set(sets.compactMap(\.move).flatMap { [$0.source, $0.target] })
+        var busy = Set(
+            sets.filter { !isSilent($0) }.compactMap(\.move).flatMap { [$0.source, $0.target] })
         var waiting = Set(sets.indices.filter { sets[$0].move != nil })
         for step in steps {
             let nodes = Set([step.move.source, step.move.target]).subtracting(rules.lost)

@@ -7,15 +7,17 @@ struct PeerFrames: Sendable {
     private let cluster: ClusterLinks
     private let formation: Formation
     private let live: LiveSessions
+    private let work: WorkReports
     private let notice: @Sendable (String) -> Void
 
     init(
-        cluster: ClusterLinks, formation: Formation, live: LiveSessions,
+        cluster: ClusterLinks, formation: Formation, live: LiveSessions, work: WorkReports,
         notice: @escaping @Sendable (String) -> Void
     ) {
         self.cluster = cluster
         self.formation = formation
         self.live = live
+        self.work = work
         self.notice = notice
     }
 
@@ -26,6 +28,7 @@ struct PeerFrames: Sendable {
                 return live.take(try SourceFrame<NoteToSource>(unpacking: frame), from: node)
             case NoteFromSource.frameKind:
                 return live.take(try SourceFrame<NoteFromSource>(unpacking: frame), from: node)
+            case NodeWork.frameKind: return work.take(try NodeWork(unpacking: frame), from: node)
             default: break
             }
             let decoded = try NodeFrame.decode(frame)

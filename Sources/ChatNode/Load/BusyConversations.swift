@@ -1,6 +1,6 @@
 import ChatModel
 
-/// Finds the conversations that cause the most work, in constant memory.
+/// Finds the conversations that cause the most work, in bounded memory.
 ///
 /// This is Space-Saving (Metwally, Agrawal and El Abbadi, 2005): a conversation without a counter
 /// takes over the lightest one, with its weight. So each conversation with more than a 32nd of the
@@ -22,10 +22,19 @@ struct BusyConversations {
         }
     }
 
+    /// What was counted in one period. That includes the events of remote shards.
+    struct Counts {
+        var conversations: [Count] = []
+        /// The exact number of changes, by the number of their slot.
+        var slots: [UInt16: Int] = [:]
+    }
+
+    private var slots: [UInt16: Int] = [:]
     private var counters: [(count: Count, weight: Int)] = []
 
     /// Counts one entry or read mark, and the sockets that heard of it.
     mutating func note(_ conversation: ConversationID, deliveries: Int) {
+        slots[conversation.slot.rawValue, default: 0] += 1
         let new = Count(conversation: conversation, changes: 1, deliveries: deliveries)
         var lightest = (place: 0, weight: Int.max)
         for place in counters.indices {
@@ -45,8 +54,11 @@ struct BusyConversations {
     }
 
     /// Returns the counts, and starts again from nothing.
-    mutating func take() -> [Count] {
-        defer { counters.removeAll(keepingCapacity: true) }
-        return counters.map(\.count)
+    mutating func take() -> Counts {
+        defer {
+            counters.removeAll(keepingCapacity: true)
+            slots = [:]
+        }
+        return Counts(conversations: counters.map(\.count), slots: slots)
     }
 }

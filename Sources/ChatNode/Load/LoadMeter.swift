@@ -1,4 +1,5 @@
 import ChatEngine
+import ChatModel
 import Platform
 import ShardStore
 import Synchronization
@@ -34,9 +35,10 @@ final class LoadMeter: Sendable {
     }
 
     /// Reads the counters. The apply lane calls this each second, with what it counted meanwhile.
-    func sample(_ conversations: [BusyConversations.Count]) {
+    func sample(_ counts: BusyConversations.Counts) {
         var sample = Self.read(store.meters, clock)
-        sample.conversations = conversations
+        sample.conversations = counts.conversations
+        if !store.cluster.map.hasLearners { sample.slots = counts.slots }
         // Catching up after a start says nothing about the capacity for clients.
         let isCaughtUp = meters.isCaughtUp.load(ordering: .relaxed)
         window.withLock { [sample] window in
@@ -46,6 +48,10 @@ final class LoadMeter: Sendable {
 
     func report() -> LoadReport {
         present.report(tableBytes: store.tableBytes(), map: store.owners.map)
+    }
+
+    func work(under map: ShardMap) -> NodeWork {
+        present.work(tableBytes: store.tableBytes(), map: map)
     }
 
     private static func read(_ meters: StoreMeters, _ clock: any Clock) -> LoadWindow.Sample {

@@ -6,7 +6,7 @@ import ShardStore
 ///
 /// The time before the first sample counts as idle, so that a start does not look like overload.
 struct LoadWindow {
-    private static let nanoseconds: UInt64 = 30_000_000_000
+    private static let nanoseconds: UInt64 = NodeWork.windowMs * 1_000_000
     private static let silenceNsMax: UInt64 = 3_000_000_000
     private static let conversationsMax = 10
 
@@ -18,10 +18,14 @@ struct LoadWindow {
         var shards: [ShardID: ShardWork] = [:]
         /// Unlike the other counters, these cover only the time since the previous sample.
         var conversations: [BusyConversations.Count] = []
+        /// So do the changes in each slot.
+        var slots: [UInt16: Int] = [:]
     }
 
     private var first: Sample
     private var later: [Sample] = []
+    /// The sums over the later samples.
+    private var slots: [UInt16: Int] = [:]
     private var saturatedSinceNs: UInt64?
 
     init(from first: Sample) { self.first = first }
@@ -40,7 +44,11 @@ struct LoadWindow {
         // A sample that spans more than a window stands for all the windows within it.
         let sinceNs = min(sample.nowNs, last.nowNs + Self.nanoseconds)
         later.append(sample)
-        while later[0].nowNs + Self.nanoseconds <= sample.nowNs { first = later.removeFirst() }
+        slots.merge(sample.slots, uniquingKeysWith: +)
+        while later[0].nowNs + Self.nanoseconds <= sample.nowNs {
+            first = later.removeFirst()
+            slots.merge(first.slots, uniquingKeysWith: -)
+        }
         let isSaturated = busyRatio >= LoadReport.saturatedRatio
         saturatedSinceNs = isSaturated ? saturatedSinceNs ?? sinceNs : nil
     }
@@ -52,7 +60,7 @@ struct LoadWindow {
         var (window, sample) = (self, last)
         sample.busyNs += nowNs - last.nowNs
         sample.nowNs = nowNs
-        sample.conversations = []
+        (sample.conversations, sample.slots) = ([], [:])
         window.add(sample)
         return window
     }
@@ -76,6 +84,39 @@ struct LoadWindow {
                 deliveriesPerSecond: Double($0.deliveries) / seconds)
         }
         return report
+    }
+
+    /// The report as other nodes get it, with the place at which each shard's work is halved.
+    func work(tableBytes: [(shard: ShardID, bytes: UInt64)], map: ShardMap) -> NodeWork {
+        let report = report(tableBytes: tableBytes, map: map)
+        let byShard = Dictionary(grouping: slots) { map.shard(of: Slot(rawValue: $0.key)) }
+        var work = NodeWork()
+        work.busyRatio = report.busyRatio
+        work.shards = report.shards.map { own in
+            let (range, counts) = (map.slots(of: own.shard), byShard[own.shard] ?? [])
+            func changes(in part: ClosedRange<Slot>) -> UInt64 {
+                counts.reduce(0) {
+                    part.contains(Slot(rawValue: $1.key)) ? $0 + UInt64($1.value) : $0
+                }
+            }
+            var shard = NodeWork.Shard(shard: own.shard, slotCount: range?.width ?? 0)
+            (shard.tableBytes, shard.busyRatio) = (own.tableBytes, own.busyRatio)
+            shard.commandsPerSecond = own.commandsPerSecond
+            shard.bytesPerSecond = own.bytesPerSecond
+            guard let range, case let total = Double(changes(in: range)), total > 0 else {
+                return shard
+            }
+            if let middle = range.median(by: changes) {
+                shard.loadMedian = middle
+                shard.upperShare = Double(changes(in: middle...range.upperBound)) / total
+            }
+            if let top = report.conversations.first(where: { $0.shard == own.shard }) {
+                shard.top = top.conversation
+                shard.topShare = min(1, top.changesPerSecond * seconds / total)
+            }
+            return shard
+        }
+        return work
     }
 
     private var rankedConversations: [BusyConversations.Count] {

@@ -18,13 +18,15 @@ package final class NodeReports: Sendable {
     private let meters: NodeMeters
     private let quotas: Quotas
     private let loadMeter: LoadMeter
+    private let work: WorkReports
     private let tails: TailCache
     private let searchFigures: SearchFigures
     private let publicURL: String?
 
     init(
         store: ShardStore, media: MediaKeeper, disk: DiskWatch, meters: NodeMeters, quotas: Quotas,
-        loadMeter: LoadMeter, tails: TailCache, searchFigures: SearchFigures, publicURL: String?
+        loadMeter: LoadMeter, work: WorkReports, tails: TailCache, searchFigures: SearchFigures,
+        publicURL: String?
     ) {
         self.store = store
         self.media = media
@@ -32,6 +34,7 @@ package final class NodeReports: Sendable {
         self.meters = meters
         self.quotas = quotas
         self.loadMeter = loadMeter
+        self.work = work
         self.tails = tails
         self.searchFigures = searchFigures
         self.publicURL = publicURL
@@ -71,6 +74,20 @@ package final class NodeReports: Sendable {
     /// Where this node's work has come from lately.
     package func load() -> LoadReport { loadMeter.report() }
 
+    /// The same, with the figures that their holders report for remote shards.
+    package func loadOfAllShards() -> LoadReport {
+        var report = load()
+        let (remote, reported) = (store.owners.remote, work.all)
+        report.shards = report.shards.map { own in
+            guard remote.contains(own.shard), let told = reported[own.shard] else { return own }
+            return LoadReport.Shard(
+                shard: own.shard, tableBytes: told.tableBytes,
+                commandsPerSecond: told.commandsPerSecond, bytesPerSecond: told.bytesPerSecond,
+                busyRatio: told.busyRatio)
+        }
+        return report
+    }
+
     /// What the log and the apply lane count.
     package var storeMeters: StoreMeters { store.meters }
 
@@ -82,6 +99,14 @@ package final class NodeReports: Sendable {
 
     /// How all shards stood here half a second ago at most.
     package func shards() -> [ShardReport] { store.reports.get() }
+
+    /// The shards for which neither this node nor any that it reaches answers.
+    package func downShards() -> [ShardReport] {
+        let remote = store.owners.remote
+        return shards().filter {
+            remote.contains($0.shard) && cluster.sources(of: $0.shard).isEmpty
+        }
+    }
 
     // MARK: The cluster
 
@@ -172,7 +197,8 @@ package final class NodeReports: Sendable {
 
     private var awaitedShards: String {
         var byLeader: [String: [String]] = [:]
-        for report in shards() {
+        let remote = store.owners.remote
+        for report in shards() where !remote.contains(report.shard) {
             let leader = report.leader.map { number in
                 let isHere = number == cluster.node || cluster.isConnected(number)
                 return "led by node \(number)" + (isHere ? "" : ", which is not connected")

@@ -52,7 +52,7 @@ package struct Balancer: Sendable {
             else { return nil }
             let ledRate: Double = shards.filter { $0.0.node == leader.node }.map(\.1).reduce(0, +)
             let cost: Double = load / 2 * rate / ledRate
-            guard load - target.value - cost >= Double(policy.gainPercent) / 100 else { return nil }
+            guard load - target.value - cost >= policy.gainRatio else { return nil }
             let dueMs = moves.first { $0.shard == shard }?.dueMs ?? nowMs + policy.sustainMs
             return Move(shard: shard, node: target.key, dueMs: dueMs)
         }

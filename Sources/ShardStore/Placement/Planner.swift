@@ -63,7 +63,26 @@ package struct Planner {
             return ShardLayout.Leader(
                 node: eligible.contains(node) ? node : eligible[shard % eligible.count])
         }
+        if !policy.hasLearners { spreadNewLeaders(in: &layout) }
         return layout
+    }
+
+    /// A hash over the meta shard's voters would pass the other nodes by.
+    private func spreadNewLeaders(in layout: inout ShardLayout) {
+        let leaders = layout.leaders
+        let new = leaders.indices.filter { leaders[$0] != present.leaders.dropFirst($0).first }
+        var led: [NodeNumber: Int] = [:]
+        for shard in leaders.indices where !new.contains(shard) {
+            led[leaders[shard].node, default: 0] += 1
+        }
+        for shard in new {
+            let nodes = eligible(among: layout.voters(of: UInt32(shard)))
+            guard let node = nodes.min(by: { led[$0, default: 0] < led[$1, default: 0] }) else {
+                continue
+            }
+            layout.leaders[shard].node = node
+            led[node, default: 0] += 1
+        }
     }
 
     /// The voters that may lead.

@@ -20,12 +20,12 @@ import Testing
             busy.note(id, deliveries: 2)
             exact[id, default: 0] += 1
         }
-        let counts = busy.take().sorted { $0.weight > $1.weight }
+        let counts = busy.take().conversations.sorted { $0.weight > $1.weight }
         #expect(counts.count == BusyConversations.countersMax)
         let whole = BusyConversations.Count(conversation: hot, changes: 250, deliveries: 500)
         #expect(counts.first == whole)
         for count in counts { #expect(count.changes <= exact[count.conversation] ?? 0) }
-        let rest = busy.take()
+        let rest = busy.take().conversations
         #expect(rest.isEmpty)
     }
 
@@ -35,7 +35,7 @@ import Testing
         let huge = ConversationID(high: 1, low: 0)
         busy.note(huge, deliveries: 10_000)
         for low in UInt64(0)..<1_000 { busy.note(ConversationID(high: 2, low: low), deliveries: 2) }
-        let top = busy.take().max { $0.weight < $1.weight }
+        let top = busy.take().conversations.max { $0.weight < $1.weight }
         #expect(top?.conversation == huge)
     }
 }

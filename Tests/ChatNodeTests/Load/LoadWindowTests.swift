@@ -26,6 +26,17 @@ import Testing
         }
     }
 
+    @Test("A shard is halved by the recent changes of its own slots")
+    func median() {
+        sample.slots = [5: 1_000]
+        work(seconds: 10, busyMs: 500)
+        sample.slots = [0: 100, 100: 100, 101: 200, 9_000: 5_000]
+        work(seconds: 30, busyMs: 500)
+        let shard = window.work(tableBytes: [(1, 7)], map: ShardMap(dataShards: 2)).shards[0]
+        #expect(shard.loadMedian?.rawValue == 101)
+        #expect(shard.upperShare == 0.5 && shard.topShare == 0.25)
+    }
+
     @Test("Only the last 30 seconds count")
     func forgets() {
         work(seconds: 100, busyMs: 1_000)

@@ -1,0 +1,72 @@
+import ChatEngine
+import ChatModel
+import LSMTree
+import Replication
+import ShardStore
+import Synchronization
+
+/// Exchanges ``NodeWork`` with the other nodes, so that each can plan for shards that it lacks.
+/// Nothing is sent while every node has everything.
+final class WorkReports: Sendable {
+    /// A report counts for so many seconds.
+    private static let lifeTicks = 5
+
+    private struct State {
+        var ticks = 0
+        var reports: [NodeNumber: (work: NodeWork, tick: Int)] = [:]
+        var sizeMedians: [ShardID: Slot] = [:]
+    }
+
+    private let store: ShardStore
+    private let meter: LoadMeter
+    private let state = Mutex(State())
+
+    init(store: ShardStore, meter: LoadMeter) {
+        self.store = store
+        self.meter = meter
+    }
+
+    /// What all nodes have said lately, this one included.
+    var all: ClusterWork {
+        ClusterWork(state.withLock { $0.reports.mapValues(\.work) }, shards: store.owners.map)
+    }
+
+    func take(_ work: NodeWork, from node: NodeNumber) {
+        state.withLock { state in
+            let tick = state.ticks
+            state.reports[node] = (work, tick)
+        }
+    }
+
+    /// The node calls it each second.
+    func tick() {
+        let ticks = state.withLock { state in
+            let ticks = state.ticks + 1
+            state.ticks = ticks
+            state.reports = state.reports.filter { ticks <= $1.tick + Self.lifeTicks }
+            return ticks
+        }
+        let (map, remote) = (store.owners.map, store.owners.remote)
+        if store.cluster.map.hasLearners, remote.isEmpty { return }
+        // Finding a median walks the tables many times, so the shards take turns.
+        let local = map.owners(of: .conversations).filter { !remote.contains($0) }
+        if !local.isEmpty { findSizeMedian(of: local[ticks % local.count], in: map) }
+        let medians = state.withLock { $0.sizeMedians }
+        var work = meter.work(under: map)
+        work.shards.removeAll { remote.contains($0.shard) }
+        for (place, shard) in work.shards.enumerated() {
+            work.shards[place].sizeMedian = medians[shard.shard]
+        }
+        work.vacant = store.owners.vacant.sorted()
+        work.splits = map.splits.filter { !$0.isFinished }
+        take(work, from: store.cluster.node)
+        store.cluster.tellAll { work.packed }
+    }
+
+    private func findSizeMedian(of shard: ShardID, in map: ShardMap) {
+        let slot = map.slots(of: shard)?.median {
+            store.tree.estimatedBytes(in: [map.range(of: $0)])
+        }
+        state.withLock { $0.sizeMedians[shard] = slot }
+    }
+}
