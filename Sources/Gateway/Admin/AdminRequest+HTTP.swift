@@ -74,6 +74,8 @@ extension AdminRequest {
                 "warmupMs": change.warmupMs?.description, "paused": change.isPaused?.description,
                 "shardBytes": change.shardBytes?.description,
                 "spreadsFiles": change.spreadsFiles?.description,
+                "hasLearners": change.hasLearners?.description,
+                "busyPercent": change.busyPercent?.description,
                 "moveBytesPerSecond": change.moveBytesPerSecond?.description,
                 "replaceAfterMs": change.replaceAfterMs?.description,
                 "unpin": change.unpins ? "true" : nil,

@@ -75,6 +75,8 @@ extension Routes {
         change.isPaused = try givenFlag(request, "paused")
         change.shardBytes = try number(request, "shardBytes")
         change.spreadsFiles = try givenFlag(request, "spreadsFiles")
+        change.hasLearners = try givenFlag(request, "hasLearners")
+        change.busyPercent = try number(request, "busyPercent")
         change.moveBytesPerSecond = try number(request, "moveBytesPerSecond")
         change.replaceAfterMs = try number(request, "replaceAfterMs")
         change.unpins = try flag(request, "unpin")

@@ -33,8 +33,14 @@ struct AdminCalls: Sendable {
         case .nodes: return .json(NodeList(status.reports.nodes()))
         case .shards: return .json(ShardList(status.reports.shards()))
         case .relays: return .json(status.gateway.relays)
-        case .load: return .json(LoadStatus(status.reports.load(), nodes: status.reports.nodes()))
-        case .hot: return .json(HotSpots(status.reports.load(), nodes: status.reports.nodes()))
+        case .load:
+            return .json(
+                LoadStatus(status.reports.loadOfAllShards(), nodes: status.reports.nodes()))
+        case .hot:
+            return .json(
+                HotSpots(
+                    status.reports.loadOfAllShards(), nodes: status.reports.nodes(),
+                    relief: placements.relief))
         case .media: return .json(mediaList)
         case .verifyMedia:
             defer { media.verifyEverywhere() }

@@ -24,7 +24,7 @@ package struct HotSpots: Codable, Sendable {
     /// What stands out, and what would help.
     package let advice: [String]
 
-    init(_ report: LoadReport, nodes: [NodeReport]) {
+    init(_ report: LoadReport, nodes: [NodeReport], relief: [String]?) {
         node = nodes.first(where: \.isSelf)?.number ?? 0
         load = LoadStatus(report, nodes: nodes)
         conversations = report.conversations.map {
@@ -32,6 +32,6 @@ package struct HotSpots: Codable, Sendable {
                 conversation: $0.conversation.description, shard: $0.shard,
                 changesPerSecond: $0.changesPerSecond, deliveriesPerSecond: $0.deliveriesPerSecond)
         }
-        advice = LoadAdvice(report: report, nodes: nodes).all
+        advice = LoadAdvice(report: report, nodes: nodes, relief: relief).all
     }
 }

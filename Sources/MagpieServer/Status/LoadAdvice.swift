@@ -12,6 +12,8 @@ struct LoadAdvice {
 
     let report: LoadReport
     let nodes: [NodeReport]
+    /// See ``Placements/relief``.
+    var relief: [String]?
 
     /// The lasting problems, for the Server page. They name no conversation, since operators'
     /// accounts do not see who talks to whom.
@@ -25,7 +27,8 @@ struct LoadAdvice {
 
     /// Everything that stands out right now, for `magpie admin hot`.
     var all: [String] {
-        [absence, saturation, dominance].compactMap(\.self) + busyNodes + largeShards
+        [absence, saturation, dominance].compactMap(\.self) + (relief ?? []) + busyNodes
+            + largeShards
     }
 
     private var absence: String? {
@@ -35,8 +38,15 @@ struct LoadAdvice {
 
     private var saturation: String? {
         guard report.busyRatio >= LoadReport.saturatedRatio else { return nil }
-        return "This node is near its limit of messages. Faster cores or a faster disk would help. "
-            + "More nodes would not, because every node applies every message."
+        let finding =
+            "This node is near its limit of messages. Faster cores or a faster disk would help."
+        if relief != nil { return finding }
+        if dominance != nil {
+            return finding + " More nodes would not: a conversation cannot be split."
+        }
+        let hasEnough = nodes.count { !$0.site.isStandby && !$0.isLeaving } > ReplicaSet.size
+        return finding + " So would \(hasEnough ? "" : "four or more nodes with ")"
+            + "'magpie admin placement set --learners off': now every node applies every message."
     }
 
     private var dominance: String? {

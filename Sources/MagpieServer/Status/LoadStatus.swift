@@ -13,7 +13,7 @@ package struct LoadStatus: Codable, Sendable {
         package let overloaded: Bool
     }
 
-    /// The work for one shard on the answering node.
+    /// The work for one shard on the answering node, or else on a node that has it.
     package struct Shard: Codable, Sendable {
         /// The shard's number.
         package let shard: UInt32

@@ -32,6 +32,7 @@ struct NodeFigures {
     var presenceRecords = 0
     var relays: [RelayList.Relay] = []
     var bots = BotStatus()
+    var downShards = 0
 
     /// `/metrics`, in the Prometheus text format.
     var metrics: String {
@@ -64,6 +65,7 @@ struct NodeFigures {
         lines.count("page_misses_total", "Newest pages looked up in the rows.", pages.misses)
         lines.count("page_shared_total", "Readers that shared another one's look-up.", pages.shared)
         lines.text += ShardStatus.metrics(shards)
+        lines.add("shards_down", "Shards for which no node within reach answers.", downShards)
         lines.add("nodes", "Nodes in the cluster.", nodes.count)
         lines.add("presence_records", "Users whose presence this node holds.", presenceRecords)
         lines.add("relays", "Relays that are linked to this node.", relays.count)

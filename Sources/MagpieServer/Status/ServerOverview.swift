@@ -3,6 +3,7 @@ import ChatModel
 import ChatNode
 import Foundation
 import NIOPosix
+import ShardStore
 
 /// The facts behind ``ServerSummary``, and the warnings that follow from them. Disk, certificate
 /// and backup are those of the node that answers.
@@ -26,6 +27,7 @@ struct ServerOverview {
     /// Where people reach the server from elsewhere, when that is known.
     var outsideURL: String?
     var load = LoadReport()
+    var downShards: [ShardReport] = []
 
     /// The time of the file `last-backup`, which each complete backup renews.
     static func lastBackupMs(in directory: String) async -> Milliseconds? {
@@ -40,7 +42,9 @@ struct ServerOverview {
 
     /// Each says what is wrong and what to do; the most urgent come first.
     var warnings: [String] {
-        let urgent = [diskWarning, corruptionWarning, lostFilesWarning] + nodes.map(Self.warning)
+        let urgent =
+            [diskWarning, corruptionWarning, lostFilesWarning] + downShards.map(Self.outage)
+            + nodes.map(Self.warning)
         let rest = [certificateWarning, providerWarning, registrationWarning, backupWarning]
         let others = (rest + [backupPlaceWarning]).compactMap(\.self) + placeWarnings
         return urgent.compactMap(\.self) + LoadAdvice(report: load, nodes: nodes).warnings + others
@@ -72,6 +76,12 @@ struct ServerOverview {
         return
             "Uploaded files are damaged or missing, and no node has a good copy: \(count) in all. "
             + "Use 'magpie-dump blob restore' with a backup, or erase the messages that show them."
+    }
+
+    private static func outage(of shard: ShardReport) -> String? {
+        let voters = shard.voters.map(\.description).joined(separator: ", ")
+        return "Shard \(shard.shard) is down, so its conversations cannot be read or written. It "
+            + "needs two of the nodes \(voters)."
     }
 
     private static func warning(about node: NodeReport) -> String? {

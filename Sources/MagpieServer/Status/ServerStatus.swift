@@ -60,6 +60,6 @@ package struct ServerStatus: Codable, Sendable {
         clusterNode = figures.number
         groupsLed = figures.groupsLed
         nodes = figures.nodes.map { NodeStatus($0, forOperator: forOperator) }
-        shards = figures.shards.map(ShardStatus.init)
+        shards = ShardList(figures.shards).shards
     }
 }

@@ -6,14 +6,14 @@ package struct ShardList: Codable, Sendable {
     /// All shards, as the node that answers has them.
     package let shards: [ShardStatus]
 
-    init(_ reports: [ShardReport]) { shards = reports.map(ShardStatus.init) }
+    init(_ reports: [ShardReport]) { shards = reports.map { ShardStatus($0, among: reports) } }
 }
 
 /// One node's replica of a shard.
 package struct ShardStatus: Codable, Sendable {
     /// The shard's number.
     package let shard: UInt32
-    /// The replica's role in Raft, such as `leader`.
+    /// The replica's role in Raft, such as `leader`; `remote` if the node has none.
     package let role: String
     /// The term that the replica is in.
     package let term: QuotedInteger
@@ -35,8 +35,15 @@ package struct ShardStatus: Codable, Sendable {
     let verified: QuotedInteger?
     /// The first and the last of its slots. The meta shard has none.
     package let slots: [UInt16]?
+    /// `accounts` or `conversations`, if the shard has only those.
+    package let kind: String?
 
-    init(_ report: ShardReport) {
+    init(_ report: ShardReport, among all: [ShardReport]) {
+        kind = report.slots.flatMap { slots in
+            let accounts = Slot(rawValue: slots.lowerBound.rawValue, of: .accounts)
+            return all.contains { $0.slots?.contains(accounts) == true }
+                ? "\(slots.lowerBound.kind)" : nil
+        }
         shard = report.shard
         slots = report.slots.map { [$0.lowerBound.rawValue, $0.upperBound.rawValue] }
         role = report.role
@@ -70,6 +77,7 @@ package struct ShardStatus: Codable, Sendable {
         try fields.encodeIfPresent(lag, forKey: .lag)
         try fields.encodeIfPresent(verified, forKey: .verified)
         try fields.encodeIfPresent(slots, forKey: .slots)
+        try fields.encodeIfPresent(kind, forKey: .kind)
     }
 
     /// Lines of the Prometheus format.
@@ -77,7 +85,7 @@ package struct ShardStatus: Codable, Sendable {
         var lines = MetricLines()
         func add(_ name: String, _ help: String, _ value: (ShardReport) -> UInt64?) {
             lines.start("shard_\(name)", help)
-            for shard in shards {
+            for shard in shards where shard.role != "remote" {
                 guard let value = value(shard) else { continue }
                 lines.add(value, #"shard="\#(shard.shard)""#)
             }

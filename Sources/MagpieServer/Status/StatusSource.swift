@@ -42,7 +42,8 @@ struct StatusSource: Sendable {
             load: reports.load(), presenceRecords: meters.presenceRecords.load(ordering: .relaxed),
             relays: gateway.relays.relays,
             bots: BotStatus(
-                report: botEvents.report, requests: bots?.service?.requests ?? ([:], [:])))
+                report: botEvents.report, requests: bots?.service?.requests ?? ([:], [:])),
+            downShards: reports.downShards().count)
     }
 
     func overview() async -> ServerOverview {
@@ -54,6 +55,7 @@ struct StatusSource: Sendable {
             lastBackupMs: await ServerOverview.lastBackupMs(in: directory),
             certificate: certificate?.shown.validity, providerWarning: providerWarning(),
             nightly: nightly?.status, placeWarnings: nightly?.places.warnings ?? [],
-            outsideURL: outsideURL, load: reports.load())
+            outsideURL: outsideURL, load: reports.loadOfAllShards(),
+            downShards: reports.downShards())
     }
 }

@@ -107,12 +107,15 @@ extension ServerStatus: ShownAnswer {
 
     private func summary(of shards: [ShardStatus]) -> [String] {
         let reached = (nodes ?? []).filter(\.connected).map(\.node)
-        for voters in shards.map(\.voters)
-        where !voters.isEmpty && voters.count(where: reached.contains) * 2 <= voters.count {
-            return [
+        let down = shards.filter {
+            !$0.voters.isEmpty && $0.voters.count(where: reached.contains) * 2 <= $0.voters.count
+        }
+        if let voters = down.first?.voters {
+            let remedy =
                 "no majority of the voters \(list(voters)) can be reached: start them, "
-                    + "or see 'magpie recover --help' if they are lost for good"
-            ]
+                + "or see 'magpie recover --help' if they are lost for good"
+            guard down.allSatisfy({ $0.kind == "conversations" }) else { return [remedy] }
+            return ["shards of conversations that are down: \(list(down.map(\.shard)))", remedy]
         }
         let leaderless = shards.filter { $0.leader == nil }.map(\.shard)
         let leaders =
@@ -120,7 +123,9 @@ extension ServerStatus: ShownAnswer {
             ? "all \(shards.count) shards have a leader"
             : "shards without a leader: \(list(leaderless))"
         // With spread files, every node is a learner of some shards for good.
-        let isSpread = shards.dropFirst().allSatisfy { $0.voters.count == 3 }
+        let isSpread = shards.dropFirst().allSatisfy {
+            $0.voters.count == 3 || $0.kind == "accounts"
+        }
         let settled = (nodes ?? []).filter { ($0.role != nil || isSpread) && $0.ready }.map(\.node)
         return [leaders]
             + shards.compactMap { shard in
@@ -138,10 +143,13 @@ extension NodeList: ShownAnswer {
 extension ShardList: ShownAnswer {
     var lines: [String] {
         let rows = shards.map { shard in
+            let isRemote = shard.role == "remote"
             let cells = [
                 column("\(shard.shard)", 6), column(shard.role, 11), column("\(shard.term)", 6),
-                column(shard.leader?.description ?? "none", 7), column("\(shard.commit)", 11),
-                column("\(shard.applied)", 11), column(shard.lag?.description ?? "-", 7),
+                column(shard.leader?.description ?? "none", 7),
+                column(isRemote ? "-" : "\(shard.commit)", 11),
+                column(isRemote ? "-" : "\(shard.applied)", 11),
+                column(shard.lag?.description ?? "-", 7),
                 column(list(shard.voters), 9), list(shard.learners),
             ]
             return cells.joined()
@@ -151,11 +159,13 @@ extension ShardList: ShownAnswer {
     }
 
     fileprivate var slotLines: [String] {
-        let runs = shards.compactMap { shard in shard.slots.map { (slots: $0, shard: shard.shard) }
+        let runs = shards.compactMap { shard in
+            let kind = shard.kind.map { " (\($0))" } ?? ""
+            return shard.slots.map { (slots: $0, shard: "\(shard.shard)\(kind)") }
         }
         return ["slots        shard"]
             + runs.sorted { $0.slots.lexicographicallyPrecedes($1.slots) }.map {
-                column($0.slots.map(\.description).joined(separator: "-"), 13) + "\($0.shard)"
+                column($0.slots.map(\.description).joined(separator: "-"), 13) + $0.shard
             }
     }
 }

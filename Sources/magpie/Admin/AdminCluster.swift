@@ -1,6 +1,7 @@
 import ArgumentParser
 import ChatModel
 import ChatNode
+import Foundation
 import Gateway
 import MagpieServer
 
@@ -54,8 +55,9 @@ extension Admin {
             abstract: "Add a node to the cluster.",
             discussion: """
                 Start the new node with a configuration file that names all nodes, itself \
-                included; it waits until this command tells the others. It gets every shard's \
-                state, and then votes if the placement has a use for its vote.
+                included; it waits until this command tells the others. It gets its shards, \
+                and then votes if the placement has a use for its vote. More nodes carry more \
+                messages only after "magpie admin placement set --learners off".
 
                 Example:
                   magpie admin add-node --node 4 --peer db4:9080 --node-url https://db4:8080
@@ -71,6 +73,17 @@ extension Admin {
             try await target.change(
                 .addNode(number: node, peer: peer, url: nodeURL, site: site.change),
                 saying: "node \(node) is added; see: magpie admin status")
+            guard !target.json, (try? await wouldGainWithoutLearners()) == true else { return }
+            FileHandle.standardError.show(
+                "every node still applies every message; to share that work: "
+                    + "magpie admin placement set --learners off\n")
+        }
+
+        private func wouldGainWithoutLearners() async throws -> Bool {
+            let (new, others) = try await target.find(node: node)
+            let plan = try ClusterPlan(body: await target.access.find().ask(.plan(without: nil)))
+            return plan.policy.hasLearners && new.role != "standby"
+                && others.count { !$0.leaving && $0.role != "standby" } >= ReplicaSet.size
         }
     }
 

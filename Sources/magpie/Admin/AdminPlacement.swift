@@ -68,6 +68,8 @@ extension Admin {
             case all
         }
 
+        enum Learners: String, CaseIterable, ExpressibleByArgument { case on, off }
+
         static let configuration = CommandConfiguration(
             commandName: "set", abstract: "Change the placement; what you leave out stays.",
             discussion: """
@@ -79,6 +81,7 @@ extension Admin {
                   magpie admin placement set --gain 20 --sustain 10min --cooldown 6h
                   magpie admin placement set --replicas 3 --move-rate 32
                   magpie admin placement set --shard-size 20000
+                  magpie admin placement set --learners off --busy 60
                 """)
         @OptionGroup var target: Target
         @Option(help: "The loss that must leave a majority; auto is a zone where that is possible.")
@@ -89,7 +92,7 @@ extension Admin {
             help: "Milliseconds between the furthest voters and back; elections wait for ten.",
             transform: Self.milliseconds)
         var roundTrip: UInt64?
-        @Option(help: "By how many percent of its capacity a new leader is less busy; at first 10.")
+        @Option(help: "What a move by load must gain, in percent of a node; at first 10.")
         var gain: UInt64?
         @Option(help: "How long that must last; at first 5min.", transform: TimeSpan.init)
         var sustain: TimeSpan?
@@ -105,6 +108,10 @@ extension Admin {
         var shardSize: UInt64?
         @Option(help: "How many nodes keep each file; at first all. With 3, shards may split.")
         var replicas: Replicas?
+        @Option(help: "With off, three nodes keep each conversation and file; at first on.")
+        var learners: Learners?
+        @Option(help: "Percent of apply time at which a node then gives shards away; at first 70.")
+        var busy: UInt64?
         @Option(
             help: "Megabytes a second at which a node fetches files; 0 for its mediaRate.",
             transform: Self.megabytes)
@@ -145,6 +152,8 @@ extension Admin {
             change.warmupMs = warmup?.milliseconds
             change.shardBytes = shardSize
             change.spreadsFiles = replicas.map { $0 == .three }
+            change.hasLearners = learners.map { $0 == .on }
+            change.busyPercent = busy
             change.moveBytesPerSecond = moveRate
             change.replaceAfterMs = replaceAfter?.milliseconds
             change.unpins = unpin

@@ -57,6 +57,7 @@ extension ClusterPlan: ShownAnswer {
             "placement  survive \(policy.survive), leaders in \(region)\(roundTrip)",
             "balancing  " + (policy.isPaused ? "paused" : balancing),
             "shards     " + shardPolicy,
+            "messages   " + rowPolicy,
             "files      " + filePolicy,
             "survives   "
                 + (losses.isEmpty ? "no loss" : "the loss of " + losses.joined(separator: " or "))
@@ -75,6 +76,12 @@ extension ClusterPlan: ShownAnswer {
         "split above \(policy.shardBytes / 1_000_000) MB of rows"
             + (policy.spreadsFiles
                 ? ", and to spread files" : voters.count > 1 ? "" : ", but only in a cluster")
+    }
+
+    private var rowPolicy: String {
+        policy.hasLearners
+            ? "on all nodes (learners on)"
+            : "on three nodes (learners off); shards leave a node \(policy.busyPercent) % busy"
     }
 
     private var filePolicy: String {
