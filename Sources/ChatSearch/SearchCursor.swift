@@ -1,4 +1,5 @@
 package import ChatModel
+import SearchIndex
 
 /// Where a search goes on: opaque text for clients.
 ///
@@ -28,6 +29,10 @@ package enum SearchCursor: Equatable, Sendable {
             self = .rank(rank)
         default: return nil
         }
+    }
+
+    init(behind last: SearchPosition) {
+        self = .message(atMs: last.time, last.conversation, last.key.seq)
     }
 
     var text: String {

@@ -31,6 +31,8 @@ package enum SearchLimits {
     static let pauseNsMax: UInt64 = 300_000_000_000
     /// Postings and documents that one search may look at.
     static let workMax = 20_000_000
+    /// The hits that one source sends end with the first that reaches this size.
+    static let partBytesMax = 1 << 20
     /// How long one search may look for more.
     static let nsMax: UInt64 = 2_000_000_000
 }

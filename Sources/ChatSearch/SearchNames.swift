@@ -7,6 +7,8 @@ final class SearchNames {
     private let queries: SearchRun.Queries
     private let names: Names
     private let conversations: [Sight]
+    /// The names that are titles, each with one conversation that has it, here or elsewhere.
+    var titles: [String: ConversationID] = [:]
     private lazy var titled = Dictionary(grouping: conversations) { $0.title.lowercased() }
 
     /// - Parameter conversations: those that the asker may read.
@@ -32,8 +34,11 @@ final class SearchNames {
     /// conversations are filtered out anyway.
     func conversations(_ name: String) -> [ConversationID] {
         if let id = ConversationID(name) { return [id] }
-        if !name.hasPrefix("@"), let groups = titled[name.lowercased()] {
-            return groups.map(\.conversation)
+        if !name.hasPrefix("@"), case let title = name.lowercased(),
+            let groups = titled[title]?.map(\.conversation) ?? titles[title].map({ [$0] })
+        {
+            titles[title] = groups.first
+            return groups
         }
         return users(name).flatMap { names.pairs(asker, $0) }
     }

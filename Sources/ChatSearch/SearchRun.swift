@@ -1,14 +1,14 @@
-package import ChatEngine
-package import ChatModel
+import ChatEngine
+import ChatModel
 import LSMTree
-package import Platform
-package import Replication
+import Platform
+import Replication
 import SearchIndex
 
 /// One search under way: rights, the engine, and the entries of the hits, all on one lane.
-package struct SearchRun {
+struct SearchRun {
     /// The rows.
-    package typealias Queries = ChatQueries<ClusterRows>
+    typealias Queries = ChatQueries<ClusterRows>
     /// Hits that are looked at in one go when some may have to be passed over for want of a copy.
     private static let copiesMin = 64
 
@@ -27,6 +27,11 @@ package struct SearchRun {
     private let limit: Int
     /// Conversations that the asker has left: what was changed since is not for them.
     private let former: [ConversationID: Sight]
+    private let titles: [String: ConversationID]
+    /// What all parts of the search have agreed on, if they had to.
+    private let shared: SearchTerms?
+    /// The places of the hits in `view`.
+    private var positions: [SearchPosition] = []
     private var work = SearchLimits.workMax
     /// Where the search is: hits up to here were looked at.
     private var position: SearchPosition?
@@ -38,26 +43,30 @@ package struct SearchRun {
 
     /// A search.
     ///
-    /// - Parameter queries: over rows that are not older than `views`.
-    package init(
-        _ query: SearchQuery, _ cursor: SearchCursor?, asker: UserID, queries: Queries,
-        unlisted: UnlistedConversations.Look, views: [GroupID: SearchShardView], shards: ShardMap,
-        names: Names, clock: any Clock
-    ) throws {
+    /// - Parameters:
+    ///   - rank: how many of the best hits were shown before.
+    ///   - queries: over rows that are not older than the searcher's views.
+    init(_ question: SearchQuestion, rank: Int = 0, queries: Queries, on searcher: Searcher) throws
+    {
+        let (query, asker, clock) = (question.query, question.asker, searcher.clock)
+        self.rank = rank
+        position = question.after
+        shared = question.terms
         self.query = query
         self.queries = queries
         self.clock = clock
         let nowNs = clock.monotonicNanoseconds()
         deadlineNs = nowNs &+ SearchLimits.nsMax
-        limit = min(max(query.limit ?? SearchQuery.limitDefault, 1), SearchQuery.limitMax)
-        let rights = try Self.rights(query, asker, queries, unlisted, nowNs)
+        limit = question.count
+        let rights = try Self.rights(query, asker, queries, searcher.unlisted, nowNs)
         view.isPartial = !rights.isComplete
         view.isSealedNotSearched = try rights.conversations.contains {
             try queries.isEncrypted($0, for: asker)
         }
-        meaning = Self.meaning(
-            query, SearchNames(asker, queries, names, rights.conversations),
-            now: clock.wallMilliseconds())
+        let names = SearchNames(asker, queries, searcher.names, rights.conversations)
+        names.titles = question.terms?.titles ?? [:]
+        meaning = Self.meaning(query, names, now: question.nowMs)
+        titles = names.titles
         view.notUnderstood = meaning.notUnderstood
         var filter = Self.filter(query)
         filter.spans = rights.conversations.flatMap { sight in
@@ -71,23 +80,18 @@ package struct SearchRun {
             })
         self.filter = filter
         var snapshots: [SearchSnapshot] = []
-        for shard in Set(rights.conversations.map { shards.shard(of: $0.conversation.slot) })
-            .sorted()
-        {
-            guard let shardView = views[shard] else { continue }
+        for shard in Set(
+            rights.conversations.map { searcher.founders.shard(of: $0.conversation.slot) }
+        )
+        .sorted() {
+            guard let shardView = searcher.views[shard] else { continue }
             if !shardView.isWhole { view.isIndexing = true }
             snapshots.append(try shardView.stage.snapshot())
         }
+        if searcher.unconfirmed.contains(where: { queries.isLocal($0) }) { view.isIndexing = true }
         snapshot = SearchSnapshot(joining: snapshots)
         expression = meaning.expression
         highlighter = Highlighter(expression)
-        switch cursor {
-        case .message(let atMs, let conversation, let seq):
-            position = SearchPosition(
-                time: atMs, key: DocumentKey(conversation: SearchID(conversation), seq: seq))
-        case .rank(let count): rank = count
-        case nil: break
-        }
     }
 
     private static func rights(
@@ -142,11 +146,35 @@ package struct SearchRun {
         return filter
     }
 
+    // MARK: As one of several parts
+
+    /// What the other parts must know. A name that is a title elsewhere may count as words here,
+    /// which does no harm: nobody asks for those.
+    func terms() throws -> SearchTerms {
+        guard query.sort == .relevance else { return SearchTerms(titles: titles) }
+        let words = meaning.copy.map { SearchExpression.any([expression, $0]) } ?? expression
+        return SearchTerms(
+            titles: titles,
+            frequencies: try snapshot.frequencies(
+                for: SearchRequest(words, filter: filter, limit: 0, workMax: work)),
+            mayHaveCopy: try meaning.copy.map { try mayHave($0, behind: nil) } ?? false)
+    }
+
+    /// The hits with their places, by which they are merged.
+    mutating func part() throws -> SearchPart {
+        let found = try run()
+        return SearchPart(
+            hits: zip(positions, found.hits).map { .init(position: $0, shown: $1) },
+            end: found.cursor == nil ? nil : position, atLeast: found.atLeast,
+            isPartial: found.isPartial, isIndexing: found.isIndexing,
+            isSealedNotSearched: found.isSealedNotSearched, notUnderstood: found.notUnderstood)
+    }
+
     // MARK: Searching
 
     /// Searches as words and operators say. Only when something there may be a copy of the query's
     /// text, which is rare, all is searched again with that: what looks like one has to be read.
-    package mutating func run() throws -> SearchView {
+    mutating func run() throws -> SearchView {
         var other = self
         let found = try page()
         guard let words = meaning.copy, try mayHave(words, behind: other.position) else {
@@ -157,13 +185,17 @@ package struct SearchRun {
         other.copy = SearchCopy(query.text)
         // So much is like the text that there is no time to read it all.
         let all = try other.page()
-        return all.isPartial && all.hits.count < found.hits.count ? found : all
+        if all.isPartial, all.hits.count < found.hits.count { return found }
+        self = other
+        return all
     }
 
     /// Whether something of the part that was searched is like `words`.
     private func mayHave(
         _ words: SearchExpression, behind start: SearchPosition?
     ) throws -> Bool {
+        // The words of a copy score too, so all parts look for one or none does.
+        if query.sort == .relevance, let shared { return shared.mayHaveCopy }
         var filter = filter
         if query.sort == .newest, view.cursor != nil, let position {
             filter.times = filter.times.clamped(to: position.time...UInt64.max)
@@ -211,14 +243,19 @@ package struct SearchRun {
                 SearchRequest(
                     expression, filter: filter,
                     order: query.sort == .newest ? .newest : .relevance, limit: fetched,
-                    after: position, workMax: work))
+                    after: position, workMax: work, frequencies: shared?.frequencies))
             work -= found.work
             var looked = 0
             var dropped = 0
             for hit in found.hits.dropFirst(passed).prefix(most) where view.hits.count < limit {
                 position = hit.position
                 looked += 1
-                if let shown = try show(hit) { view.hits.append(shown) } else { dropped += 1 }
+                if let shown = try show(hit) {
+                    view.hits.append(shown)
+                    positions.append(hit.position)
+                } else {
+                    dropped += 1
+                }
             }
             rank += looked
             isMore = found.hits.count > passed + looked
@@ -244,12 +281,7 @@ package struct SearchRun {
     private var cursor: String? {
         switch query.sort {
         case .newest:
-            guard let last = position else { return nil }
-            return SearchCursor.message(
-                atMs: last.time,
-                ConversationID(high: last.key.conversation.high, low: last.key.conversation.low),
-                last.key.seq
-            ).text
+            return position.map { SearchCursor(behind: $0).text }
         case .relevance:
             return rank > 0 ? SearchCursor.rank(rank).text : nil
         }

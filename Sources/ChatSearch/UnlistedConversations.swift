@@ -31,6 +31,8 @@ package final class UnlistedConversations: Sendable {
         var wanted: UInt64 = 1
         var scanned: UInt64 = 0
         var isScanning = false
+        /// The shards whose marks the last search could not see.
+        var remote: Set<UInt32> = []
         /// The next scan is not begun before.
         var scanDueNs: UInt64 = 0
     }
@@ -72,7 +74,14 @@ package final class UnlistedConversations: Sendable {
     private func all(
         _ queries: ChatQueries<ClusterRows>, _ wanted: UInt64, _ nowNs: UInt64
     ) throws -> (conversations: [ConversationID], isComplete: Bool) {
-        try scanIfNeeded(queries, wanted, nowNs)
+        let remote = queries.view.remote?.shards ?? []
+        let hasGained = state.withLock { state in
+            defer { state.remote = remote }
+            if state.remote.isSubset(of: remote) { return false }
+            state.wanted += 1
+            return true
+        }
+        try scanIfNeeded(queries, hasGained ? wanted + 1 : wanted, nowNs)
         var (known, isComplete) = state.withLock { state in
             for (conversation, met) in state.known where met == 0 {
                 state.known[conversation] = nowNs

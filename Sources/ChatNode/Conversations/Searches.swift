@@ -6,7 +6,7 @@ import SearchIndex
 import Session
 import ShardStore
 
-/// Searches the index of this node for messages that the asker may read now.
+/// Searches the indexes of this node and its sources for messages that the asker may read now.
 ///
 ///     confirm that the rows here are up to date ──▶ indexer: what is there? ──▶ search lane:
 ///         rights from the rows, search with the rights as a filter, each hit's entry from the rows
@@ -52,41 +52,60 @@ final class Searches: SearchPort {
         }
         let wanted =
             query.conversation.map { [founders.shard(of: $0.slot)] } ?? founders.dataShards
-        shards.confirm(shards.fresh(.search(query.text, in: query.conversation), for: identity)) {
-            [self, cursor] error in
+        let freshness = shards.fresh(.search(query.text, in: query.conversation), for: identity)
+        read(wanted, freshness, for: asker, answer) { [self, cursor] searcher, read in
+            // What ran while this waited may have used up the share.
+            if !read.isBegun, let refusal = work.refusal(of: asker) { throw refusal }
+            return try measure(asker) {
+                try searcher.search(
+                    query, cursor, for: identity.user, in: shards.queries(read, for: asker))
+            }
+        }
+    }
+
+    /// Answers the question of a node that lacks some shards. That node has admitted the asker.
+    func answer(
+        _ kind: QuestionKind, _ bytes: [UInt8], for versions: [ShardVersion], by asker: Asker,
+        _ answer: @escaping Answer<[UInt8]>
+    ) {
+        read(founders.dataShards, .all, for: asker, answer) { [self] searcher, read in
+            try measure(asker) {
+                try searcher.answer(
+                    kind, bytes, in: shards.queries(read).narrowed(toAnswerFor: versions))
+            }
+        }
+    }
+
+    /// Passes the barrier, looks at the indexes, and only then takes the rows.
+    private func read<Value>(
+        _ indexes: [GroupID], _ freshness: Freshness, for asker: Asker,
+        _ answer: @escaping Answer<Value>,
+        _ body: @escaping @Sendable (Searcher, Read) throws -> Value
+    ) {
+        shards.confirm(freshness) { [self] error in
             if let error { return shards.refuse(answer, error) }
-            let isAsked = indexer.look(wanted) { [self] views in
-                let isQueued = lanes.run(for: asker) { [self] in
-                    let found = work.measureOrRefuse(asker) {
-                        find(query, cursor, identity.user, views)
-                    }
-                    answer(found)
-                }
-                if !isQueued { shards.refuse(answer, .overloaded) }
+            let remote = shards.map.dataShards.filter { !shards.isLocal($0) }
+            let isAsked = indexer.look(indexes) { [self] views in
+                let searcher = Searcher(
+                    views: views, unconfirmed: remote, unlisted: touches.unlisted.look(),
+                    founders: founders, names: names, clock: shards.clock)
+                let lane: QueryRun<Value>.Lane = { [lanes] in lanes.run(for: asker, $0) }
+                shards.run(.any, for: asker, on: lane, answer) { try body(searcher, $0) }
             }
             if !isAsked { shards.refuse(answer, .overloaded) }
         }
     }
 
-    private func find(
-        _ query: SearchQuery, _ cursor: SearchCursor?, _ asker: UserID,
-        _ views: [GroupID: SearchShardView]
-    ) -> Result<SearchView, ServiceError> {
-        // This comes before the snapshot, which may lack whatever is applied after it.
-        let unlisted = touches.unlisted.look()
-        return shards.attempt(for: .user(asker)) { queries in
-            do {
-                var search = try SearchRun(
-                    query, cursor, asker: asker, queries: queries, unlisted: unlisted,
-                    views: views, shards: founders, names: names, clock: shards.clock)
-                return try search.run()
-            } catch let error as SearchError {
-                indexer.noteCorruption(error)
-                _ = shards.report(error)
-                throw ServiceError(
-                    .unavailable, "the search index cannot be read now",
-                    retryAfterMs: StoreLimits.retryMs)
-            }
+    /// Charges the asker for a search, and has an index that it cannot read made anew.
+    private func measure<Value>(_ asker: Asker, _ search: () throws -> Value) throws -> Value {
+        do {
+            return try work.measure(asker) { Result(catching: search) }.get()
+        } catch let error as SearchError {
+            indexer.noteCorruption(error)
+            _ = shards.report(error)
+            throw ServiceError(
+                .unavailable, "the search index cannot be read now",
+                retryAfterMs: StoreLimits.retryMs)
         }
     }
 }

@@ -108,7 +108,7 @@ package enum SearchOrder: Equatable, Sendable {
 /// not move it. By relevance, scores shift as the index grows, so a page may then repeat or miss.
 package struct SearchPosition: Equatable, Sendable {
     /// The score as ordered bits; 0 when the order is by time.
-    var score: UInt64
+    package var score: UInt64
     /// When it was said.
     package var time: UInt64
     /// Which document.
@@ -120,7 +120,7 @@ package struct SearchPosition: Equatable, Sendable {
     }
 
     /// True when it comes before `other`.
-    func precedes(_ other: SearchPosition) -> Bool {
+    package func precedes(_ other: SearchPosition) -> Bool {
         if score != other.score { return score > other.score }
         if time != other.time { return time > other.time }
         if key.conversation != other.key.conversation {
@@ -153,12 +153,14 @@ package struct SearchRequest: Sendable {
     package var after: SearchPosition?
     /// Postings and documents to look at, at most; then the answer is partial.
     package var workMax: Int
+    /// What relevance goes by; nil for the counts of this index alone.
+    package var frequencies: WordFrequencies?
 
     /// A search for the first `limit` hits.
     package init(
         _ expression: SearchExpression, filter: SearchFilter = SearchFilter(),
         order: SearchOrder = .newest, limit: Int, after: SearchPosition? = nil,
-        workMax: Int = 50_000_000
+        workMax: Int = 50_000_000, frequencies: WordFrequencies? = nil
     ) {
         self.expression = expression
         self.filter = filter
@@ -166,6 +168,7 @@ package struct SearchRequest: Sendable {
         self.limit = min(max(0, limit), Self.limitMax)
         self.after = after
         self.workMax = workMax
+        self.frequencies = frequencies
     }
 }
 

@@ -172,7 +172,7 @@ private struct Search {
             _ = try open(entry)
         }
         let relevance = try Relevance(
-            request.expression, parts, request.filter.spans, &budget)
+            request.expression, parts, request.filter.spans, &budget, shared: request.frequencies)
         let single = SingleWordQuery(request.expression)
         if relevance.isEmpty {
             if let single, !single.isPrefix { return }

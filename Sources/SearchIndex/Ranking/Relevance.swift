@@ -26,13 +26,15 @@ final class Relevance {
     let norms: [Double]
     /// Documents that the words have, each word's by itself.
     let postings: Int
+    private let counted: (documents: Double, length: Double, counts: [Double])
 
     /// - Parameters:
     ///   - spans: what may be read; nil: everything.
     ///   - budget: pays for counting where less than a segment may be read.
+    ///   - shared: what to score by, if other indexes are searched too.
     init(
         _ expression: SearchExpression, _ parts: [SearchSnapshot.Part], _ spans: [SearchSpan]?,
-        _ budget: inout SegmentMatcher.Budget
+        _ budget: inout SegmentMatcher.Budget, shared: WordFrequencies? = nil
     ) throws(SearchError) {
         var words: [[UInt8]] = []
         Self.collect(expression, into: &words, depth: 0)
@@ -58,6 +60,12 @@ final class Relevance {
                 counts[index] += Double(count)
             }
         }
+        postings = Int(counts.reduce(0, +))
+        counted = (documents, length, counts)
+        if let shared {
+            (documents, length) = (Double(shared.documents), Double(shared.length))
+            counts = words.map { Double(min(shared.counts[$0] ?? 0, shared.documents)) }
+        }
         let average = length > 0 ? length / documents : 1
         let share = Self.k1 * Self.b / average
         isEmpty = terms.allSatisfy { $0.isEmpty }
@@ -70,8 +78,15 @@ final class Relevance {
             return NaturalLogarithm.of(1 + ratio) * (Self.k1 + 1)
         }
         self.words = words
-        postings = Int(counts.reduce(0, +))
         self.terms = terms
+    }
+
+    /// What was counted in these parts.
+    var frequencies: WordFrequencies {
+        var found = WordFrequencies()
+        (found.documents, found.length) = (Int(counted.documents), Int(min(counted.length, 0x1p48)))
+        for (word, count) in zip(words, counted.counts) { found.counts[word] = Int(count) }
+        return found
     }
 
     private static func words(
