@@ -28,7 +28,7 @@ extension SearchIndexer {
     private func beginBatch() {
         for (group, index) in batch.replaced.sorted(by: { $0.key < $1.key }) {
             shard(group)?.took(upTo: index, of: group)
-            shard(group)?.beginAnew()
+            if index == 0 { shard(group)?.drop(group) } else { shard(group)?.beginAnew() }
         }
         for group in batch.lost.sorted() { shard(group)?.beginAnew() }
     }
@@ -66,6 +66,9 @@ extension SearchIndexer {
             } else {
                 try queries.get().visitEntries(of: touch.conversation, first...last, take)
             }
+        } catch is RemoteError, TreeError.notHeld {
+            // The shard was dropped since, as the next batch will tell.
+            shard.beginAnew()
         } catch {
             fail(shard, error)
         }
@@ -98,6 +101,7 @@ extension SearchIndexer {
     func mayOpen(_ shard: SearchShard) -> Bool { merging != shard.shard }
 
     func open(_ shard: SearchShard) {
+        nameChildren(of: shard)
         do throws(SearchError) {
             try shard.open()
             if shard.isScanning {
@@ -111,6 +115,7 @@ extension SearchIndexer {
     }
 
     func commit(_ shard: SearchShard) {
+        nameChildren(of: shard)
         do throws(SearchError) {
             try shard.commit()
         } catch {
@@ -162,6 +167,11 @@ extension SearchIndexer {
             return
         }
         do {
+            let rows = try rows
+            // A scan that passes over a shard must not end in a cursor that names it.
+            if let gone = rows.view.remote?.shards.filter({ shard.taken[$0] > 0 }).min() {
+                return shard.drop(gone)
+            }
             let next = try rows.visitEntries(
                 in: shard.slots, from: key, limit: SearchLimits.scanRows
             ) { shard.scan($0, &tokenizer) }

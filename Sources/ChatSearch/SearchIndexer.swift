@@ -103,6 +103,7 @@ package final class SearchIndexer: @unchecked Sendable {
                 return SearchShard(
                     shard, slots: slots, directory: "\(directory)/\(shard)",
                     files: fileSystem, position: position,
+                    vacant: store.owners.vacant.filter { map.founder(of: $0) == shard }.sorted(),
                     tailEventsMax: min(tailEventsMax, share))
             }
         }
@@ -201,6 +202,18 @@ package final class SearchIndexer: @unchecked Sendable {
             founder = Int(map.founder(of: group))
         }
         return founder > 0 && founder <= shards.count ? shards[founder - 1] : nil
+    }
+
+    /// Has the position name every child whose messages the index holds. A child inherits messages
+    /// before its first entry, and only the cursor tells after a crash whose words are on the disk.
+    func nameChildren(of index: SearchShard) {
+        let (map, vacant) = (owners.map, owners.vacant)
+        for child in map.owners(of: .conversations)
+        where child != index.shard && map.founder(of: child) == index.shard
+            && !vacant.contains(child)
+        {
+            index.took(upTo: 1, of: child)
+        }
     }
 
     var nowNs: UInt64 { clock.monotonicNanoseconds() }

@@ -42,6 +42,8 @@ final class SearchShard {
     private(set) var committed: IndexedPosition?
     /// The next opening begins anew.
     private(set) var mustRebuild = false
+    /// The shards without rows at the start. A crash may have left their words in the store.
+    private var vacant: [GroupID]
     /// Why it began anew last, for the operator.
     private(set) var rebuildReason = ""
     /// Store and tail together lack nothing; so it is also while a store that failed waits to be
@@ -74,13 +76,14 @@ final class SearchShard {
     ///   - tailEventsMax: changes that the tail holds before they are made durable.
     init(
         _ shard: GroupID, slots: ClosedRange<Slot>, directory: String, files: any FileSystem,
-        position: IndexedPosition, tailEventsMax: Int
+        position: IndexedPosition, vacant: [GroupID], tailEventsMax: Int
     ) {
         self.shard = shard
         self.slots = slots
         self.directory = directory
         self.files = files
         self.tailEventsMax = tailEventsMax
+        self.vacant = vacant
         taken = position
         committed = position
     }
@@ -143,7 +146,10 @@ final class SearchShard {
             do throws(SearchError) {
                 let opened = try SearchStore.open(
                     files: files, directory: directory, tokens: .current)
-                if let cursor = IndexedPosition(founder: shard, cursor: opened.cursor),
+                let cursor = IndexedPosition(founder: shard, cursor: opened.cursor)
+                // A scan that was interrupted has left words, but no cursor.
+                let hasSurplus = vacant.contains { cursor?.isStart == true || cursor?[$0] != 0 }
+                if let cursor, !hasSurplus,
                     let committed,
                     Self.isEnough(cursor, committed)
                 {
@@ -152,7 +158,9 @@ final class SearchShard {
                 }
                 rebuildReason =
                     opened.cursor.isEmpty
-                    ? "there is none" : "it lacks messages that the tables hold"
+                    ? "there is none"
+                    : hasSurplus
+                        ? "a shard has left this node" : "it lacks messages that the tables hold"
             } catch {
                 if !error.needsRebuild { throw error }
                 rebuildReason = "\(error)"
@@ -164,7 +172,7 @@ final class SearchShard {
         try SearchStore.discard(files: files, directory: directory)
         store = try SearchStore.open(
             files: files, directory: directory, tokens: .current, nextFileID: nextFileID)
-        mustRebuild = false
+        (mustRebuild, vacant) = (false, [])
         scannedSlots = 0
         // Without rows there is nothing to scan.
         if taken.isStart { committed = taken }
@@ -222,6 +230,12 @@ final class SearchShard {
         phase = .closed
         emptyTail()
         dueNs = 0
+    }
+
+    /// The node has no rows of a shard any more, so the index is made anew without its words.
+    func drop(_ shard: GroupID) {
+        taken[shard] = 0
+        beginAnew()
     }
 
     // MARK: What happens to documents

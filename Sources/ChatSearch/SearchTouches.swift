@@ -132,10 +132,15 @@ package final class SearchTouches: Sendable {
     /// What was erased is to leave the disk.
     package func noteErasing() { change { $0.isErasing = true } }
 
-    /// A snapshot took the place of a shard's rows.
+    /// A snapshot took the place of a shard's rows. With index 0, the node has none now.
     package func noteInstalled(_ shard: GroupID, upTo index: LogIndex) {
         unlisted.noteInstalled()
-        change { $0.replaced[shard] = index }
+        change { batch in
+            batch.replaced[shard] = index
+            guard index == 0 else { return }
+            batch.touches.removeAll { $0.shard == shard }
+            if shard < batch.applied.count { batch.applied[Int(shard)] = 0 }
+        }
     }
 
     /// A shard's messages have other times, by which the index orders them.

@@ -1,0 +1,30 @@
+import ChatModel
+import Platform
+import Simulation
+import Testing
+
+@testable import ChatSearch
+
+@Suite struct SearchShardTests {
+    @Test("After a crash, an index is made anew unless it has just the shards that the tables have")
+    func followsVacancies() throws {
+        let files = SimulatedFileSystem()
+        func start(hasChild: Bool) throws -> SearchShard {
+            var position = IndexedPosition(founder: 1)
+            position[1] = 5
+            position[2] = hasChild ? 9 : 0
+            let index = SearchShard(
+                1, slots: Slot(rawValue: 0)...Slot(rawValue: 9), directory: "/search", files: files,
+                position: position, vacant: hasChild ? [] : [2], tailEventsMax: 8)
+            try index.open()
+            return index
+        }
+        for hasChild in [true, false, true] {
+            let index = try start(hasChild: hasChild)
+            #expect(index.isScanning)
+            index.scanned(upTo: nil)
+            try index.commit()
+            #expect(try start(hasChild: hasChild).isWhole)
+        }
+    }
+}
