@@ -25,6 +25,20 @@ package struct OfflineRows {
         }
     }
 
+    /// Carries out a split that other nodes have finished. These rows must have its parent.
+    package func catchUp(with finished: Split) throws {
+        var split = finished
+        split.turn = 0
+        func perform(_ step: Split.Step) throws {
+            try change(split.parent, atLeast: .careful) { _ = try $0.perform(step, of: split) }
+        }
+        try perform(.begin)
+        while try tree.snapshot().splits(of: UInt16(split.parent)).cursor != nil {
+            try perform(.moveRows)
+        }
+        try perform(.finish)
+    }
+
     /// How many messages were ever sent, and when the last one was.
     package func messages() throws -> (count: UInt64, lastMs: Milliseconds) {
         var (count, lastMs): (UInt64, Milliseconds) = (0, 0)
@@ -101,6 +115,14 @@ package struct OfflineRows {
         try change(command.isMeta ? ShardMap.meta : shards.shard(of: command.slot)) {
             _ = try $0.apply(command)
         }
+    }
+
+    /// The options of `placement set` that ``forgetCluster()`` undoes, if data was spread.
+    package var spreadOptions: String? {
+        guard let policy = try? queries.clusterMap()?.layout?.policy, policy.spreadsFiles else {
+            return nil
+        }
+        return policy.hasLearners ? "--replicas 3" : "--learners off"
     }
 
     /// Removes what speaks of the old cluster's nodes and logs.

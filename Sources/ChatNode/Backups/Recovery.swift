@@ -20,6 +20,10 @@ package final class Recovery: @unchecked Sendable {
         package let entryCount: UInt64
         /// How many shards it never received, because it was still being filled.
         package let emptyShardCount: Int
+        /// The shards that it leaves to other nodes.
+        package let vacantShards: [UInt32]
+        /// See ``OfflineRows/spreadOptions``.
+        package let spreadOptions: String?
         /// A sentence for each damaged table.
         package let damage: [String]
         /// It keeps only a part of the files, and other nodes the rest.
@@ -42,6 +46,7 @@ package final class Recovery: @unchecked Sendable {
     private let replacement: Replacement
     private let seams: NodeSeams
     private var image: NodeImage?
+    private var assembly: Assembly?
 
     /// Takes the directory and reads all its tables; `progress` is told their bytes.
     package init(_ directory: String, seams: NodeSeams, progress: (UInt64) -> Void) throws {
@@ -56,6 +61,7 @@ package final class Recovery: @unchecked Sendable {
                     node: image.superblock.number, messageCount: image.messageCount,
                     lastMs: image.lastMs, entryCount: image.replay.entryCount,
                     emptyShardCount: image.replay.emptyShards.count,
+                    vacantShards: image.seed.vacant, spreadOptions: image.seed.rows.spreadOptions,
                     damage: try image.damage(progress: progress),
                     hasPartOfFiles: image.hasPartOfFiles, ancestry: image.formation.key))
         } catch let error as NodeImage.NoRoom {
@@ -72,8 +78,29 @@ package final class Recovery: @unchecked Sendable {
     /// Gives the directory back.
     package func close() {
         image?.close()
-        image = nil
+        (image, assembly) = (nil, nil)
         replacement.close()
+    }
+
+    /// Whether ``found()`` takes shards from several directories.
+    package var isAssembled: Bool { assembly != nil }
+
+    private var isDamaged: Bool {
+        if case .readable(let contents) = state { !contents.damage.isEmpty } else { true }
+    }
+
+    /// Has ``found()`` take each shard from the survivor that is furthest in it. They must stay
+    /// open until then. Returns the shards that each gives, and those that none has.
+    package func assemble(from survivors: [Recovery]) throws -> (
+        given: [[UInt32]], lacking: [UInt32]
+    ) {
+        guard let image else { preconditionFailure("only a readable directory is recovered") }
+        let plan = try Assembly(
+            into: image, from: survivors.compactMap(\.image),
+            damaged: survivors.filter(\.isDamaged).compactMap(\.image))
+        if plan.lacking.isEmpty { assembly = plan }
+        let given = survivors.map { each in plan.donors.filter { $1 === each.image }.keys.sorted() }
+        return (given, plan.lacking)
     }
 
     /// How many files that are in use it has no bytes of.
@@ -107,7 +134,9 @@ package final class Recovery: @unchecked Sendable {
 
     private func replace() throws {
         guard let image else { preconditionFailure("only a readable directory is recovered") }
-        try image.seed.found(as: image.superblock, from: image.formation, isPurging: false)
+        try assembly?.fill()
+        // The rows that were replaced may hold what the newer ones have erased.
+        try image.seed.found(as: image.superblock, from: image.formation, isPurging: isAssembled)
         image.close()
         self.image = nil
         try replacement.commit(keepingOld: false)

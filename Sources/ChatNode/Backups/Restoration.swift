@@ -49,6 +49,8 @@ package struct Restoration {
     package private(set) var erasedCount = 0
     /// Accounts that are signed in through OpenID Connect.
     package private(set) var grantCount = 0
+    /// See ``OfflineRows/spreadOptions``.
+    package private(set) var spreadOptions: String?
     /// Files that have come back.
     package private(set) var fileCount = 0
     /// A sentence for each object or range of rows that could not be read.
@@ -106,6 +108,7 @@ package struct Restoration {
         }
         notes += try repository.spareFaults(of: name)
         grantCount = try seed.rows.grantCount()
+        spreadOptions = seed.rows.spreadOptions
         try copyFiles(repository, seed, seams, progress)
         try UpgradeCheckpoint.noteRelease(in: directory, files)
         try seed.found(

@@ -152,6 +152,7 @@ package final class Rollback: @unchecked Sendable {
         let earlier = try soundCheckpoint(of: giver, progress)
         var loss = Loss(takenMs: giver.takenMs)
         var newest: (messageCount: UInt64, entryCount: UInt64)?
+        var readable: [NodeImage] = []
         for node in waiting {
             do {
                 let present = try node.present.get()
@@ -161,6 +162,7 @@ package final class Rollback: @unchecked Sendable {
                 guard present.replay.emptyShards.isEmpty else {
                     throw StartFailure("it was still being filled")
                 }
+                readable.append(present)
                 let reach = (present.messageCount, present.replay.entryCount)
                 guard reach >= newest ?? (0, 0) else { continue }
                 closures = try Closures(from: earlier.seed.rows, to: present.seed.rows)
@@ -170,6 +172,18 @@ package final class Rollback: @unchecked Sendable {
                 throw error
             } catch {
                 loss.unreadable.append("\(node.directory): \(error)")
+            }
+        }
+        if let base = readable.first(where: { !$0.seed.vacant.isEmpty }) {
+            let assembly = try Assembly(into: base, from: readable)
+            try assembly.fill()
+            closures = try Closures(from: earlier.seed.rows, to: base.seed.rows)
+            try closures?.noteDeleted(of: earlier.seed.rows, in: &erasures)
+            newest = assembly.lacking.isEmpty ? (try base.seed.rows.messages().count, 0) : nil
+            if newest == nil {
+                loss.unreadable.append(
+                    "\(ShardMap.name(assembly.lacking)), which only other nodes have: add their "
+                        + "directories with --data")
             }
         }
         loss.messageCount = newest.map {
@@ -186,6 +200,10 @@ package final class Rollback: @unchecked Sendable {
         let fault: String
         do {
             let image = try giver.earlier.get()
+            guard image.seed.vacant.isEmpty else {
+                throw StartFailure(
+                    "it lacks \(ShardMap.name(image.seed.vacant)), and only a standby has all")
+            }
             let unfilled = image.replay.emptyShards.isEmpty ? nil : "it was still being filled"
             guard let found = try image.damage(progress: progress).first ?? unfilled else {
                 return image

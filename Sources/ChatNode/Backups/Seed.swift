@@ -20,11 +20,13 @@ final class Seed {
     private let seams: NodeSeams
     private let foundingShards: UInt32
     private let failure = Failure()
-    private var positions: [ShardID: (index: LogIndex, term: Term)] = [:]
+    private(set) var positions: [ShardID: (index: LogIndex, term: Term)] = [:]
+    /// The shards whose rows are on other nodes only, ascending.
+    private(set) var vacant: [ShardID] = []
 
     /// What a node's log and positions tell.
     struct Replay {
-        /// The shards that the node never had.
+        /// The shards that the node was still waiting for.
         var emptyShards: [ShardID] = []
         /// The nodes with a replica of some shard.
         var members: Set<NodeNumber> = []
@@ -65,27 +67,54 @@ final class Seed {
         if tree.shouldCut { try cut([]) }
     }
 
+    /// Replaces the rows of a shard with those of another node.
+    func take(_ shard: ShardID, in map: ShardMap, from donor: Seed) throws {
+        let view = donor.tree.snapshot()
+        for range in map.ranges(of: shard) {
+            for keyspace in KeySchema.all.map(\.keyspace) where range.lies(in: keyspace) {
+                var batch = WriteBatch()
+                func flush() throws {
+                    // A full disk would be waited out.
+                    guard try seams.fileSystem.freeBytes(directory) >= 256 << 20 else {
+                        throw StartFailure("\(directory) has no room for the rows of all shards")
+                    }
+                    try load(exchange(&batch, with: WriteBatch()))
+                }
+                batch.deleteRange(keyspace, from: range.lower, to: range.upper)
+                try flush()
+                try view.scan(keyspace, from: range.lower, to: range.upper, isReversed: false) {
+                    batch.put(keyspace, key: $0, value: $1)
+                    if batch.byteCount >= 1 << 20 { try flush() }
+                    return true
+                }
+                try flush()
+            }
+        }
+        vacant.removeAll { $0 == shard }
+    }
+
     /// Applies all that the log has above the tables, in memory. Entries that were never decided
     /// count too: nobody is left to contradict them.
     func replayLog(of superblock: Superblock) throws -> Replay {
         let known = try CutStateFormat.decode(tree.installedState ?? CutStateFormat.encode([]))
         rows = OfflineRows(tree, shards: try shards.read(in: tree.snapshot()))
-        let starts = shards.all.map { shard in
+        vacant = known.filter(\.isVacant).map(\.shard)
+        let own = shards.all.map { replica(of: $0, superblock.number, superblock.incarnation) }
+        let starts = zip(shards.all, own).map { shard, first in
             let position = known.first { $0.shard == shard }
             return GroupStart(
                 group: shard,
-                replica: replica(of: shard, superblock.number, superblock.incarnation),
+                replica: ReplicaName.successor(of: first, generation: position?.generation ?? 0),
                 appliedIndex: position?.index ?? 0, appliedTerm: position?.term ?? 0,
                 configuration: position?.configuration ?? Configuration(voters: []))
         }
         let (files, path) = (seams.fileSystem, directory + "/log")
         var replay = Replay()
         if try !files.exists(path) || files.list(path).isEmpty {
-            let own = Set(starts.map(\.replica))
             replay.isLogMissing = known.contains { $0.index > 0 && own.contains($0.replica) }
         }
         let log = try Replicator.entries(files, path, groups: starts)
-        for start in starts {
+        for start in starts where !vacant.contains(start.group) {
             var engine = ChatEngine(shard: UInt16(start.group))
             var configuration = start.configuration
             positions[start.group] = (start.appliedIndex, start.appliedTerm)
@@ -109,6 +138,7 @@ final class Seed {
     /// Makes the rows durable as those of a new cluster, and writes the superblock that says so.
     /// Until then the directory starts as nothing, and this can be done again.
     func found(as node: Superblock, from old: Formation, isPurging: Bool) throws {
+        guard vacant.isEmpty else { throw StartFailure("the rows lack \(ShardMap.name(vacant))") }
         var block = node
         block.incarnation = seams.random.word() | 1
         block.formation = Formation(

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Bytes
+import ChatModel
 import ChatNode
 import MagpieServer
 import Platform
@@ -13,7 +14,9 @@ struct Recover: DestroyingCommand {
             nothing. Of several surviving directories the sound one with the most messages is \
             taken; compare those on other machines with --dry-run, and recover only one. If it is \
             interrupted, run it again. If the node lacks files, as after "placement set \
-            --replicas 3", run it with --join on each of the other survivors.
+            --replicas 3", run it with --join on each of the other survivors. After "placement set \
+            --learners off", name all survivors at once: each shard comes from the one that is \
+            furthest in it.
 
             Examples:
               magpie recover --data /var/lib/magpie --dry-run
@@ -68,6 +71,9 @@ struct Recover: DestroyingCommand {
                 let wayIn = try await Blocking.run { try Self.wayIn(beside: chosen) }
                 let node = try await Blocking.run { try chosen.found() }
                 print("Done. Start node \(node), then the other nodes " + wayIn)
+                if case .readable(let found) = chosen.state, let options = found.spreadOptions {
+                    print(WayBack.spreadAgain(options))
+                }
                 print("If it was a standby, first delete that and the lost nodes from its file.")
                 print("A cluster takes new files once two of its nodes run.")
                 print(WayBack.handOver())
@@ -80,9 +86,7 @@ struct Recover: DestroyingCommand {
             "without emptying them,\nfor they may have files that this one lacks: "
             + "first run 'magpie recover --join' on each survivor."
         guard case .readable(let contents) = chosen.state else { return join }
-        if contents.hasPartOfFiles {
-            return join + "\nThen repeat 'magpie admin placement set --replicas 3'."
-        }
+        if contents.hasPartOfFiles || chosen.isAssembled { return join }
         let hasAllFiles = try contents.damage.isEmpty && chosen.missingFileCount() == 0
         return hasAllFiles ? "with empty data directories." : join
     }
@@ -113,6 +117,9 @@ struct Recover: DestroyingCommand {
                 survivors.append((recovery, found))
                 lines.append(
                     "\(path): node \(found.node), \(counted(found.messageCount, "message"))")
+                if !found.vacantShards.isEmpty {
+                    lines.append("  on other nodes: \(ShardMap.name(found.vacantShards))")
+                }
                 lines += found.damage.map { "  damaged: \($0)" }
             }
         }
@@ -125,7 +132,16 @@ struct Recover: DestroyingCommand {
         guard let best = survivors.max(by: { rank($0.contents) < rank($1.contents) }) else {
             throw refusal("Restore a backup, or see what is left with magpie-dump db repair.")
         }
-        guard best.contents.damage.isEmpty || acceptDamage || consent.dryRun else {
+        var donors = [best]
+        if survivors.contains(where: { !$0.contents.vacantShards.isEmpty }) {
+            let (given, lacking) = try best.recovery.assemble(from: survivors.map(\.recovery))
+            guard lacking.isEmpty else { throw refusal(Self.remedy(lacking: lacking)) }
+            for (donor, shards) in zip(survivors, given) where !shards.isEmpty {
+                donors.append(donor)
+                lines.append("From \(donor.recovery.directory): \(ShardMap.name(shards))")
+            }
+        }
+        guard donors.allSatisfy(\.contents.damage.isEmpty) || acceptDamage || consent.dryRun else {
             throw refusal(
                 "Recover a sound directory, or restore a backup. If there is neither, "
                     + "--accept-damage goes on with what can be read.")
@@ -133,8 +149,21 @@ struct Recover: DestroyingCommand {
         return (best.recovery, lines + (try missing(from: best)))
     }
 
+    private static func remedy(lacking shards: [UInt32]) -> String {
+        "None of these directories has \(ShardMap.name(shards)). Copy those of other survivors or "
+            + "of a standby to this machine, and name each with --data. If there are none, "
+            + "restore a backup."
+    }
+
     private func missing(from survivor: Survivor) throws -> [String] {
         let (recovery, contents) = survivor
+        if recovery.isAssembled {
+            return [
+                "What may be missing:",
+                "  all that was acknowledged and none of these nodes had received, erasures too;",
+                "  the files that other nodes keep: see --join",
+            ]
+        }
         var lines = [
             "What may be missing from \(recovery.directory):",
             "  all that other nodes acknowledged and this one had not received, erasures too;",

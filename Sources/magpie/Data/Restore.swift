@@ -115,6 +115,7 @@ struct Restore: DestroyingCommand {
             node with an empty directory instead.
             \(WayBack.handOver(from))
             """)
+        if let options = result.spreadOptions { print(WayBack.spreadAgain(options)) }
         for note in result.notes { say("note: \(note)") }
         let faults = passedOver + result.faults
         if faults.isEmpty { return }

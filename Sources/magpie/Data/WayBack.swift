@@ -12,6 +12,11 @@ enum WayBack {
         """
     }
 
+    /// A new cluster has no placement.
+    static func spreadAgain(_ options: String) -> String {
+        "Every node gets everything until you repeat 'magpie admin placement set \(options)'."
+    }
+
     static let provider = """
         Those who sign in with OpenID Connect are signed out at the start if their provider takes \
         each refresh token only once. They get no pushes until they sign in again.
