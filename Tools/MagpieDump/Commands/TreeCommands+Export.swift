@@ -25,6 +25,7 @@ extension TreeCommands {
         func export(_ rows: TableRows, to write: (String) -> Void) throws {
             let (queries, reader) = (rows.queries, try user.map(rows.user(named:)))
             if let conversation {
+                if let id = ConversationID(conversation) { try rows.requireRows(of: id) }
                 guard let id = ConversationID(conversation),
                     try Self.export(id, reader, queries, write)
                 else { throw UsageMistake("the tables have no such conversation: \(conversation)") }
@@ -40,6 +41,7 @@ extension TreeCommands {
                     last = id
                 }
             }
+            if conversation == nil { try rows.requireRows() }
         }
 
         /// False when there is no such conversation.

@@ -10,24 +10,33 @@ extension TreeCommands {
         @Flag(help: "One JSON object a line.") var json = false
 
         func run() throws {
-            let map = try TableRows(around: path, places: Places()).readShards()
+            let rows = try TableRows(around: path, places: Places())
+            let map = try rows.readShards()
             for shard in map.dataShards {
                 guard let slots = map.slots(of: shard) else { continue }
-                show("slots", "owns", shard, slots)
+                let sole = map.soleKind(of: shard)
+                show(shard, slots, of: sole, isVacant: rows.vacant.contains(shard))
                 for split in map.splits(of: shard) where !split.isFinished {
-                    show("split", "is about to take", split.child, split.slot...slots.upperBound)
+                    show(
+                        split.child, split.slot...slots.upperBound,
+                        of: split.isByKind ? .accounts : sole, isSplit: true)
                 }
             }
         }
 
         private func show(
-            _ kind: String, _ verb: String, _ shard: UInt32, _ slots: ClosedRange<Slot>
+            _ shard: UInt32, _ slots: ClosedRange<Slot>, of sole: Slot.Kind?,
+            isSplit: Bool = false, isVacant: Bool = false
         ) {
+            let (kind, verb) = isSplit ? ("split", "is about to take") : ("slots", "owns")
             let (first, last) = (slots.lowerBound.rawValue, slots.upperBound.rawValue)
+            let rows = sole.map { $0 == .accounts ? "accounts" : "conversations" } ?? "both kinds"
+            let place = isVacant ? ", on other nodes" : ""
             print(
                 json
-                    ? #"{"kind":"\#(kind)","shard":\#(shard),"first":\#(first),"last":\#(last)}"#
-                    : "shard \(shard) \(verb) the slots \(first) to \(last)")
+                    ? #"{"kind":"\#(kind)","shard":\#(shard),"first":\#(first),"last":\#(last),"#
+                        + #""of":"\#(rows)","isVacant":\#(isVacant)}"#
+                    : "shard \(shard) \(verb) the slots \(first) to \(last) of \(rows)\(place)")
         }
     }
 }

@@ -106,7 +106,7 @@ struct LogCoverage {
     static func children(
         in coverage: [GroupID: LogCoverage], missingFrom cut: some Collection<ShardPosition>
     ) -> [GroupID] {
-        let (shards, replicas) = (Set(cut.map(\.shard)), Set(cut.map(\.replica)))
+        let (shards, replicas) = (Set(cut.map(\.shard)), Set(cut.map(\.loggedReplica)))
         return coverage.filter { !shards.contains($0) && replicas.contains($1.replica) }
             .keys.sorted()
     }

@@ -16,7 +16,8 @@ extension LogInspector {
         let applied = try appliedPositions(beside: path)
         for (group, found) in coverage.sorted(by: { $0.key < $1.key }) {
             add(group, found)
-            if let position = applied[group], position.replica == found.replica,
+            if let position = applied[group], !position.isVacant,
+                position.loggedReplica == found.replica,
                 let missing = found.missing(above: position.index)
             {
                 report.addCorrupt(
@@ -25,6 +26,9 @@ extension LogInspector {
                         + "\(group), as the tables end at \(position.index)",
                     found: "none")
             }
+        }
+        for shard in applied.values.filter(\.isVacant).map(\.shard).sorted() {
+            report.addVacant(shard)
         }
         for child in LogCoverage.children(in: coverage, missingFrom: applied.values) {
             report.addCorrupt(

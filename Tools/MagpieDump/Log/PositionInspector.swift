@@ -20,6 +20,9 @@ struct PositionInspector {
         var lastIndex: LogIndex = 0
         var lastTerm: Term = 0
         var term: Term = 0
+        var isVacant = false
+        /// The log may still have records of a replica that was dropped.
+        var isRenamed = false
     }
 
     /// Lists every shard of every directory, and which directory has most of it.
@@ -29,6 +32,10 @@ struct PositionInspector {
             let shards = try read(path)
             report.add("directory", "\(path):", ["directory": path])
             for (id, shard) in shards.sorted(by: { $0.key < $1.key }) {
+                if shard.isVacant {
+                    report.addVacant(id)
+                    continue
+                }
                 add(id, shard)
                 let known = best[id]
                 let isLonger =
@@ -67,9 +74,10 @@ struct PositionInspector {
             }
             for position in (try? CutStateFormat.decode(state ?? [])) ?? [] {
                 shards[position.shard] = Shard(
-                    replica: position.replica, appliedIndex: position.index,
+                    replica: position.loggedReplica, appliedIndex: position.index,
                     appliedTerm: position.term, lastIndex: position.index,
-                    lastTerm: position.term)
+                    lastTerm: position.term, isVacant: position.isVacant,
+                    isRenamed: position.wasVacant)
             }
         }
         // Segments come in the order of their numbers, which is that of writing.
@@ -95,10 +103,13 @@ struct PositionInspector {
     }
 
     private static func take(_ record: RaftLogFormat.Record, _ shards: inout [GroupID: Shard]) {
+        func isDropped(_ group: GroupID, _ replica: ReplicaID) -> Bool {
+            shards[group].map { $0.isRenamed && $0.replica != replica } ?? false
+        }
         switch record {
         case .entries(let group, let replica, let entries),
             .copies(let group, let replica, let entries):
-            guard let last = entries.last else { return }
+            guard let last = entries.last, !isDropped(group, replica) else { return }
             var shard = shards[group] ?? Shard()
             shard.replica = replica
             if last.index > shard.appliedIndex {
@@ -107,9 +118,11 @@ struct PositionInspector {
             }
             shards[group] = shard
         case .hardState(let group, let replica, let state):
+            if isDropped(group, replica) { return }
             shards[group, default: Shard()].replica = replica
             shards[group]?.term = state.term
         case .reset(let group, let replica, let base):
+            if isDropped(group, replica) { return }
             shards[group, default: Shard()].replica = replica
             shards[group]?.lastIndex = base.index
             shards[group]?.lastTerm = base.term

@@ -40,13 +40,18 @@ extension ManifestInspector {
             return
         }
         for position in positions {
+            if position.isVacant {
+                report.addVacant(position.shard)
+                continue
+            }
             let hash = position.hash.hex
             report.add(
                 "shard",
-                "    shard \(position.shard)  replica \(position.replica)  applied "
+                "    shard \(position.shard)  replica \(position.loggedReplica)  applied "
                     + "\(position.index)/\(position.term)  hash \(hash)",
                 [
-                    "shard": position.shard, "replica": position.replica, "index": position.index,
+                    "shard": position.shard, "replica": position.loggedReplica,
+                    "index": position.index,
                     "term": position.term, "hash": hash,
                 ])
         }

@@ -45,8 +45,14 @@ struct RepairInspector {
                 ["directory": tree])
             return
         }
-        let coverage = try logCoverage(data)
+        let known = (try? CutStateFormat.decode(repair.history.state ?? [])) ?? []
+        let coverage = try logCoverage(data)?.filter { shard, log in
+            !known.contains { $0.shard == shard && $0.wasVacant && $0.loggedReplica != log.replica }
+        }
         let plan = try choose(repair, wishes, coverage)
+        if plan.isFromTables || repair.history.corruption != nil || wishes.takesPositionsFromLog {
+            try requireAllShards(known, coverage ?? [:], in: data)
+        }
         addPlan(plan, repair, tree)
         if !plan.conflicts.isEmpty { return addConflicts(plan, tree) }
         let positions = RepairPositions(
@@ -66,6 +72,20 @@ struct RepairInspector {
             "written: \(outcome.manifest), and CURRENT names it. What was there before has second "
                 + "names in \(outcome.aside); remove that when all is well",
             ["manifest": outcome.manifest, "aside": outcome.aside])
+    }
+
+    /// Only the manifest's last record tells a shard that is elsewhere from one without rows.
+    private func requireAllShards(
+        _ known: [ShardPosition], _ coverage: [GroupID: LogCoverage], in data: String
+    ) throws {
+        let hasPeers = coverage.values.contains { $0.voters.count > 1 }
+        let isOutsideGroup = coverage.values.contains {
+            $0.voters.isEmpty && $0.entries == nil && $0.base.index == 0
+        }
+        guard known.contains(where: \.wasVacant) || hasPeers && isOutsideGroup else { return }
+        throw UsageMistake(
+            "\(data) may hold only some shards, and this repair cannot tell which. Move it away "
+                + "and start the node with an empty directory, or restore a backup")
     }
 
     /// A node deletes the files that no row shows, and a repair may lose such rows.

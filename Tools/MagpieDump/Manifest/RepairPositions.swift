@@ -116,7 +116,7 @@ struct RepairPositions {
             guard let position = line.position else { return line.coverage?.voters.count ?? 0 > 1 }
             // The only voter cannot be rebuilt from its learners.
             let group = position.configuration
-            return group.members.count > 1 && group.voters != [position.replica]
+            return group.members.count > 1 && group.voters != [position.loggedReplica]
         }
         if lines.isEmpty {
             advise(
@@ -164,6 +164,7 @@ struct RepairPositions {
     }
 
     private func add(_ line: Line, to report: Report, file: String) {
+        if line.position?.isVacant == true { return report.addVacant(line.shard) }
         let index = line.position?.index ?? 0
         let missing = line.coverage?.missing(above: index)
         let words = logWords(line, missing)

@@ -10,6 +10,8 @@ import SortedTable
 final class TableRows: RowView {
     private static let openMax = 200
 
+    /// The shards whose rows are on other nodes only.
+    let vacant: [UInt32]
     private let places: Places
     private let directory: String
     private let shardCount: UInt32
@@ -29,12 +31,24 @@ final class TableRows: RowView {
         let shape = try manifest.uncheckedShape()
         tables = Dictionary(grouping: shape.tables.map(\.summary), by: \.keyspace)
         let positions = (try? shape.state.map(CutStateFormat.decode)) ?? []
+        vacant = positions.filter(\.isVacant).map(\.shard)
         shardCount = UInt32(min(max(positions.count - 1, 1), 1_024))
         // Conversations and accounts are found without the table of slots.
         shards = (try? readShards()) ?? ShardMap(dataShards: shardCount)
     }
 
     func readShards() throws -> ShardMap { try ShardMap(of: self, presentShards: shardCount) }
+
+    /// Throws if the rows of a conversation, or else any rows, are on other nodes.
+    func requireRows(of conversation: ConversationID? = nil) throws {
+        if vacant.isEmpty { return }
+        let own = try conversation.map { try readShards().shard(of: $0.slot) }
+        let lacking = vacant.filter { $0 == own ?? $0 }
+        if lacking.isEmpty { return }
+        throw UsageMistake(
+            "this is not all: only other nodes have \(ShardMap.name(lacking)). Use their "
+                + "directories too, or that of a standby")
+    }
 
     var queries: ChatQueries<TableRows> {
         ChatQueries(self, shards: shards)

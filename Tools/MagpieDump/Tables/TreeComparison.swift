@@ -1,5 +1,6 @@
 import Bytes
 import ChatEngine
+import ChatModel
 import LSMTree
 import Platform
 import ShardStore
@@ -61,8 +62,10 @@ struct TreeComparison {
                         + "nothing.",
                     ["areEqual": false])
             }
+            let gaps = try gaps(in: left) + gaps(in: right)
             for options in KeySchema.all {
-                let count = try compare(left, right, options, shown: shown)
+                let skipped = gaps.filter { $0.lies(in: options.keyspace) }
+                let count = try compare(left, right, options, without: skipped, shown: shown)
                 if count > 0, isComparable {
                     report.addCorrupt(
                         file: right.directory,
@@ -86,6 +89,17 @@ struct TreeComparison {
             positions: try shape.state.map(CutStateFormat.decode) ?? [])
     }
 
+    /// Reports the shards that a directory leaves to other nodes, and returns their keys.
+    private func gaps(in content: Content) throws -> [KeyRange] {
+        let vacant = content.positions.filter(\.isVacant).map(\.shard)
+        if vacant.isEmpty { return [] }
+        report.add(
+            "skipped", "Not compared: \(ShardMap.name(vacant)), which \(content.directory) lacks.",
+            ["directory": content.directory, "shards": vacant.count])
+        let map = try TableRows(around: content.directory, places: places).readShards()
+        return vacant.flatMap(map.ranges)
+    }
+
     private func visible(_ content: Content, _ options: KeyspaceOptions) throws -> VisibleRows {
         let keyspace = options.keyspace.rawValue
         let inspector = TableInspector(places: places, report: report, keys: keys)
@@ -98,15 +112,19 @@ struct TreeComparison {
 
     /// How many keys differ.
     private func compare(
-        _ left: Content, _ right: Content, _ options: KeyspaceOptions, shown: Int
+        _ left: Content, _ right: Content, _ options: KeyspaceOptions, without gaps: [KeyRange],
+        shown: Int
     ) throws -> Int {
         var (a, b) = (try visible(left, options), try visible(right, options))
         var (rows, differences) = (0, 0)
         while let key = Self.lesser(a.key, b.key) {
             let isLeft = a.key == key
             let isRight = b.key == key
-            rows += 1
-            if !isLeft || !isRight || a.value != b.value {
+            let isShared = !gaps.contains {
+                !key.lexicographicallyPrecedes($0.lower) && key.lexicographicallyPrecedes($0.upper)
+            }
+            if isShared { rows += 1 }
+            if isShared, !isLeft || !isRight || a.value != b.value {
                 differences += 1
                 if differences <= shown {
                     let what = isLeft ? (isRight ? "other values" : "missing there") : "only there"
