@@ -84,13 +84,16 @@ final class Encryption<Files: FileEncrypting>: ClientEncryption {
         guard let own = try? await device.unlocked(), memory.read(\.owesRenewals) else { return }
         var cursors: Set<String> = []
         var cursor: String?
+        var isPartial = false
         repeat {
             guard let part = try? await server.conversations(cursor: cursor) else { return }
             for view in part.items where view.keyEpoch != nil && !view.state.hasLeft {
                 guard await renew(view.state.conversation) else { return }
             }
             cursor = part.cursor
+            if part.isPartial { isPartial = true }
         } while cursor.map({ cursors.insert($0).inserted }) == true && cursors.count < 50_000
+        if isPartial { return }
         memory.change(.device) {
             if $0.ownKeys.first?.secret == own.secret { $0.owesRenewals = false }
         }

@@ -50,7 +50,9 @@ extension SessionMachine {
             learnMarks(of: view, isSending: true)
             if view.hasLeft { streams[view.conversation].hasLeft = true }
         }
-        let position = first ?? changes.position
+        // The next ping asks again for what a shard that is down could not say.
+        if changes.isPartial { hasMissed = true }
+        let position = changes.isPartial ? reconciled : first ?? changes.position
         guard changes.isComplete else {
             return ask(
                 .changes(since: reconciled, after: changes.last, identity), .reconcile(position))

@@ -33,6 +33,8 @@ struct ResumeState {
     var isLastList = false
     /// That of the first part, which `ready` names; nil until it is known.
     var position: FeedPosition?
+    /// The first part lacked a shard, so `ready` names no new position.
+    var isPartial = false
     var isReadySent = false
     var isAsking = false
     var tails: [Tail] = []
@@ -85,6 +87,13 @@ extension SessionMachine {
         guard case .changes(let changes) = answer else {
             failResume(answer)
             return
+        }
+        if state.position == nil { state.isPartial = changes.isPartial }
+        if changes.isPartial {
+            // Clients store the position of `ready` once the list is complete, and no frame takes
+            // it back. So if a shard fails in between, they must come again with their own.
+            guard state.isPartial else { return failResume(.failure(.shardIsDown)) }
+            hasMissed = true
         }
         state.isAsking = false
         state.views = changes.changed
@@ -156,7 +165,9 @@ extension SessionMachine {
             }
         } else {
             state.isReadySent = true
-            let changes = FeedChanges(changed: chunk, position: position, isComplete: isComplete)
+            let changes = FeedChanges(
+                changed: chunk, position: position, isComplete: isComplete,
+                isPartial: state.isPartial)
             send(
                 .ready(
                     Ready(

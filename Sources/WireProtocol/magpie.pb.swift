@@ -2673,6 +2673,9 @@ nonisolated struct WireReady: Sendable {
   /// Opaque. The client stores it once the list is complete, and resumes with it.
   var position: String = String()
 
+  /// Conversations may be missing, because a shard is down. The position has not advanced.
+  var partial: Bool = false
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -3244,6 +3247,9 @@ nonisolated struct WireUsers: Sendable {
   /// Clears the value of `cursor`. Subsequent reads from it will return its default value.
   mutating func clearCursor() {self._cursor = nil}
 
+  /// Items may be missing, because a shard is down.
+  var partial: Bool = false
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -3395,6 +3401,9 @@ nonisolated struct WireConversations: Sendable {
   var hasCursor: Bool {self._cursor != nil}
   /// Clears the value of `cursor`. Subsequent reads from it will return its default value.
   mutating func clearCursor() {self._cursor = nil}
+
+  /// Items may be missing, because a shard is down.
+  var partial: Bool = false
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -3998,6 +4007,9 @@ nonisolated struct WireAccounts: Sendable {
   /// Clears the value of `cursor`. Subsequent reads from it will return its default value.
   mutating func clearCursor() {self._cursor = nil}
 
+  /// Items may be missing, because a shard is down.
+  var partial: Bool = false
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -4034,6 +4046,9 @@ nonisolated struct WireFriends: Sendable {
   var hasCursor: Bool {self._cursor != nil}
   /// Clears the value of `cursor`. Subsequent reads from it will return its default value.
   mutating func clearCursor() {self._cursor = nil}
+
+  /// Items may be missing, because a shard is down.
+  var partial: Bool = false
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -4166,6 +4181,9 @@ nonisolated struct WireInvites: Sendable {
   /// Clears the value of `cursor`. Subsequent reads from it will return its default value.
   mutating func clearCursor() {self._cursor = nil}
 
+  /// Items may be missing, because a shard is down.
+  var partial: Bool = false
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -4215,6 +4233,9 @@ nonisolated struct WireGroups: Sendable {
   var hasCursor: Bool {self._cursor != nil}
   /// Clears the value of `cursor`. Subsequent reads from it will return its default value.
   mutating func clearCursor() {self._cursor = nil}
+
+  /// Items may be missing, because a shard is down.
+  var partial: Bool = false
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -4329,6 +4350,9 @@ nonisolated struct WireReports: Sendable {
   var hasCursor: Bool {self._cursor != nil}
   /// Clears the value of `cursor`. Subsequent reads from it will return its default value.
   mutating func clearCursor() {self._cursor = nil}
+
+  /// Items may be missing, because a shard is down.
+  var partial: Bool = false
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -4547,6 +4571,9 @@ nonisolated struct WireWebhooks: Sendable {
   /// Clears the value of `cursor`. Subsequent reads from it will return its default value.
   mutating func clearCursor() {self._cursor = nil}
 
+  /// Items may be missing, because a shard is down.
+  var partial: Bool = false
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -4620,6 +4647,9 @@ nonisolated struct WireBots: Sendable {
   var hasCursor: Bool {self._cursor != nil}
   /// Clears the value of `cursor`. Subsequent reads from it will return its default value.
   mutating func clearCursor() {self._cursor = nil}
+
+  /// Items may be missing, because a shard is down.
+  var partial: Bool = false
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -8290,7 +8320,7 @@ nonisolated extension WireHello: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
 
 nonisolated extension WireReady: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Ready"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}device\0\u{1}epoch\0\u{1}feed\0\u{1}changed\0\u{1}complete\0\u{1}position\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}device\0\u{1}epoch\0\u{1}feed\0\u{1}changed\0\u{1}complete\0\u{1}position\0\u{1}partial\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -8305,6 +8335,7 @@ nonisolated extension WireReady: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       case 5: try { try decoder.decodeRepeatedMessageField(value: &self.changed) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self._complete) }()
       case 7: try { try decoder.decodeSingularStringField(value: &self.position) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.partial) }()
       default: break
       }
     }
@@ -8336,6 +8367,9 @@ nonisolated extension WireReady: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     if !self.position.isEmpty {
       try visitor.visitSingularStringField(value: self.position, fieldNumber: 7)
     }
+    if self.partial != false {
+      try visitor.visitSingularBoolField(value: self.partial, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -8347,6 +8381,7 @@ nonisolated extension WireReady: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     if lhs.changed != rhs.changed {return false}
     if lhs._complete != rhs._complete {return false}
     if lhs.position != rhs.position {return false}
+    if lhs.partial != rhs.partial {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -9175,7 +9210,7 @@ nonisolated extension WireDevices: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension WireUsers: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Users"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}users\0\u{1}cursor\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}users\0\u{1}cursor\0\u{1}partial\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -9185,6 +9220,7 @@ nonisolated extension WireUsers: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.users) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self._cursor) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.partial) }()
       default: break
       }
     }
@@ -9201,12 +9237,16 @@ nonisolated extension WireUsers: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     try { if let v = self._cursor {
       try visitor.visitSingularStringField(value: v, fieldNumber: 2)
     } }()
+    if self.partial != false {
+      try visitor.visitSingularBoolField(value: self.partial, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireUsers, rhs: WireUsers) -> Bool {
     if lhs.users != rhs.users {return false}
     if lhs._cursor != rhs._cursor {return false}
+    if lhs.partial != rhs.partial {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -9332,7 +9372,7 @@ nonisolated extension WireConversationPatch: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension WireConversations: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Conversations"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}conversations\0\u{1}cursor\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}conversations\0\u{1}cursor\0\u{1}partial\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -9342,6 +9382,7 @@ nonisolated extension WireConversations: SwiftProtobuf.Message, SwiftProtobuf._M
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.conversations) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self._cursor) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.partial) }()
       default: break
       }
     }
@@ -9358,12 +9399,16 @@ nonisolated extension WireConversations: SwiftProtobuf.Message, SwiftProtobuf._M
     try { if let v = self._cursor {
       try visitor.visitSingularStringField(value: v, fieldNumber: 2)
     } }()
+    if self.partial != false {
+      try visitor.visitSingularBoolField(value: self.partial, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireConversations, rhs: WireConversations) -> Bool {
     if lhs.conversations != rhs.conversations {return false}
     if lhs._cursor != rhs._cursor {return false}
+    if lhs.partial != rhs.partial {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -10413,7 +10458,7 @@ nonisolated extension WireAccount: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension WireAccounts: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Accounts"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}accounts\0\u{1}cursor\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}accounts\0\u{1}cursor\0\u{1}partial\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -10423,6 +10468,7 @@ nonisolated extension WireAccounts: SwiftProtobuf.Message, SwiftProtobuf._Messag
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.accounts) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self._cursor) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.partial) }()
       default: break
       }
     }
@@ -10439,12 +10485,16 @@ nonisolated extension WireAccounts: SwiftProtobuf.Message, SwiftProtobuf._Messag
     try { if let v = self._cursor {
       try visitor.visitSingularStringField(value: v, fieldNumber: 2)
     } }()
+    if self.partial != false {
+      try visitor.visitSingularBoolField(value: self.partial, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireAccounts, rhs: WireAccounts) -> Bool {
     if lhs.accounts != rhs.accounts {return false}
     if lhs._cursor != rhs._cursor {return false}
+    if lhs.partial != rhs.partial {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -10487,7 +10537,7 @@ nonisolated extension WireAccountDeletion: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension WireFriends: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Friends"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}friends\0\u{1}cursor\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}friends\0\u{1}cursor\0\u{1}partial\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -10497,6 +10547,7 @@ nonisolated extension WireFriends: SwiftProtobuf.Message, SwiftProtobuf._Message
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.friends) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self._cursor) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.partial) }()
       default: break
       }
     }
@@ -10513,12 +10564,16 @@ nonisolated extension WireFriends: SwiftProtobuf.Message, SwiftProtobuf._Message
     try { if let v = self._cursor {
       try visitor.visitSingularStringField(value: v, fieldNumber: 2)
     } }()
+    if self.partial != false {
+      try visitor.visitSingularBoolField(value: self.partial, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireFriends, rhs: WireFriends) -> Bool {
     if lhs.friends != rhs.friends {return false}
     if lhs._cursor != rhs._cursor {return false}
+    if lhs.partial != rhs.partial {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -10687,7 +10742,7 @@ nonisolated extension WireInvite: SwiftProtobuf.Message, SwiftProtobuf._MessageI
 
 nonisolated extension WireInvites: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Invites"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}invites\0\u{1}cursor\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}invites\0\u{1}cursor\0\u{1}partial\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -10697,6 +10752,7 @@ nonisolated extension WireInvites: SwiftProtobuf.Message, SwiftProtobuf._Message
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.invites) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self._cursor) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.partial) }()
       default: break
       }
     }
@@ -10713,12 +10769,16 @@ nonisolated extension WireInvites: SwiftProtobuf.Message, SwiftProtobuf._Message
     try { if let v = self._cursor {
       try visitor.visitSingularStringField(value: v, fieldNumber: 2)
     } }()
+    if self.partial != false {
+      try visitor.visitSingularBoolField(value: self.partial, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireInvites, rhs: WireInvites) -> Bool {
     if lhs.invites != rhs.invites {return false}
     if lhs._cursor != rhs._cursor {return false}
+    if lhs.partial != rhs.partial {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -10775,7 +10835,7 @@ nonisolated extension WireGroup: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
 
 nonisolated extension WireGroups: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Groups"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}groups\0\u{1}cursor\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}groups\0\u{1}cursor\0\u{1}partial\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -10785,6 +10845,7 @@ nonisolated extension WireGroups: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.groups) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self._cursor) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.partial) }()
       default: break
       }
     }
@@ -10801,12 +10862,16 @@ nonisolated extension WireGroups: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     try { if let v = self._cursor {
       try visitor.visitSingularStringField(value: v, fieldNumber: 2)
     } }()
+    if self.partial != false {
+      try visitor.visitSingularBoolField(value: self.partial, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireGroups, rhs: WireGroups) -> Bool {
     if lhs.groups != rhs.groups {return false}
     if lhs._cursor != rhs._cursor {return false}
+    if lhs.partial != rhs.partial {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -10983,7 +11048,7 @@ nonisolated extension WireReport: SwiftProtobuf.Message, SwiftProtobuf._MessageI
 
 nonisolated extension WireReports: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Reports"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reports\0\u{1}cursor\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}reports\0\u{1}cursor\0\u{1}partial\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -10993,6 +11058,7 @@ nonisolated extension WireReports: SwiftProtobuf.Message, SwiftProtobuf._Message
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.reports) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self._cursor) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.partial) }()
       default: break
       }
     }
@@ -11009,12 +11075,16 @@ nonisolated extension WireReports: SwiftProtobuf.Message, SwiftProtobuf._Message
     try { if let v = self._cursor {
       try visitor.visitSingularStringField(value: v, fieldNumber: 2)
     } }()
+    if self.partial != false {
+      try visitor.visitSingularBoolField(value: self.partial, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireReports, rhs: WireReports) -> Bool {
     if lhs.reports != rhs.reports {return false}
     if lhs._cursor != rhs._cursor {return false}
+    if lhs.partial != rhs.partial {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -11314,7 +11384,7 @@ nonisolated extension WireWebhook: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension WireWebhooks: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Webhooks"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}webhooks\0\u{1}cursor\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}webhooks\0\u{1}cursor\0\u{1}partial\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -11324,6 +11394,7 @@ nonisolated extension WireWebhooks: SwiftProtobuf.Message, SwiftProtobuf._Messag
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.webhooks) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self._cursor) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.partial) }()
       default: break
       }
     }
@@ -11340,12 +11411,16 @@ nonisolated extension WireWebhooks: SwiftProtobuf.Message, SwiftProtobuf._Messag
     try { if let v = self._cursor {
       try visitor.visitSingularStringField(value: v, fieldNumber: 2)
     } }()
+    if self.partial != false {
+      try visitor.visitSingularBoolField(value: self.partial, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireWebhooks, rhs: WireWebhooks) -> Bool {
     if lhs.webhooks != rhs.webhooks {return false}
     if lhs._cursor != rhs._cursor {return false}
+    if lhs.partial != rhs.partial {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -11452,7 +11527,7 @@ nonisolated extension WireBot: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
 
 nonisolated extension WireBots: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Bots"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}bots\0\u{1}cursor\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}bots\0\u{1}cursor\0\u{1}partial\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -11462,6 +11537,7 @@ nonisolated extension WireBots: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.bots) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self._cursor) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.partial) }()
       default: break
       }
     }
@@ -11478,12 +11554,16 @@ nonisolated extension WireBots: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     try { if let v = self._cursor {
       try visitor.visitSingularStringField(value: v, fieldNumber: 2)
     } }()
+    if self.partial != false {
+      try visitor.visitSingularBoolField(value: self.partial, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireBots, rhs: WireBots) -> Bool {
     if lhs.bots != rhs.bots {return false}
     if lhs._cursor != rhs._cursor {return false}
+    if lhs.partial != rhs.partial {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

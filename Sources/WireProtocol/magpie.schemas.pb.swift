@@ -681,7 +681,8 @@ package enum WireSchema: String, Sendable {
             "feed":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$"},\#
             "changed":{"type":"array","items":{"$ref":"#/components/schemas/Changed"}},\#
             "complete":{"type":"boolean"},\#
-            "position":{"type":"string","description":"Opaque. The client stores it once the list is complete, and resumes with it."}\#
+            "position":{"type":"string","description":"Opaque. The client stores it once the list is complete, and resumes with it."},\#
+            "partial":{"type":"boolean","description":"Conversations may be missing, because a shard is down. The position has not advanced."}\#
             }}
             """#
         case .changedList:
@@ -833,7 +834,8 @@ package enum WireSchema: String, Sendable {
             #"""
             {"type":"object","required":["users"],"properties":{\#
             "users":{"type":"array","items":{"$ref":"#/components/schemas/User"}},\#
-            "cursor":{"type":"string"}\#
+            "cursor":{"type":"string"},\#
+            "partial":{"type":"boolean","description":"Items may be missing, because a shard is down."}\#
             }}
             """#
         case .newConversation:
@@ -862,7 +864,8 @@ package enum WireSchema: String, Sendable {
             #"""
             {"type":"object","required":["conversations"],"properties":{\#
             "conversations":{"type":"array","items":{"$ref":"#/components/schemas/Conversation"}},\#
-            "cursor":{"type":"string"}\#
+            "cursor":{"type":"string"},\#
+            "partial":{"type":"boolean","description":"Items may be missing, because a shard is down."}\#
             }}
             """#
         case .members:
@@ -1057,7 +1060,8 @@ package enum WireSchema: String, Sendable {
             #"""
             {"type":"object","required":["accounts"],"properties":{\#
             "accounts":{"type":"array","items":{"$ref":"#/components/schemas/Account"}},\#
-            "cursor":{"type":"string"}\#
+            "cursor":{"type":"string"},\#
+            "partial":{"type":"boolean","description":"Items may be missing, because a shard is down."}\#
             }}
             """#
         case .accountDeletion:
@@ -1071,7 +1075,8 @@ package enum WireSchema: String, Sendable {
             #"""
             {"type":"object","required":["friends"],"properties":{\#
             "friends":{"type":"array","items":{"$ref":"#/components/schemas/Relation"}},\#
-            "cursor":{"type":"string"}\#
+            "cursor":{"type":"string"},\#
+            "partial":{"type":"boolean","description":"Items may be missing, because a shard is down."}\#
             }}
             """#
         case .invite:
@@ -1097,7 +1102,8 @@ package enum WireSchema: String, Sendable {
             #"""
             {"type":"object","required":["invites"],"properties":{\#
             "invites":{"type":"array","items":{"$ref":"#/components/schemas/Invite"}},\#
-            "cursor":{"type":"string"}\#
+            "cursor":{"type":"string"},\#
+            "partial":{"type":"boolean","description":"Items may be missing, because a shard is down."}\#
             }}
             """#
         case .group:
@@ -1113,7 +1119,8 @@ package enum WireSchema: String, Sendable {
             #"""
             {"type":"object","required":["groups"],"properties":{\#
             "groups":{"type":"array","items":{"$ref":"#/components/schemas/Group"}},\#
-            "cursor":{"type":"string"}\#
+            "cursor":{"type":"string"},\#
+            "partial":{"type":"boolean","description":"Items may be missing, because a shard is down."}\#
             }}
             """#
         case .newReport:
@@ -1143,7 +1150,8 @@ package enum WireSchema: String, Sendable {
             #"""
             {"type":"object","required":["reports"],"properties":{\#
             "reports":{"type":"array","items":{"$ref":"#/components/schemas/Report"}},\#
-            "cursor":{"type":"string"}\#
+            "cursor":{"type":"string"},\#
+            "partial":{"type":"boolean","description":"Items may be missing, because a shard is down."}\#
             }}
             """#
         case .serverSettings:
@@ -1196,7 +1204,8 @@ package enum WireSchema: String, Sendable {
             #"""
             {"type":"object","required":["webhooks"],"properties":{\#
             "webhooks":{"type":"array","items":{"$ref":"#/components/schemas/Webhook"}},\#
-            "cursor":{"type":"string"}\#
+            "cursor":{"type":"string"},\#
+            "partial":{"type":"boolean","description":"Items may be missing, because a shard is down."}\#
             }}
             """#
         case .newWebhook:
@@ -1222,7 +1231,8 @@ package enum WireSchema: String, Sendable {
             #"""
             {"type":"object","required":["bots"],"properties":{\#
             "bots":{"type":"array","items":{"$ref":"#/components/schemas/Bot"}},\#
-            "cursor":{"type":"string"}\#
+            "cursor":{"type":"string"},\#
+            "partial":{"type":"boolean","description":"Items may be missing, because a shard is down."}\#
             }}
             """#
         case .newBot:

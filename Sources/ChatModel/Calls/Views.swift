@@ -255,17 +255,18 @@ package struct FeedChanges: Equatable, Sendable {
     package var isComplete: Bool
     /// The next part begins after this conversation. Clients are not told.
     package var last: ConversationID?
-    /// A shard is down, so conversations may be missing, and the position is the one that was given.
-    package var isPartial = false
+    /// A shard is down, so conversations may be missing, and the position is the given one.
+    package var isPartial: Bool
 
     package init(
         changed: [ChangedView], position: FeedPosition, isComplete: Bool,
-        last: ConversationID? = nil
+        last: ConversationID? = nil, isPartial: Bool = false
     ) {
         self.changed = changed
         self.position = position
         self.isComplete = isComplete
         self.last = last
+        self.isPartial = isPartial
     }
 }
 

@@ -69,7 +69,8 @@ package struct DownwardReader: Sendable {
             .changes(
                 FeedChanges(
                     changed: changed, position: FeedPosition(token: try reader.readText()),
-                    isComplete: isComplete, last: try reader.readOptionalID()))
+                    isComplete: isComplete, last: try reader.readOptionalID(),
+                    isPartial: try reader.readFlag()))
         default: throw invalid("answer", reader)
         }
     }

@@ -69,6 +69,7 @@ package struct DownwardWriter {
             embed(.changed(changes.changed, isComplete: changes.isComplete))
             writer.write(text: changes.position.token)
             writer.write(optionalID: changes.last)
+            writer.write(flag: changes.isPartial)
         case .identity(let identity):
             writer.write(UInt8(2))
             writer.write(id: identity.user)

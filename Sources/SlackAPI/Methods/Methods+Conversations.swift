@@ -8,6 +8,8 @@ extension Methods {
         let (hasGroups, hasDirect) = (types.contains { $0 != "im" }, types.contains("im"))
         let kind: ConversationKind? = !hasDirect ? .group : hasGroups ? nil : .direct
         let list = try await answer { bots.channels(kind, arguments.listing, for: bot, answer: $0) }
+        // Slack's clients would take a short list for the whole.
+        if list.isPartial { throw ServiceError.shardIsDown }
         return continuation(list.cursor).with(["channels": list.items.map(objects.channel)])
     }
 

@@ -81,6 +81,7 @@ struct Methods: Sendable {
             node.people.people(.findUsers(arguments.listing), by: bot, answer: $0)
         }
         guard case .users(let list) = found else { throw ServiceError.otherAnswer }
+        if list.isPartial { throw ServiceError.shardIsDown }
         return continuation(list.cursor).with(["members": list.items.map(objects.user)])
     }
 }

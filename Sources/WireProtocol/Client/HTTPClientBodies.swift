@@ -166,7 +166,7 @@ package enum HTTPAnswerDecoder {
         let wire = try FieldReader.parse(WireConversations.self, bytes, encoding, what: "answer")
         return ListView(
             items: try wire.conversations.map(WireViews.conversation),
-            cursor: wire.cursor.isEmpty ? nil : wire.cursor)
+            cursor: wire.cursor.isEmpty ? nil : wire.cursor, isPartial: wire.partial)
     }
 
     /// A page of entries.

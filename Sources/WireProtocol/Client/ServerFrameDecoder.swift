@@ -38,7 +38,7 @@ package enum ServerFrameDecoder {
                     changes: FeedChanges(
                         changed: try ready.changed.map(WireViews.changed),
                         position: FeedPosition(token: ready.position),
-                        isComplete: ready.complete)))
+                        isComplete: ready.complete, isPartial: ready.partial)))
         case .changed(let list):
             return .changed(try list.changed.map(WireViews.changed), isComplete: list.complete)
         case .sent(let sent): return .sent(try WireViews.sent(sent))

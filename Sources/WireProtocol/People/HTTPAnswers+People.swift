@@ -39,31 +39,37 @@ extension HTTPAnswerEncoder {
             var wire = WireAccounts()
             wire.accounts = list.items.map(account)
             if let cursor = list.cursor { wire.cursor = cursor }
+            wire.partial = list.isPartial
             return wire
         case .users(let list):
             var wire = WireUsers()
             wire.users = list.items.map(writer.user)
             if let cursor = list.cursor { wire.cursor = cursor }
+            wire.partial = list.isPartial
             return wire
         case .friends(let list):
             var wire = WireFriends()
             wire.friends = list.items.map { WireRelation($0) }
             if let cursor = list.cursor { wire.cursor = cursor }
+            wire.partial = list.isPartial
             return wire
         case .invitations(let list):
             var wire = WireInvites()
             wire.invites = list.items.map { invite($0, base) }
             if let cursor = list.cursor { wire.cursor = cursor }
+            wire.partial = list.isPartial
             return wire
         case .groups(let list):
             var wire = WireGroups()
             wire.groups = list.items.map(group)
             if let cursor = list.cursor { wire.cursor = cursor }
+            wire.partial = list.isPartial
             return wire
         case .reports(let list):
             var wire = WireReports()
             wire.reports = list.items.map(report)
             if let cursor = list.cursor { wire.cursor = cursor }
+            wire.partial = list.isPartial
             return wire
         case .retention(let view): return retention(view)
         case .settings(let membersMayInvite, let needsInvitation, let groups):

@@ -82,11 +82,13 @@ extension HTTPAnswerEncoder {
             var wire = WireWebhooks()
             wire.webhooks = list.items.map { webhook($0, base) }
             if let cursor = list.cursor { wire.cursor = cursor }
+            wire.partial = list.isPartial
             return encode(wire)
         case .bots(let list):
             var wire = WireBots()
             wire.bots = list.items.map(bot)
             if let cursor = list.cursor { wire.cursor = cursor }
+            wire.partial = list.isPartial
             return encode(wire)
         }
     }

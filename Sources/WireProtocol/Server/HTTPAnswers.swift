@@ -89,6 +89,7 @@ package struct HTTPAnswerEncoder: Sendable {
         var wire = WireConversations()
         wire.conversations = list.items.map(writer.conversation)
         if let cursor = list.cursor { wire.cursor = cursor }
+        wire.partial = list.isPartial
         return encode(wire)
     }
 

@@ -91,6 +91,7 @@ package enum ServerFrameEncoder {
         wire.position = ready.changes.position.token
         wire.changed = ready.changes.changed.map(writer.changed)
         wire.complete = ready.changes.isComplete
+        wire.partial = ready.changes.isPartial
         return wire
     }
 }
