@@ -45,6 +45,7 @@ self.Errand = class Errand {
     try {
       await sender.send();
       await new News(shelf, line, session, sender).fetch();
+      if (sender.failure) throw sender.failure;
       return sender.isCutShort;
     } finally {
       // The session has ended. Only what the user wrote stays, for the page to deal with.

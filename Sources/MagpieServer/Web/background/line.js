@@ -6,7 +6,8 @@ const BUDGET = { ms: 20_000, requests: 100, bytes: 2_000_000 };
 const PATIENCE_MS = 5000; // for one node, while there are others
 
 // The error for whatever a later errand may get past.
-const brokenOff = (reason) => new DOMException(reason, "NetworkError");
+const brokenOff = (reason, status) =>
+  Object.assign(new DOMException(reason, "NetworkError"), { status });
 
 self.Line = class {
   #token;
@@ -43,7 +44,7 @@ self.Line = class {
         cache: "no-store",
         signal: AbortSignal.timeout(isLast ? leftMs : Math.min(leftMs, PATIENCE_MS)),
       }).catch((error) => {
-        if (isLast) throw brokenOff(error.message);
+        if (isLast) throw brokenOff(error.message, error.status);
         this.#nodes.shift();
       });
       if (!answer) continue;
@@ -60,7 +61,7 @@ self.Line = class {
     const { status } = response;
     const bytes = await response.arrayBuffer();
     this.#bytes += bytes.byteLength;
-    if (status >= 500) throw brokenOff(`${url} answered ${status}`);
+    if (status >= 500) throw brokenOff(`${url} answered ${status}`, status);
     return { status, body: status === 204 ? {} : JSON.parse(new TextDecoder().decode(bytes)) };
   }
 };

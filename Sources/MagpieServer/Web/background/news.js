@@ -54,6 +54,7 @@ self.News = class {
       const cursor = part ? `&cursor=${encodeURIComponent(part.cursor)}` : "";
       part = await this.#line.get(`conversations?limit=100${cursor}`);
       if (!part) return;
+      if (part.partial) unlisted.clear();
       for (const { id } of part.conversations) unlisted.delete(id);
       await this.#take(part.conversations);
     }

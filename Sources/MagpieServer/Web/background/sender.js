@@ -12,6 +12,7 @@ self.Sender = class {
   #sendable;
   sent = [];
   isCutShort = false; // More could be sent.
+  failure; // A conversation was unavailable, so the errand is to be repeated.
 
   constructor(shelf, line, { sendable }) {
     this.#shelf = shelf;
@@ -28,7 +29,7 @@ self.Sender = class {
       if (stopped.has(item.conversation)) continue;
       this.isCutShort = this.sent.length === ITEMS_MAX;
       if (this.isCutShort) break;
-      if (this.#sendable.has(item.id) && (await this.#sendOne(item))) this.sent.push(item);
+      if (this.#sendable.has(item.id) && (await this.#attempt(item))) this.sent.push(item);
       else stopped.add(item.conversation);
     }
   }
@@ -45,6 +46,14 @@ self.Sender = class {
       }
     });
     this.#shelf.tellTabs("outbox");
+  }
+
+  // In a cluster, one conversation may be down while the others work.
+  #attempt(item) {
+    return this.#sendOne(item).catch((error) => {
+      if (error.status !== 503) throw error;
+      this.failure = error;
+    });
   }
 
   // The page has judged the conversation by what the device remembers. The server is asked too,

@@ -142,7 +142,8 @@ export class List {
     const empty = this.showsUnread
       ? !listed.some((c) => c.isNew) && t("nothingUnread")
       : !listed.length && t("conversationsAppearHere");
-    say($("list-empty"), store.isListed && empty);
+    say($("list-partial"), store.isPartial && t("listIsPartial"));
+    say($("list-empty"), store.isListed && !store.isPartial && empty);
     $("list-tools").hidden = !all.length;
     $("list-unread").ariaPressed = String(this.showsUnread);
     $("list-read").hidden = !all.some((c) => c.isNew);

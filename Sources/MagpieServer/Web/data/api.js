@@ -90,6 +90,7 @@ export async function hasMoved({ target, isTrusted }, path) {
 
 export class Api {
   token = null;
+  onPartial; // It is called when a list may lack items, because a part of the cluster is down.
 
   // After a 503 nothing was done, so the call is repeated. So it is at another node if its own has
   // failed, except for a POST, which may have been done. `options` are those of fetch, and `node`.
@@ -139,15 +140,18 @@ export class Api {
   // One part of a list, whose items the answer has under `key`.
   async part(path, key, fields) {
     const answer = await this.get(path, fields);
-    return { items: answer[key] || [], cursor: answer.cursor };
+    if (answer.partial) this.onPartial?.();
+    return { items: answer[key] || [], cursor: answer.cursor, isPartial: answer.partial };
   }
 
+  // The array has `isPartial` if one of its parts had.
   async all(path, key, fields) {
     const items = [];
     let part;
     do {
       part = await this.part(path, key, { ...fields, limit: 100, cursor: part?.cursor });
       items.push(...part.items);
+      if (part.isPartial) items.isPartial = true;
     } while (part.cursor);
     return items;
   }

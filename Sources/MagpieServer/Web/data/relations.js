@@ -23,9 +23,13 @@ export class Relations extends EventTarget {
       api.all("v1/blocks", "users"),
     ]);
     if (frames !== this.frames) return this.load(); // the lists may be older than that frame
-    this.states = new Map(friends.map(({ user, state }) => [user, state]));
-    this.blocked = new Set(blocked.map((user) => user.id));
-    for (const user of blocked) users.take(user);
+    if (!friends.isPartial) this.states = new Map();
+    if (!blocked.isPartial) this.blocked = new Set();
+    for (const { user, state } of friends) this.states.set(user, state);
+    for (const user of blocked) {
+      this.blocked.add(user.id);
+      users.take(user);
+    }
     await this.changed();
   }
 

@@ -70,6 +70,7 @@ export class Store extends EventTarget {
 
   conversations = new Map(); // id → Conversation
   isListed = false; // The server's list of conversations has been read.
+  isPartial = false; // A part of the cluster is down, so lists may lack items.
   newestMs = 0;
   clockAheadMs = 0; // The server's clock is ahead of this device's by so much.
   account = {}; // The user has these rights and settings.
@@ -101,6 +102,7 @@ export class Store extends EventTarget {
     this.marks = new Marks(this);
     this.outbox = new Outbox(this);
     this.keeper = new Keeper(this, session.stays);
+    api.onPartial = () => this.awaitWhole();
     this.link.addEventListener("ready", ({ detail }) => this.takeReady(detail));
     this.link.addEventListener("frame", ({ detail }) => this.take(detail));
     this.link.addEventListener("pong", ({ detail }) => this.takePong(detail));
@@ -282,7 +284,7 @@ export class Store extends EventTarget {
   async loadList(left = false) {
     const views = await this.api.all("v1/conversations", "conversations", { left });
     await this.describe(views);
-    return new Set(views.map((view) => view.id));
+    return Object.assign(new Set(views.map((view) => view.id)), { isPartial: views.isPartial });
   }
 
   async loadAll() {
@@ -293,7 +295,7 @@ export class Store extends EventTarget {
     const listed = await this.loadList();
     this.isListed = true;
     // Left or deleted while this device was away, or lost in a restore.
-    for (const c of before) if (!listed.has(c.id)) this.learn(c.id);
+    for (const c of before) if (!listed.isPartial && !listed.has(c.id)) this.learn(c.id);
     for (const c of this.conversations.values()) if (c.kind) this.marks.tellSoon(c);
     this.changed();
     this.follow();
@@ -310,11 +312,31 @@ export class Store extends EventTarget {
       );
     }
     const listed = await this.loadList(true);
-    for (const c of before) if (!listed.has(c.id)) this.learn(c.id);
+    for (const c of before) if (!listed.isPartial && !listed.has(c.id)) this.learn(c.id);
   }
 
   loadAllOrRetry() {
     return this.retries.run("list", () => this.loadAll());
+  }
+
+  loadLists() {
+    if (!this.me.guest) {
+      this.relations.loading = this.retries.run("relations", () => this.relations.load());
+      this.retries.run("left", () => this.loadLeft());
+    }
+    return this.loadAllOrRetry();
+  }
+
+  // Asking for one item spares a cluster in trouble. Each partial answer leads here again.
+  awaitWhole() {
+    this.isPartial = true;
+    this.changed();
+    this.retries.later("whole", async () => {
+      if ((await this.api.part("v1/conversations", "conversations", { limit: 1 })).isPartial)
+        return;
+      this.isPartial = false;
+      await this.loadLists();
+    });
   }
 
   // Brings a conversation's entries up to its head.
@@ -437,11 +459,7 @@ export class Store extends EventTarget {
       this.mayEncrypt = encryption;
       this.changed();
     });
-    if (!this.me.guest) {
-      this.relations.loading = this.retries.run("relations", () => this.relations.load());
-      this.retries.run("left", () => this.loadLeft());
-    }
-    await this.loadAllOrRetry();
+    await this.loadLists();
     this.saveDrafts();
   }
 

@@ -1,6 +1,6 @@
 // Does what encryption must do without being asked, when the store changes, the connection comes
 // back or the device's keys change.
-import { isPassing } from "../data/api.js";
+import { isPassing, unreachable } from "../data/api.js";
 import { ignoreExpected } from "../data/failure.js";
 
 // Whoever adds a member renews at once. A question about that member would only flash up.
@@ -231,12 +231,14 @@ export class Watcher {
     const { device, steps } = this.parts;
     if (!device.owesRenewals || !device.isUnlocked) return;
     const { identity } = device.current;
-    const listed = [...(await store.loadList())].map((id) => store.at(id));
+    const ids = await store.loadList();
+    const listed = [...ids].map((id) => store.at(id));
     const errors = [];
     for (const c of listed.filter(({ encryption, left }) => encryption && !left))
       errors.push(await steps.renewIfPossible(c));
     const passing = errors.find((error) => error && isPassing(error));
     if (passing) throw passing;
+    if (ids.isPartial) throw unreachable();
     if (!errors.some((error) => error?.needsUser)) await device.noteRenewed(identity);
   }
 }

@@ -64,8 +64,9 @@ export class Listing {
       this.list.append(...part.items.map((item) => this.row(item)));
       this.cursor = part.cursor;
       this.more.hidden = !part.cursor;
-      this.note.textContent =
-        this.list.firstChild || part.cursor
+      this.note.textContent = part.isPartial
+        ? t("listIsPartial")
+        : this.list.firstChild || part.cursor
           ? ""
           : query
             ? `${t("nothingFoundFor", { query })}\n${this.hint}`.trim()
