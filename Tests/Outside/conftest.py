@@ -17,6 +17,7 @@ from proxies import Certificate
 from rooms import Caller
 from screens import Screens
 from servers import Cluster, Program, Server, Service
+from spread import Spread, is_for_spread
 from tabs import Tabs
 from zones import Zones
 
@@ -38,8 +39,26 @@ def pytest_collection_finish() -> None:
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    """Adds --screenshots."""
+    """Adds --screenshots and --spread."""
     parser.addoption("--screenshots", metavar="DIR", help="keep pictures of pages here")
+    parser.addoption("--spread", action="store_true", help="use six nodes without learners")
+
+
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Function]) -> None:
+    """With --spread, keeps the tests that can use those nodes."""
+    if config.getoption("--spread"):
+        config.hook.pytest_deselected(items=[test for test in items if not is_for_spread(test)])
+        items[:] = filter(is_for_spread, items)
+
+
+def unless_spread(request: pytest.FixtureRequest, start: Callable[[], Service]) -> Service:
+    """Starts a server that ends with its fixture. With --spread, the shared cluster stands in."""
+    if request.config.getoption("--spread"):
+        cluster: Service = request.getfixturevalue("cluster")
+        return cluster
+    server = start()
+    request.addfinalizer(server.stop)
+    return server
 
 
 @pytest.fixture(scope="session")
@@ -59,11 +78,9 @@ def own_folder(folder: Path, request: pytest.FixtureRequest) -> Path:
 
 
 @pytest.fixture(scope="session")
-def server(folder: Path) -> Iterator[Server]:
+def server(folder: Path, request: pytest.FixtureRequest) -> Service:
     """A server for tests that need nothing special of it."""
-    server = Server(folder / "shared", "--rate-limits", "off")
-    yield server
-    server.stop()
+    return unless_spread(request, lambda: Server(folder / "shared", "--rate-limits", "off"))
 
 
 @pytest.fixture(scope="session")
@@ -73,9 +90,9 @@ def site(server: Server) -> Site:
 
 
 @pytest.fixture(scope="session")
-def cluster(folder: Path) -> Iterator[Cluster]:
+def cluster(folder: Path, request: pytest.FixtureRequest) -> Iterator[Service]:
     """Three nodes for tests that leave them running and put their settings back."""
-    cluster = Cluster(folder / "cluster")
+    cluster = (Spread if request.config.getoption("--spread") else Cluster)(folder / "cluster")
     yield cluster
     cluster.stop()
 

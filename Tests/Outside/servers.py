@@ -110,10 +110,11 @@ class Program:
 
 
 class Service(Program):
-    """Magpie on one node or on three: three ways in, and the data directory of the first."""
+    """Magpie on `count` nodes: three ways in, and the data directory of the first."""
 
     sites: list[Site]
     data: Path
+    count = 1
 
     @property
     def operator_token(self) -> str:
@@ -147,6 +148,8 @@ class Server(Service):
 
 class Cluster(Service):
     """Three nodes on this machine."""
+
+    count = 3
 
     def __init__(self, folder: Path) -> None:
         folder.mkdir(parents=True, exist_ok=True)

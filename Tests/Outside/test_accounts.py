@@ -6,7 +6,7 @@ import pytest
 from conftest import Serve, one_node
 from people import PASSWORD, Site
 from rooms import Caller, Member
-from servers import Server, wait_until
+from servers import Server, Service, wait_until
 
 ACTIONS = ["sign-out", "disable", "enable", "make-admin", "remove-admin", "reset-password"]
 
@@ -45,11 +45,11 @@ def test_only_operators_operate(sites: list[Site], operator: Caller) -> None:
     assert [ada.at(site).status("GET", "/admin/users") for site in sites] == [403] * 3
 
 
-def test_the_state_of_the_server(sites: list[Site], operator: Caller) -> None:
+def test_the_state_of_the_server(service: Service, operator: Caller) -> None:
     """Version, storage and nodes."""
     state = operator.get("/admin/server")
     assert state["version"] and int(state["freeBytes"]) > 0
-    assert state["nodes"] == state["nodesReady"] == len(set(sites))
+    assert state["nodes"] == state["nodesReady"] == service.count
 
 
 def test_accounts_are_listed_by_name(sites: list[Site], operator: Caller) -> None:

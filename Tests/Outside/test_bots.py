@@ -4,12 +4,11 @@ import os
 import subprocess
 import sys
 import threading
-from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 from bots import Bot, BotSocket, EventServer, example, post, slack_id, texts
-from conftest import StartNodes
+from conftest import StartNodes, unless_spread
 from keeping import admin, back_up, restored
 from keyholders import Keyholder
 from rooms import Caller, Member
@@ -20,11 +19,12 @@ UNANSWERED = "This bot did not answer. Try again later."
 
 
 @pytest.fixture(scope="module")
-def operator(folder: Path) -> Iterator[Caller]:
+def operator(folder: Path, request: pytest.FixtureRequest) -> Caller:
     """That of a server whose bots may listen on loopback."""
-    server = Server(folder / "bots", "--rate-limits", "off", "--bot-host", "127.0.0.1")
-    yield Caller(server.sites[0], server.operator_token)
-    server.stop()
+    server = unless_spread(
+        request, lambda: Server(folder / "bots", "--rate-limits", "off", "--bot-host", "127.0.0.1")
+    )
+    return Caller(server.sites[0], server.operator_token)
 
 
 class Scene:

@@ -9,23 +9,23 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from conftest import Serve, StartNodes
+from conftest import Serve, StartNodes, unless_spread
 from nodes import Node
 from people import PASSWORD, Site
 from proxies import Certificate
 from push_service import PushService, Reply, decode, encode
 from rooms import HOUR_MS, Caller, Member
-from servers import BINARIES, Server, wait_until
+from servers import BINARIES, Server, Service, wait_until
 
 SUBSCRIPTIONS, TEST = "/v1/push-subscriptions", "/v1/push-subscriptions/test"
 LOOPBACK = ("--push-host", "127.0.0.1")
 
 
 @pytest.fixture(scope="module")
-def pusher(folder: Path) -> Iterator[Server]:
-    server = Server(folder / "pusher", *LOOPBACK, "--rate-limits", "off")
-    yield server
-    server.stop()
+def pusher(folder: Path, request: pytest.FixtureRequest) -> Service:
+    return unless_spread(
+        request, lambda: Server(folder / "pusher", *LOOPBACK, "--rate-limits", "off")
+    )
 
 
 @pytest.fixture
@@ -47,12 +47,14 @@ def metric(site: Site, name: str) -> int:
 
 
 def settle(site: Site, pushes: PushService) -> None:
-    """Waits until all that was sent to this one node so far is pushed, or passed over."""
+    """Waits until all that was sent so far is pushed, or passed over."""
     sender, receiver = Member(site), Member(site)
     inbox = pushes.subscribe(receiver)
     sender.say(sender.direct(receiver), "the last")
     inbox.next()
-    wait_until(lambda: metric(site, "push_waiting") == 0, "no push waits")
+    nodes = sender.get("/v1/me").get("nodes", [])
+    sites = [Site(node["url"]) for node in nodes] if len(nodes) > 1 else [site]
+    wait_until(lambda: all(metric(each, "push_waiting") == 0 for each in sites), "no push waits")
 
 
 def mention(sender: Member, room: str, text: str, other: Member) -> None:

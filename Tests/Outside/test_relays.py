@@ -14,7 +14,7 @@ from itertools import product
 from pathlib import Path
 
 import pytest
-from conftest import Keep, StartNodes
+from conftest import Keep, StartNodes, unless_spread
 from json_socket import JSON_FRAMES
 from nodes import Node
 from people import PASSWORD, Site, chat
@@ -22,7 +22,7 @@ from playwright.sync_api import expect
 from proxies import Certificate, Nginx
 from relays import TOKEN, Relay, Relayed, Upstream, await_log, megabytes, metric, stalled
 from rooms import Caller, Member
-from servers import BINARIES, ROOT, Program, free_port, wait_until
+from servers import BINARIES, ROOT, Program, Service, free_port, wait_until
 from tabs import Tabs, row, sees, write
 from test_http_calls import a_message_lives_over_http, sends_right_behind_auth
 from test_load import output
@@ -42,11 +42,11 @@ REFUSED = "token is wrong or revoked"
 
 
 @pytest.fixture(scope="module")
-def node(folder: Path) -> Iterator[Upstream]:
+def node(folder: Path, request: pytest.FixtureRequest) -> Service:
     """A node for tests that leave it running."""
-    node = Upstream(folder / "upstream", "--file-limit", str(FILE_LIMIT_MB))
-    yield node
-    node.stop()
+    return unless_spread(
+        request, lambda: Upstream(folder / "upstream", "--file-limit", str(FILE_LIMIT_MB))
+    )
 
 
 @pytest.fixture(scope="module")

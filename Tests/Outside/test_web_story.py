@@ -12,6 +12,7 @@ from people import PASSWORD
 from playwright.sync_api import Page, expect
 from rooms import Caller
 from servers import Cluster, Service, wait_until
+from spread import Spread
 from tabs import (
     Tabs,
     confirm,
@@ -32,6 +33,9 @@ def closed(request: pytest.FixtureRequest, own_folder: Path, keep: Keep, serve: 
     """A new server whose registration is closed."""
     if request.param == "one node":
         return serve("--registration", "closed")
+    if request.config.getoption("--spread"):
+        keep(spread := Spread(own_folder, registration="closed"))
+        return spread
     cluster = Cluster(own_folder)
     keep(cluster)
     for node in nodes_of(cluster):
@@ -80,7 +84,7 @@ def a_club_meets(closed: Service, tabs: Tabs) -> Page:
     expect(gus.locator("#auth-switch")).to_be_hidden()
 
     a_guest_visits(olga, gus)
-    if isinstance(closed, Cluster):
+    if isinstance(closed, Cluster | Spread):
         for page in (olga, ben, eve, gus):
             has_its_files(page)
         kill_the_third(closed)
@@ -99,9 +103,12 @@ def sign_up(tabs: Tabs, link: str, name: str, shown: str) -> Page:
     return page
 
 
-def kill_the_third(cluster: Cluster) -> None:
+def kill_the_third(cluster: Cluster | Spread) -> None:
     """No page came from this node, but it may lead shards and hold sockets."""
-    os.kill(nodes_of(cluster)[2]["pid"], signal.SIGKILL)
+    if isinstance(cluster, Spread):
+        cluster.nodes[2].kill()
+    else:
+        os.kill(nodes_of(cluster)[2]["pid"], signal.SIGKILL)
     wait_until(
         lambda: all(s.call("GET", "/readyz?writes=1").status == 200 for s in cluster.sites[:2]),
         "leaders among the two others",
