@@ -3,7 +3,7 @@ import NIOCore
 import NIOPosix
 import Platform
 
-/// Users who write to their own groups on one node, as in the replication benchmark.
+/// Users who write to their own groups, as in the replication benchmark.
 final class Writers: LinkSource, Sendable {
     /// The load while it runs. Its methods block the command's thread.
     struct Load {
@@ -12,6 +12,15 @@ final class Writers: LinkSource, Sendable {
 
         /// How many messages were sent so far, with those in flight.
         func sent() throws -> Int { Int(try loop.submit { generator.lastNumber }.wait()) }
+
+        /// Sends nothing new, and waits until everything is acknowledged.
+        func drain() throws {
+            let drained = Latch(1)
+            loop.flatSubmit { generator.drain() }.whenSuccess { drained.countDown() }
+            guard drained.wait(.seconds(60)) else {
+                throw EngineError("magpie left messages unanswered for 60 s")
+            }
+        }
 
         /// What was acknowledged while `body` ran, and how long that took.
         func window(_ body: () throws -> Void) throws -> (LoadGenerator.Window, seconds: Double) {
@@ -28,9 +37,14 @@ final class Writers: LinkSource, Sendable {
 
     private let users: [MagpieLink.User]
     private let port: Int
+    private let nodes: Int
 
-    /// Creates so many users, each with `groups` groups whose other member is away.
-    init(count: Int, groups: Int, api: APIClient, port: Int, loop: any EventLoop) throws {
+    /// Creates so many users, each with `groups` groups whose other member is away. They are
+    /// dealt to the nodes at `port` and the ports after it.
+    init(count: Int, groups: Int, api: APIClient, port: Int, nodes: Int = 1, loop: any EventLoop)
+        throws
+    {
+        self.nodes = nodes
         self.port = port
         users = try loop.wait {
             let away = try await api.register(named: "away").user
@@ -65,6 +79,7 @@ final class Writers: LinkSource, Sendable {
     func makeLink(
         _ index: Int, attempt: Int, on loop: any EventLoop, report: @escaping (LinkEvent) -> Void
     ) -> Link {
+        let port = self.port + index % nodes
         let link = MagpieLink(
             user: users[index], port: port, seed: UInt64(index << 16 | attempt), report: report)
         link.connect(port: port, on: loop)

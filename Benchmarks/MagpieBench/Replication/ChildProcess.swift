@@ -142,7 +142,7 @@ struct ServerMeter {
         return text[end...].split(separator: " ").dropFirst()
     }
 
-    private static func cpuSeconds(of process: Int32) -> Double {
+    static func cpuSeconds(of process: Int32) -> Double {
         // utime, stime, cutime and cstime are fields 14 to 17.
         let fields = status(of: process).dropFirst(11).prefix(4)
         return fields.compactMap { Double($0) }.reduce(0, +) / Double(sysconf(Int32(_SC_CLK_TCK)))

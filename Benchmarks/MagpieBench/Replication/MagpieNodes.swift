@@ -68,10 +68,20 @@ final class MagpieNodes {
 
     /// Gives an account the rights of an operator.
     func makeOperator(_ name: String) throws {
-        let data = directory + (servers.count == 1 ? "/data" : "/data/node-1")
-        let node = ["--url", "http://127.0.0.1:\(port)", "--data", data]
-        _ = try ChildProcess.output(
-            program, ["admin", "user", "make-admin", name] + node, log: directory + "/admin.log")
+        _ = try admin(["user", "make-admin", name])
+    }
+
+    /// What `magpie admin` prints at a node. Nodes count from 0.
+    func admin(_ words: [String], at node: Int = 0) throws -> Data {
+        let access = [
+            "--url", "http://127.0.0.1:\(port + node)", "--data", dataDirectory(of: node),
+        ]
+        return try ChildProcess.output(
+            program, ["admin"] + words + access, log: directory + "/admin.log")
+    }
+
+    func dataDirectory(of node: Int) -> String {
+        directory + (servers.count == 1 ? "/data" : "/data/node-\(node + 1)")
     }
 
     /// Reads the users' conversations from a node: how often each message up to `last` is there.
