@@ -70,6 +70,14 @@ extension Hub {
         }
     }
 
+    /// What a socket watches.
+    package func watched(by endpoint: SessionEndpoint) -> (
+        conversations: [ConversationID], users: [UserID]
+    ) {
+        let record = seat(of: endpoint).flatMap { records[$0] }
+        return (record?.conversations ?? [], record?.users ?? [])
+    }
+
     /// The sockets that watch a user, and whose they are.
     package func watchers(of user: UserID) -> [(endpoint: SessionEndpoint, user: UserID)] {
         (userWatchers[user] ?? []).compactMap { seat in

@@ -26,6 +26,7 @@ extension ChatMachine {
         if let user = hub.detach(endpoint)?.user, !hub.isOnline(user) {
             flow.sources.note(user, isOnline: false)
         }
+        reviews.forget(endpoint)
         presence.note(isClean ? .left : .lost, of: endpoint)
     }
 
@@ -42,8 +43,10 @@ extension ChatMachine {
     func recheckAllWatches() {
         relationChanges.add(1, ordering: .releasing)
         for user in hub.onlineUsers() {
-            for (endpoint, watched) in hub.watches(of: user) {
-                recheckWatch(endpoint, user, watched)
+            for endpoint in hub.endpoints(of: user) {
+                let (conversations, users) = hub.watched(by: endpoint)
+                reviews.review(
+                    endpoint, of: user, users: users, conversations: conversations, isDoubt: true)
             }
         }
     }
@@ -73,7 +76,7 @@ extension ChatMachine {
                 let gone = PresenceView(user: user, state: .offline, lastSeenMs: nil)
                 hub.publish(SharedEvent(.frame(.presence(gone))), to: watcher)
             } else {
-                recheckWatch(endpoint, watcher, [user])
+                reviews.review(endpoint, of: watcher, users: [user])
             }
         }
     }
@@ -120,23 +123,17 @@ extension ChatMachine {
         }
     }
 
-    /// Stops a socket from watching those of `users` whom its user may not see any more.
-    func recheckWatch(_ endpoint: SessionEndpoint, _ asker: UserID, _ users: [UserID]) {
-        workers.lookUps.hidden(among: users, from: asker) { [self] hidden in
-            hub.unwatch(endpoint, conversations: [], users: hidden)
-        }
-    }
-
     /// Who has left a conversation, and those who are still there, may have been each other's
     /// contacts by that alone.
     func recheckWatches(_ user: UserID, _ members: Audience) {
+        relationChanges.add(1, ordering: .releasing)
         if members.members.count > smallGroupMembers { return }
         for (endpoint, watched) in hub.watches(of: user) {
             let concerned = watched.filter(members.contains)
-            if !concerned.isEmpty { recheckWatch(endpoint, user, concerned) }
+            if !concerned.isEmpty { reviews.review(endpoint, of: user, users: concerned) }
         }
         for (endpoint, watcher) in hub.watchers(of: user) where members.contains(watcher) {
-            recheckWatch(endpoint, watcher, [user])
+            reviews.review(endpoint, of: watcher, users: [user])
         }
     }
 

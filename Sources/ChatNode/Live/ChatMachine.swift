@@ -47,13 +47,14 @@ final class ChatMachine: StateMachine, PresenceAudience, EventAudience, @uncheck
     private var position = FeedPosition.start
     private let innerTimes: InnerTimes
     let leases: AccountLeases
-    /// Counts changes of relations, for those who read relations on another lane.
+    /// Counts changes of relations and departures, for those who read rights on another lane.
     let relationChanges = Atomic<Int>(0)
     var hub = Hub()
     var busyConversations = BusyConversations()
     let presence: PresenceStore
     let presenceBarrier: PresenceBarrier
     let flow: EventFlow
+    private(set) lazy var reviews = WatchReviews(self)
     /// Sockets that signed in with a key below this number are closed.
     private(set) var keyNumber: UInt64 = 0
 
@@ -88,6 +89,7 @@ final class ChatMachine: StateMachine, PresenceAudience, EventAudience, @uncheck
             innerTimes: innerTimes)
         flow.audience = self
         presence.audience = self
+        presenceBarrier.hasDoubts = { [weak self] in self?.reviews.hasDoubts == true }
         presenceBarrier.release = { [weak self] in self?.publishShown(among: $0) {} }
         for shard in shards.all { flow.begin(behind: newestEntry(of: shard)) }
     }
@@ -192,6 +194,8 @@ final class ChatMachine: StateMachine, PresenceAudience, EventAudience, @uncheck
         engines[Int(shard)].forgetCaches()
         touches.noteInstalled(shard, upTo: 0)
         workers.pushes.noteInstalled(shard, upTo: 0)
+        // The last news of files was left to the replica, which did not apply it any more.
+        workers.media.compare()
         flow.noteReplaced(upTo: AppliedEntry(shard: shard))
     }
 
@@ -266,6 +270,7 @@ final class ChatMachine: StateMachine, PresenceAudience, EventAudience, @uncheck
         dismissSignedOut(
             leases.recentlyClosed(nowMs: Self.moment(clock).nowMs).filter(hub.isOnline))
         flow.tick()
+        reviews.tick()
         presence.tick()
         presenceBarrier.tick()
         meters.presenceRecords.store(presence.recordCount, ordering: .relaxed)

@@ -24,18 +24,16 @@ final class LiveLookUps: Sendable {
         self.names = names
     }
 
-    /// Finds those of `users` whose presence the asker may not see. A busy node names all of them,
-    /// since a client can watch again.
-    func hidden(
-        among users: [UserID], from asker: UserID, then next: @escaping @Sendable ([UserID]) -> Void
+    /// Finds what the asker may watch, and always calls `next`: with nil if the node is busy.
+    func rights(
+        of asker: UserID, toWatch users: [UserID], _ conversations: [ConversationID],
+        then next: @escaping @Sendable (WatchRights?) -> Void
     ) {
-        let bringBack: Answer<[UserID]> = { [store] result in
-            let hidden = (try? result.get()) ?? users
-            if !hidden.isEmpty { store.runCompletion { next(hidden) } }
+        let bringBack: Answer<WatchRights> = { [store] rights in
+            store.runCompletion { next(try? rights.get()) }
         }
         shards.readAdmitted(.any, for: .node, bringBack) { [names] in
-            try $0.visiblePresence(of: users, for: asker, names).filter { !$0.isVisible }.map(
-                \.user)
+            try $0.rights(of: asker, toWatch: users, conversations, names)
         }
     }
 

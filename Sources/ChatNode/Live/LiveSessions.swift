@@ -47,6 +47,7 @@ final class LiveSessions: PresencePort {
         case .unwatch(let conversations, let users):
             _ = store.run { [machine] in
                 machine.hub.unwatch(endpoint, conversations: conversations, users: users)
+                machine.reviews.forget(endpoint, users: users)
             }
         case .typing(let conversation, let identity): typing(conversation, by: identity)
         case .missesProfiles(let sinceMs, let identity):
@@ -153,13 +154,19 @@ final class LiveSessions: PresencePort {
                     throw ServiceError.noConversation
                 }
             }
-            return try queries.visiblePresence(of: users, for: user, names)
-        } then: { [store, machine] seen in
+            return try queries.rights(of: user, toWatch: users, [], names)
+        } then: { [store, machine] rights in
             let isQueued = store.run {
+                let seen = rights.users
+                if rights.isPartial {
+                    machine.reviews.suspend(
+                        endpoint, of: user, users: seen.filter { !$0.isVisible }.map(\.user))
+                }
                 machine.watch(endpoint, conversations: conversations, users: seen, answer: answer)
-                // A block that came in between found no watch to end.
+                // A block or a departure that came in between found no watch to end.
                 if machine.relationChanges.load(ordering: .acquiring) != changes {
-                    machine.recheckWatch(endpoint, user, users)
+                    machine.reviews.review(
+                        endpoint, of: user, users: users, conversations: conversations)
                 }
             }
             if !isQueued { answer(.failure(.overloaded)) }

@@ -11,6 +11,8 @@ final class PresenceBarrier: @unchecked Sendable {
     /// Gets the changes that may be told.
     var release: ([PresenceView]) -> Void = { _ in }
 
+    /// Whether watches are being reviewed, because events were lost.
+    var hasDoubts: () -> Bool = { false }
     private let shards: Shards
     private let store: ShardStore
     private var waiting: [UserID: PresenceView] = [:]
@@ -45,7 +47,7 @@ final class PresenceBarrier: @unchecked Sendable {
 
     private func finish(_ asked: [UserID: PresenceView], isConfirmed: Bool) {
         isAsking = false
-        guard isConfirmed else { return waiting.merge(asked) { newer, _ in newer } }
+        guard isConfirmed, !hasDoubts() else { return waiting.merge(asked) { newer, _ in newer } }
         release(asked.values.filter { waiting[$0.user] == nil }.sorted { $0.user < $1.user })
         ask()
     }

@@ -10,7 +10,28 @@ struct VisiblePresence: Sendable {
     let storedMs: Milliseconds?
 }
 
+/// What a user may watch.
+struct WatchRights: Sendable {
+    let users: [VisiblePresence]
+    /// Those of which the user is known to be no member.
+    let foreignConversations: [ConversationID]
+    /// A shard is down, so some users may be hidden only for that reason.
+    let isPartial: Bool
+}
+
 extension Queries {
+    func rights(
+        of asker: UserID, toWatch users: [UserID], _ conversations: [ConversationID], _ names: Names
+    ) throws -> WatchRights {
+        try prefetch(conversations) { try isMember(asker, of: $0) }
+        return WatchRights(
+            users: try visiblePresence(of: users, for: asker, names),
+            foreignConversations: try conversations.filter { id in
+                try unlessSilent { try isMember(asker, of: id) } == false
+            },
+            isPartial: view.remote?.silent.isEmpty == false)
+    }
+
     /// What the rows say about the presence of users, as far as the asker may see it.
     func visiblePresence(
         of users: [UserID], for asker: UserID, _ names: Names
