@@ -155,6 +155,7 @@ package final class ShardStore: Sendable {
             consensus.take(inputs)
             if consensus.awaitsOwnDisk { consensusBox.expectCompletion() }
         }
+        if !owners.vacant.isEmpty { consensusBox.putCompletion(.shards(owners.map)) }
         try cluster.attach { [consensusBox, meters] event in
             if case .frame(_, let bytes) = event, !meters.takesPeerFrame(bytes: bytes.count) {
                 return
@@ -281,8 +282,8 @@ package final class ShardStore: Sendable {
     /// How far a shard is applied; nil when it is not here. Belongs to the apply lane.
     package func position(of shard: ShardID) -> ShardPosition? { files.position(of: shard) }
 
-    /// Notes how far the time of a vacant shard has come, so that rows of other shards can expire. It
-    /// stands still while the shard is on its way here. Belongs to the apply lane.
+    /// Notes how far the time of a vacant shard has come, so that rows of other shards can expire.
+    /// It stands still while the shard is on its way here. Belongs to the apply lane.
     package func note(timeMs: Milliseconds, of shard: ShardID, at index: LogIndex) {
         if cluster.map.isHolder(cluster.node, ofShard: shard, in: owners.map) { return }
         parts.withLock { $0?.apply }?.note(timeMs: timeMs, of: shard, at: index)

@@ -52,8 +52,8 @@ final class ApplyLoop: @unchecked Sendable {
             ShardPosition, TreeIngest, Offspring = Offspring(), answer: @Sendable (Bool) -> Void)
         /// That state is what readers see.
         case resume(ShardID)
-        /// The node is to be without a shard, which has finished these splits. Under epoch 0 it only
-        /// notes the splits, if the shard is vacant.
+        /// The node is to be without a shard, which has finished these splits. Under epoch 0 it
+        /// only notes the splits, if the shard is vacant.
         case vacate(ShardID, [Split], epoch: UInt64)
         /// What another node's replicas are.
         case compare(NodeNumber, [StateMarks.Mark])

@@ -144,7 +144,9 @@ extension ConsensusLoop {
         guard let peer = cluster.peer(node), peer.isConnected, cluster.isUpToDate(node) else {
             return nil
         }
-        if let report = peer.holdings { return report[shard]?.name }
+        if let report = peer.holdings, report.wantsReports || !cluster.map.hasLearners {
+            return report[shard]?.name
+        }
         guard cluster.map.hasLearners else { return nil }
         return ReplicaName.replica(
             of: router.map.founder(of: shard), node: node, incarnation: peer.incarnation)

@@ -127,7 +127,8 @@ final class ConsensusLoop: @unchecked Sendable {
     var router: CommandRouter
     var detour = CommandDetour()
     private(set) lazy var holdings = Holdings(
-        self, owners: files.owners, hasLacked: files.positions.contains { $0.generation > 0 })
+        self, owners: files.owners, hasLacked: hasLacked)
+    private let hasLacked: Bool
     var forwarding = Forwarding()
     var reads = PendingReads()
     var membership = MembershipState()
@@ -154,7 +155,8 @@ final class ConsensusLoop: @unchecked Sendable {
         self.reports = reports
         self.outlets = outlets
         self.events = events
-        holdings.followOwners()
+        // The positions belong to the apply lane once that runs.
+        hasLacked = files.positions.contains { $0.generation > 0 }
     }
 
     /// Takes a batch of inputs, in order.

@@ -150,7 +150,8 @@ final class Holdings: @unchecked Sendable {
             let replica = replicator.replica(of: shard), replica.role != .leader
         else { return false }
         guard let (_, lead, epoch) = cluster.lead(of: shard) else {
-            // A new node must find the accounts that a shard gave away, even while that shard is down.
+            // A new node must find the accounts that a shard gave away, even while that shard is
+            // down.
             return replica.term == 0 && !replica.configuration.isVoter(replica.id)
                 && heard.founder(of: shard) == shard
         }

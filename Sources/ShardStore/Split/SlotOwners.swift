@@ -41,8 +41,8 @@ package final class SlotOwners: Sendable {
     /// The shards of which this node has no rows.
     package var vacant: Set<ShardID> { state.withLock { $0.vacant } }
 
-    /// The shards that are read on other nodes, and that a read barrier here passes over: the vacant
-    /// ones, and those whose replica here is arriving, leaving or without a leader.
+    /// The shards that are read on other nodes, and that a read barrier here passes over: the
+    /// vacant ones, and those whose replica here is arriving, leaving or without a leader.
     package var remote: Set<ShardID> { state.withLock { $0.remote } }
 
     /// The rows as they are now, with the table of exactly those rows.
