@@ -111,12 +111,13 @@ package struct ClusterRows: RowView, Sendable {
     private func stretch(of keyspace: Keyspace, at key: [UInt8]) -> (
         last: UInt16, remoteShard: UInt32?
     ) {
-        guard let remote, !Self.accountKeyspaces.contains(keyspace) else { return (.max, nil) }
+        guard let remote else { return (.max, nil) }
         let (map, number) = (
             remote.map, UInt16(key.first ?? 0) << 8 | UInt16(key.dropFirst().first ?? 0)
         )
         let (last, shard): (UInt16, UInt32)
         if number < Slot.count {
+            if Self.accountKeyspaces.contains(keyspace) { return (Slot.last.rawValue, nil) }
             shard = map.shard(of: Slot(rawValue: number))
             last = map.slots(of: shard)?.upperBound.rawValue ?? number
         } else {

@@ -45,6 +45,7 @@ package struct SourceRequest: Equatable, Portable {
         switch body {
         case .rows(let wanted, _):
             min(WantedRows.replyBytesMax, wanted.reduce(0) { $0 + $1.bytesMax })
+        case .question(.search, let bytes): bytes.count + WantedRows.replyBytesMax / 2
         case .question(_, let bytes): bytes.count + (16 << 10)
         }
     }

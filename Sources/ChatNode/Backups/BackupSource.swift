@@ -136,7 +136,7 @@ package final class BackupSource: BackupPort {
             if let shard = read.rows.remote?.silent.min() {
                 throw ServiceError(
                     .unavailable,
-                    "no node of shard \(shard) answers, and a backup needs all shards: start them first"
+                    "no node of shard \(shard) answers: a backup needs all, so start them"
                 )
             }
             // A parent's snapshot may have come since the barrier, ahead of its child's.
@@ -151,6 +151,10 @@ package final class BackupSource: BackupPort {
             if let files = try Self.unlessCorrupt({ try queries.livingBlobs() }) {
                 read.rows.remote?.forgetRows()
                 return (read, rows, files)
+            }
+            guard read.rows.remote == nil else {
+                throw ServiceError(
+                    .unavailable, "a table is damaged here: back up from another node")
             }
             let files = try ChatQueries(SalvagedRows(rows)).livingBlobs()
             let records = Dictionary(files.records.map { ($0.blob, $0) }) { $1 }

@@ -66,14 +66,6 @@ final class WorkShares: Sendable {
         return work()
     }
 
-    /// The same for work that has waited in a queue: what ran meanwhile may have used up the share.
-    func measureOrRefuse<Value>(
-        _ asker: Asker, _ work: () -> Result<Value, ServiceError>
-    ) -> Result<Value, ServiceError> {
-        if let refusal = refusal(of: asker) { return .failure(refusal) }
-        return measure(asker, work)
-    }
-
     /// False for askers that stand for everybody.
     static func isLimited(_ asker: Asker) -> Bool {
         switch asker {

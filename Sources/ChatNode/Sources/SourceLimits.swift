@@ -4,7 +4,8 @@ import ChatModel
 enum SourceLimits {
     /// Notes go out as a frame once they have so many bytes, and otherwise at the end of the turn.
     static let frameBytes = 512 << 10
-    /// A node gives a source up after so many seconds without a frame; a source waits twice as long.
+    /// A node gives a source up after so many seconds without a frame; a source waits twice as
+    /// long.
     static let silentSecondsMax = 3
     /// A shard is down once it has had no source for so long. Until then, calls wait for one.
     static let orphanMsMax: Milliseconds = 3_000
