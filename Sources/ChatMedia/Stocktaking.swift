@@ -98,19 +98,20 @@ final class Stocktaking: @unchecked Sendable {
         }
     }
 
-    /// The shards that are down; their files stay as they are. Throws if one is moving here, since
-    /// this node must not report that it lacks nothing of it.
+    /// The shards that are down; their files stay as they are. Throws if one is moving here, or if
+    /// its files have never been compared: this node must not report that it lacks none of them.
     private func silentShards(_ queries: ChatQueries<ClusterRows>, _ map: ClusterMap) throws -> Set<
         ShardID
     > {
-        try queries.prefetchMedia()
-        let silent = queries.view.remote?.silent ?? []
-        if map.replicaSets.contains(where: {
-            silent.contains($0.shard) && $0.move?.target == site.cluster.node
-        }) {
-            throw RemoteError.silent
+        let node = site.cluster.node
+        let own = map.replicaSets.filter {
+            map.isHolder(node, of: $0.firstSlot) && !queries.isLocal($0.firstSlot)
         }
-        return silent
+        for set in own where set.move?.target == node || site.sizes.withLock({ $0 == nil }) {
+            _ = try queries.turn(of: UInt16(queries.shards.shard(of: set.firstSlot)))
+        }
+        try queries.prefetchMedia()
+        return queries.view.remote?.silent ?? []
     }
 
     private func compareRows(
