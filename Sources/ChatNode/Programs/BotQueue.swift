@@ -53,8 +53,12 @@ struct BotQueue {
         ready.append(conversation)
     }
 
-    /// A conversation that was taken is not to be served.
-    mutating func drop(_ conversation: ConversationID) { lines[conversation] = nil }
+    /// A conversation that was taken is not to be served. With `unlessNoted`, it is looked at again
+    /// if news has come since: the bot may have been added back while it was read.
+    mutating func drop(_ conversation: ConversationID, unlessNoted: Bool = false) {
+        let hasNews = lines.removeValue(forKey: conversation)?.state == .taken(hasNews: true)
+        if hasNews, unlessNoted { note(conversation) }
+    }
 
     /// Lets a conversation that was taken rest, and says for how long.
     mutating func fail(_ conversation: ConversationID) -> Duration {

@@ -280,7 +280,7 @@ final class BotWorker: @unchecked Sendable {
             if !news.events.isEmpty { return (seat, news) }
             finish(seat, news, own)
         } else {
-            own.queue.drop(seat.conversation)
+            own.queue.drop(seat.conversation, unlessNoted: isOurs)
         }
         return nil
     }
