@@ -10,7 +10,7 @@ extension OperatorAccess {
         _ key: String, of request: (Listing) -> AdminRequest, query: String = "",
         take: (Data) throws -> Void
     ) async throws {
-        var cursor = ""
+        var (cursor, isPartial) = ("", false)
         repeat {
             let listing = Listing(query: query, cursor: cursor, limit: Admin.Target.pageMax)
             let body = try await ask(request(listing))
@@ -22,7 +22,12 @@ extension OperatorAccess {
                         withJSONObject: item, options: [.sortedKeys, .withoutEscapingSlashes]))
             }
             cursor = page["cursor"] as? String ?? ""
+            if page["partial"] as? Bool == true { isPartial = true }
         } while !cursor.isEmpty
+        if isPartial {
+            throw CommandFailure(
+                "the list is incomplete, because a shard is down: see 'magpie admin status'")
+        }
     }
 
     /// The answer to a question that release 0.3.0 does not know; nil from a node that still runs
