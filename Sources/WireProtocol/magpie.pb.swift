@@ -3129,6 +3129,9 @@ nonisolated struct WireUsage: Sendable {
   /// Clears the value of `quotaBytes`. Subsequent reads from it will return its default value.
   mutating func clearQuotaBytes() {self._quotaBytes = nil}
 
+  /// Files may be missing, because a shard is down.
+  var partial: Bool = false
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -4380,6 +4383,9 @@ nonisolated struct WireServerSettings: Sendable {
   /// Newcomers need an invitation, also where the setting `registration` is `open`.
   var invitationRequired: Bool = false
 
+  /// Default groups may be missing, because a shard is down.
+  var partial: Bool = false
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -4425,6 +4431,12 @@ nonisolated struct WireRetentionPolicy: @unchecked Sendable {
   var hasDelay: Bool {_storage._delay != nil}
   /// Clears the value of `delay`. Subsequent reads from it will return its default value.
   mutating func clearDelay() {_uniqueStorage()._delay = nil}
+
+  /// Only in answers: exempt conversations may be missing, because a shard is down.
+  var partial: Bool {
+    get {_storage._partial}
+    set {_uniqueStorage()._partial = newValue}
+  }
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -9077,7 +9089,7 @@ nonisolated extension WireMe: SwiftProtobuf.Message, SwiftProtobuf._MessageImple
 
 nonisolated extension WireUsage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Usage"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}used_bytes\0\u{3}quota_bytes\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}used_bytes\0\u{3}quota_bytes\0\u{1}partial\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -9087,6 +9099,7 @@ nonisolated extension WireUsage: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self._usedBytes) }()
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self._quotaBytes) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.partial) }()
       default: break
       }
     }
@@ -9103,12 +9116,16 @@ nonisolated extension WireUsage: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     try { if let v = self._quotaBytes {
       try visitor.visitSingularUInt64Field(value: v, fieldNumber: 2)
     } }()
+    if self.partial != false {
+      try visitor.visitSingularBoolField(value: self.partial, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   static func ==(lhs: WireUsage, rhs: WireUsage) -> Bool {
     if lhs._usedBytes != rhs._usedBytes {return false}
     if lhs._quotaBytes != rhs._quotaBytes {return false}
+    if lhs.partial != rhs.partial {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -11092,7 +11109,7 @@ nonisolated extension WireReports: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension WireServerSettings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ServerSettings"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}members_may_invite\0\u{3}default_groups\0\u{3}invitation_required\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}members_may_invite\0\u{3}default_groups\0\u{3}invitation_required\0\u{1}partial\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -11103,6 +11120,7 @@ nonisolated extension WireServerSettings: SwiftProtobuf.Message, SwiftProtobuf._
       case 1: try { try decoder.decodeSingularBoolField(value: &self._membersMayInvite) }()
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.defaultGroups) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.invitationRequired) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.partial) }()
       default: break
       }
     }
@@ -11122,6 +11140,9 @@ nonisolated extension WireServerSettings: SwiftProtobuf.Message, SwiftProtobuf._
     if self.invitationRequired != false {
       try visitor.visitSingularBoolField(value: self.invitationRequired, fieldNumber: 3)
     }
+    if self.partial != false {
+      try visitor.visitSingularBoolField(value: self.partial, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -11129,6 +11150,7 @@ nonisolated extension WireServerSettings: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs._membersMayInvite != rhs._membersMayInvite {return false}
     if lhs.defaultGroups != rhs.defaultGroups {return false}
     if lhs.invitationRequired != rhs.invitationRequired {return false}
+    if lhs.partial != rhs.partial {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -11136,13 +11158,14 @@ nonisolated extension WireServerSettings: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension WireRetentionPolicy: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".RetentionPolicy"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}standard\0\u{1}maximum\0\u{1}exempt\0\u{1}delay\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}standard\0\u{1}maximum\0\u{1}exempt\0\u{1}delay\0\u{1}partial\0")
 
   fileprivate class _StorageClass {
     var _standard: WireRetention? = nil
     var _maximum: WireRetention? = nil
     var _exempt: [String] = []
     var _delay: WireRetentionDelay? = nil
+    var _partial: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -11157,6 +11180,7 @@ nonisolated extension WireRetentionPolicy: SwiftProtobuf.Message, SwiftProtobuf.
       _maximum = source._maximum
       _exempt = source._exempt
       _delay = source._delay
+      _partial = source._partial
     }
   }
 
@@ -11179,6 +11203,7 @@ nonisolated extension WireRetentionPolicy: SwiftProtobuf.Message, SwiftProtobuf.
         case 2: try { try decoder.decodeSingularMessageField(value: &_storage._maximum) }()
         case 3: try { try decoder.decodeRepeatedStringField(value: &_storage._exempt) }()
         case 4: try { try decoder.decodeSingularMessageField(value: &_storage._delay) }()
+        case 5: try { try decoder.decodeSingularBoolField(value: &_storage._partial) }()
         default: break
         }
       }
@@ -11203,6 +11228,9 @@ nonisolated extension WireRetentionPolicy: SwiftProtobuf.Message, SwiftProtobuf.
       try { if let v = _storage._delay {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
       } }()
+      if _storage._partial != false {
+        try visitor.visitSingularBoolField(value: _storage._partial, fieldNumber: 5)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -11216,6 +11244,7 @@ nonisolated extension WireRetentionPolicy: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._maximum != rhs_storage._maximum {return false}
         if _storage._exempt != rhs_storage._exempt {return false}
         if _storage._delay != rhs_storage._delay {return false}
+        if _storage._partial != rhs_storage._partial {return false}
         return true
       }
       if !storagesAreEqual {return false}

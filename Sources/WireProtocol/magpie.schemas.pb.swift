@@ -809,7 +809,8 @@ package enum WireSchema: String, Sendable {
             #"""
             {"type":"object","description":"How much of their quota a user's files take.","properties":{\#
             "usedBytes":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$"},\#
-            "quotaBytes":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$","description":"Absent if there is no limit."}\#
+            "quotaBytes":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$","description":"Absent if there is no limit."},\#
+            "partial":{"type":"boolean","description":"Files may be missing, because a shard is down."}\#
             }}
             """#
         case .profilePatch:
@@ -1159,7 +1160,8 @@ package enum WireSchema: String, Sendable {
             {"type":"object","properties":{\#
             "membersMayInvite":{"type":"boolean"},\#
             "defaultGroups":{"type":"array","items":{"$ref":"#/components/schemas/Group"}},\#
-            "invitationRequired":{"type":"boolean","description":"Newcomers need an invitation, also where the setting `registration` is `open`."}\#
+            "invitationRequired":{"type":"boolean","description":"Newcomers need an invitation, also where the setting `registration` is `open`."},\#
+            "partial":{"type":"boolean","description":"Default groups may be missing, because a shard is down."}\#
             }}
             """#
         case .retentionPolicy:
@@ -1168,7 +1170,8 @@ package enum WireSchema: String, Sendable {
             "standard":{"$ref":"#/components/schemas/Retention"},\#
             "maximum":{"$ref":"#/components/schemas/Retention"},\#
             "exempt":{"type":"array","items":{"type":"string"},"description":"Only in answers: the first 1,000 conversations that are exempt."},\#
-            "delay":{"$ref":"#/components/schemas/RetentionDelay","description":"Only in answers, while a shorter limit waits."}\#
+            "delay":{"$ref":"#/components/schemas/RetentionDelay","description":"Only in answers, while a shorter limit waits."},\#
+            "partial":{"type":"boolean","description":"Only in answers: exempt conversations may be missing, because a shard is down."}\#
             }}
             """#
         case .retentionDelay:

@@ -142,9 +142,26 @@ def test_a_shard_that_is_down_takes_only_its_conversations(zones, tabs, screens)
     ]
     assert pairs, f"no shard can stop alone: {admin(nodes[0], 'shards')}"
     down, up = pairs[0]
-    site = next(node.site for node in nodes if node.number not in down["voters"])
+    survivor = next(node for node in nodes if node.number not in down["voters"])
+    site = survivor.site
     ada, ben = Member(site), Member(site)
     cellar, garden = group_in(down, ada, ben, "Cellar"), group_in(up, ada, ben, "Garden")
+    for room in (cellar, garden):
+        ada.configure(room, open=True)
+        admin(survivor, "settings", "--add-group", room)
+        admin(survivor, "retention", "exempt", room)
+
+    def check_summaries(rooms, partial):
+        settings = survivor.operator.get("/admin/settings")
+        retention = survivor.operator.get("/admin/retention")
+        assert {each["id"] for each in settings["defaultGroups"]} == rooms
+        assert set(retention["exempt"]) == rooms
+        for answer in (settings, retention, ben.get("/v1/me")["usage"]):
+            assert answer.get("partial", False) == partial, answer
+        for words in (["settings"], ["retention"], ["user", "show", ben.name]):
+            assert ("a shard is down" in admin(survivor, *words)) == partial, words
+
+    check_summaries({cellar, garden}, partial=False)
     with ben.connect() as live:
         known = {name: live.ready[name] for name in ("epoch", "position")}
     missed = ada.say(cellar, "magpie below")
@@ -161,6 +178,7 @@ def test_a_shard_that_is_down_takes_only_its_conversations(zones, tabs, screens)
     assert ben.get("/v1/conversations")["partial"]
     wait_until(lambda: ben.hits("magpie") == ["magpie above"], "search finds the rest")
     assert ben.get("/v1/search?q=magpie")["partial"]
+    check_summaries({garden}, partial=True)
     assert site.call("GET", f"/v1/conversations/{cellar}", token=ben.token).status == 503
     assert site.call("GET", "/readyz").status == 200
 

@@ -35,11 +35,12 @@ extension ChatQueries {
     }
 
     /// A user's usage without the shards that are down. It is for showing, and admits no upload.
-    package func knownUsage(of user: UserID) throws -> UInt64 {
+    package func knownUsage(of user: UserID) throws -> (bytes: UInt64, isPartial: Bool) {
         let parts = try collect(ShardTable.usage.prefixes(in: shards)) {
             try view.row(.meta, ShardTable.usage.key(user.bytes, in: $0), UInt64.self)
         }
         // The part of a split's child may be below zero.
-        return UInt64(clamping: Int64(truncatingIfNeeded: parts.values.reduce(0, &+)))
+        let sum = Int64(truncatingIfNeeded: parts.values.reduce(0, &+))
+        return (UInt64(clamping: sum), parts.isPartial)
     }
 }

@@ -66,7 +66,9 @@ extension ChatQueries {
     }
 
     /// Reads something for each item. The result is partial if that needs a shard that is down.
-    func collect<Item, Value>(_ items: some Collection<Item>, _ read: (Item) throws -> Value?)
+    package func collect<Item, Value>(
+        _ items: some Collection<Item>, _ read: (Item) throws -> Value?
+    )
         throws -> (values: [Value], isPartial: Bool)
     {
         var (values, isPartial, isPending) = ([Value](), false, false)

@@ -40,8 +40,9 @@ extension ChatQueries {
             ServerRetention.Delay(
                 meanwhile: $0.meanwhile, remainingMs: $0.untilMs - min(nowMs, $0.untilMs))
         }
+        let (exempt, isPartial) = try exemptConversations()
         return ServerRetention(
-            policy: try retentionPolicy(), exempt: try exemptConversations(), delay: delay)
+            policy: try retentionPolicy(), exempt: exempt, delay: delay, isPartial: isPartial)
     }
 
     /// The policy by which messages expire now: during the delay of a change, a more lenient one.
@@ -69,11 +70,10 @@ extension ChatQueries {
 
     /// The first conversations that are exempt, without those of a shard that is down: an operator
     /// must be able to change the policy then, too.
-    package func exemptConversations() throws -> [ConversationID] {
-        let found: [TableRow<ConversationKindTag>] = try answeringRows(
-            of: .exempt, prefix: [], after: nil, limit: 1_000
-        ).rows
-        return found.map(\.id)
+    package func exemptConversations() throws -> (ids: [ConversationID], isPartial: Bool) {
+        let (found, isPartial): ([TableRow<ConversationKindTag>], _) = try answeringRows(
+            of: .exempt, prefix: [], after: nil, limit: 1_000)
+        return (found.map(\.id), isPartial)
     }
 
     func retention(of conversation: ConversationID) throws -> RetentionView {

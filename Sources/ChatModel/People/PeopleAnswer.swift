@@ -15,7 +15,9 @@ package enum PeopleAnswer: Equatable, Sendable {
     case own(ConversationID, OwnSettings)
     case report(ReportView)
     case reports(ListView<ReportView>)
-    case settings(membersMayInvite: Bool, needsInvitation: Bool = false, defaultGroups: [GroupView])
+    case settings(
+        membersMayInvite: Bool, needsInvitation: Bool = false, defaultGroups: [GroupView],
+        isPartial: Bool = false)
     case retention(ServerRetention)
 }
 

@@ -27,9 +27,13 @@ package struct ServerRetention: Equatable, Sendable {
     package var exempt: [ConversationID]
     /// Nil unless a shorter limit waits.
     package var delay: Delay?
+    /// Whether exempt conversations may be missing, because a shard is down.
+    package var isPartial: Bool
 
-    package init(policy: RetentionPolicy, exempt: [ConversationID], delay: Delay?) {
+    package init(policy: RetentionPolicy, exempt: [ConversationID], delay: Delay?, isPartial: Bool)
+    {
         (self.policy, self.exempt, self.delay) = (policy, exempt, delay)
+        self.isPartial = isPartial
     }
 }
 

@@ -37,6 +37,7 @@ extension Queries {
 
     /// How much of the quota a user's files take.
     func usage(of user: UserID, under quota: MediaQuota) throws -> Usage {
-        Usage(usedBytes: try knownUsage(of: user), quotaBytes: quota.limit)
+        let (bytes, isPartial) = try knownUsage(of: user)
+        return Usage(usedBytes: bytes, quotaBytes: quota.limit, isPartial: isPartial)
     }
 }

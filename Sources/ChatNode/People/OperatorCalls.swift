@@ -126,13 +126,11 @@ final class OperatorCalls: OperatorPort {
         let all = closed.map { ServerChange.setDefaultGroup($0, false) } + changes
         return .change(all.map(PeopleCommand.server)) { queries in
             let ids = try queries.defaultGroups()
-            try queries.prefetch(ids) { try queries.group($0, asker: asker) }
-            let groups = try ids.compactMap { id in
-                try queries.unlessSilent { try queries.group(id, asker: asker) }.flatMap(\.self)
-            }
+            let groups = try queries.collect(ids) { try queries.group($0, asker: asker) }
             return .settings(
                 membersMayInvite: try queries.membersMayInvite(),
-                needsInvitation: try queries.needsInvitation(), defaultGroups: groups)
+                needsInvitation: try queries.needsInvitation(), defaultGroups: groups.values,
+                isPartial: groups.isPartial)
         }
     }
 

@@ -72,11 +72,12 @@ extension HTTPAnswerEncoder {
             wire.partial = list.isPartial
             return wire
         case .retention(let view): return retention(view)
-        case .settings(let membersMayInvite, let needsInvitation, let groups):
+        case .settings(let membersMayInvite, let needsInvitation, let groups, let isPartial):
             var wire = WireServerSettings()
             wire.membersMayInvite = membersMayInvite
             wire.invitationRequired = needsInvitation
             wire.defaultGroups = groups.map(group)
+            wire.partial = isPartial
             return wire
         }
     }
@@ -86,6 +87,7 @@ extension HTTPAnswerEncoder {
         wire.standard = WireRetention(view.policy.standard)
         wire.maximum = WireRetention(view.policy.maximum)
         wire.exempt = view.exempt.map(\.description)
+        wire.partial = view.isPartial
         if let delay = view.delay {
             wire.delay.standard = WireRetention(delay.meanwhile.standard)
             wire.delay.maximum = WireRetention(delay.meanwhile.maximum)

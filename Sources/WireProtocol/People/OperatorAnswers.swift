@@ -78,11 +78,14 @@ package struct SettingsAnswer: Sendable {
     package let needsInvitation: Bool
     /// The groups that new accounts join.
     package let defaultGroups: [GroupView]
+    /// Whether groups may be missing, because a shard is down.
+    package let isPartial: Bool
 
     package init(json: [UInt8]) throws(ServiceError) {
         let wire = try parse(WireServerSettings.self, json) { $0.hasMembersMayInvite }
         membersMayInvite = wire.membersMayInvite
         needsInvitation = wire.invitationRequired
+        isPartial = wire.partial
         defaultGroups = try wire.defaultGroups.map { group throws(ServiceError) in
             GroupView(
                 id: try FieldReader.identifier(group.id, "id"), title: group.title,
@@ -101,7 +104,8 @@ extension ServerRetention {
                 standard: wire.standard.retention, maximum: wire.maximum.retention),
             exempt: try FieldReader.identifiers(wire.exempt, "exempt", max: .max),
             delay: wire.hasDelay
-                ? Delay(meanwhile: meanwhile, remainingMs: wire.delay.remainingMs) : nil)
+                ? Delay(meanwhile: meanwhile, remainingMs: wire.delay.remainingMs) : nil,
+            isPartial: wire.partial)
     }
 }
 

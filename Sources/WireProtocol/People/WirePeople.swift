@@ -52,8 +52,12 @@ extension WireUsage {
     init(_ usage: Usage) {
         self.init()
         usedBytes = usage.usedBytes
+        partial = usage.isPartial
         if let bytes = usage.quotaBytes { quotaBytes = bytes }
     }
 
-    var usage: Usage { Usage(usedBytes: usedBytes, quotaBytes: hasQuotaBytes ? quotaBytes : nil) }
+    var usage: Usage {
+        Usage(
+            usedBytes: usedBytes, quotaBytes: hasQuotaBytes ? quotaBytes : nil, isPartial: partial)
+    }
 }

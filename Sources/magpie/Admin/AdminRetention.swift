@@ -237,7 +237,8 @@ extension ServerRetention: ShownAnswer {
             "files by default": words(for: policy.standard.files),
             "text at most": words(for: policy.maximum.text),
             "files at most": words(for: policy.maximum.files),
-        ]) + exempt.flatMap { labelled(["exempt": $0]) } + undoing
+        ]) + exempt.flatMap { labelled(["exempt": $0]) }
+            + missing("exemptions", if: isPartial) + undoing
     }
 
     /// The way back from all changes that still wait.

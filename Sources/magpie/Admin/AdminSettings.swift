@@ -59,6 +59,6 @@ extension SettingsAnswer: ShownAnswer {
         ])
             + (groups.isEmpty ? ["no group"] : groups).flatMap {
                 labelled(["new accounts join": $0])
-            }
+            } + missing("groups", if: isPartial)
     }
 }

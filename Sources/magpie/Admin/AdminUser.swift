@@ -183,7 +183,7 @@ extension AccountAnswer: ShownAnswer {
             "role": role, "state": state, "guest until": guestUntilMs.map(shownTime),
             "signs in with": usesProvider ? "OpenID Connect" : nil, "devices": devices,
             "files": files,
-        ])
+        ]) + missing("files", if: usage?.isPartial == true)
     }
 }
 

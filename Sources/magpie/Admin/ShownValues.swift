@@ -24,6 +24,11 @@ func column(_ text: String, _ width: Int) -> String {
     text + String(repeating: " ", count: max(1, width - text.count))
 }
 
+/// The line that says what a partial answer may lack. A whole answer has none.
+func missing(_ things: String, if isPartial: Bool) -> [String] {
+    isPartial ? ["warning: \(things) may be missing here, because a shard is down"] : []
+}
+
 /// A line for each fact that has a value.
 func labelled(_ facts: KeyValuePairs<String, (any CustomStringConvertible)?>) -> [String] {
     facts.compactMap { label, value in value.map { column(label, 20) + $0.description } }
