@@ -182,4 +182,29 @@ import Testing
             reason { $0.membership.labelNode(1, SiteChange(isStandby: true), answer: $1) }.contains(
                 "three copies"))
     }
+
+    @Test("Learners go only while files are spread, and come back only if all disks have room")
+    func learnerRefusals() throws {
+        func reason(learners: Bool, spreadsFiles: Bool? = nil) throws -> String {
+            var change = PlacementChange()
+            (change.hasLearners, change.spreadsFiles) = (learners, spreadsFiles)
+            let result = world.call(2) { $0.placements.change(change, answer: $1) }
+            return try #require(result).error?.detail ?? ""
+        }
+        #expect(try reason(learners: false, spreadsFiles: false).contains("needs --replicas 3"))
+        for number in 1...8 as ClosedRange<UInt64> {
+            let letters = SimulatedRandom(seed: number).bytes(40_000).map { 97 + $0 % 26 }
+            _ = try add(number << 8, on: [1, 2, 3], type: String(decoding: letters, as: UTF8.self))
+        }
+        #expect(try reason(learners: false) == "")
+        world.pass(seconds: 30)
+        for node in world.numbers.compactMap(world.node) { _ = node.store.run { node.store.cut() } }
+        world.pass(seconds: 5)
+        world.disk(4).setCapacity(world.disk(4).usedBytes + 100_000)
+        world.pass(seconds: 5)
+        #expect(try reason(learners: true).contains("node 4 would keep all"))
+        world.disk(4).setCapacity(1 << 40)
+        world.pass(seconds: 5)
+        #expect(try reason(learners: true) == "")
+    }
 }

@@ -39,6 +39,8 @@ final class SimulatedCluster {
     var configure: (inout NodeConfiguration) -> Void = { _ in }
     /// Prepares the machine of a node that starts.
     var onMachine: (NodeNumber, SimulatedMachine) -> Void = { _, _ in }
+    /// The clocks of the nodes that do not go by the scheduler's.
+    var clocks: [NodeNumber: any Clock] = [:]
 
     init(seed: UInt64, nodes: NodeNumber = 3) {
         numbers = Array(1...nodes)
@@ -83,7 +85,7 @@ final class SimulatedCluster {
         let port = PeerPort(peers.endpoint(number, on: machine))
         processes[number] = Process(machine: machine, port: port)
         return NodeSeams(
-            fileSystem: disk(number), clock: scheduler.clock,
+            fileSystem: disk(number), clock: clocks[number] ?? scheduler.clock,
             random: SimulatedRandom(seed: seed &* 1_000 &+ lives), scheduler: machine, peers: port)
     }
 
