@@ -69,7 +69,12 @@ struct ClusterSurvey {
                     + "in shard 0. Start or remove it."
         }
         let spare = groups.map { ($0.count - 1) / 2 - $0.count(where: absent.contains) }.min() ?? 0
-        let scope = map.hasLearners ? "" : " in some shard"
+        let weakest = zip([ShardMap.meta] + layout.sets.map(\.shard), groups).filter {
+            ($1.count - 1) / 2 - $1.count(where: absent.contains) <= max(spare, -1)
+        }
+        let names = weakest.map { "\($0.0)" }.joined(separator: ", ")
+        let isPartial = !map.hasLearners || shards.contains { $0.role == "remote" }
+        let scope = isPartial ? " in shard \(names)" : ""
         let margin =
             spare < 0
             ? "No majority is left\(scope). If the voters are lost for good, see "

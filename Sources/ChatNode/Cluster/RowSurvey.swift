@@ -43,6 +43,8 @@ struct RowSurvey {
                     reason: "three other nodes keep them")
             }
             if own[shard] != nil { return nil }
+            // The survivor of a shard that is down has its rows, and only waits for a leader.
+            if work[shard] == nil, !own.vacant.contains(shard) { return nil }
             let bytes = work[shard]?.tableBytes ?? 0
             return ClusterPlan.Step(
                 action: "node \(node) fetches the rows of shard \(shard)",

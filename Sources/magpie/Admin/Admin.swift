@@ -115,7 +115,9 @@ extension ServerStatus: ShownAnswer {
                 "no majority of the voters \(list(voters)) can be reached: start them, "
                 + "or see 'magpie recover --help' if they are lost for good"
             guard down.allSatisfy({ $0.kind == "conversations" }) else { return [remedy] }
-            return ["shards of conversations that are down: \(list(down.map(\.shard)))", remedy]
+            return ["shards of conversations that are down: \(list(down.map(\.shard)))"]
+                + down.map { "shard \($0.shard) needs two of the nodes \(list($0.voters))" }
+                + ["start them, or see 'magpie recover --help' if they are lost for good"]
         }
         let leaderless = shards.filter { $0.leader == nil }.map(\.shard)
         let leaders =

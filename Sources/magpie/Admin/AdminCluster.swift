@@ -108,11 +108,20 @@ extension Admin {
             let (leaving, others) = try await target.find(node: node)
             let left = others.count { !$0.leaving }
             let state = leaving.connected ? "runs" : "cannot be reached"
-            var lines = [
-                "Node \(node) at \(leaving.url), which \(state), gives up its copy of all data.",
-                "Copies stay on \(counted(left, "node")).",
-            ]
-            if try await spreadsFiles() {
+            let (who, policy) = (
+                "Node \(node) at \(leaving.url), which \(state),", try await policy()
+            )
+            var lines =
+                policy?.hasLearners == false
+                ? [
+                    "\(who) gives up its share of the messages.",
+                    "Each of its shards moves to another node, once two of its voters run.",
+                ]
+                : [
+                    "\(who) gives up its copy of all data.",
+                    "Copies stay on \(counted(left, "node")).",
+                ]
+            if policy?.spreadsFiles == true {
                 // The server refuses this plan if the node's files fit nowhere.
                 _ = try await target.access.find().ask(.plan(without: node))
                 lines.append("First its share of the files moves, so that each has three copies.")
@@ -130,9 +139,9 @@ extension Admin {
         }
 
         /// Earlier releases have no plan.
-        private func spreadsFiles() async throws -> Bool {
+        private func policy() async throws -> PlacementPolicy? {
             let answer = try await target.access.find().answer(.plan(without: nil))
-            return (try? ClusterPlan(body: answer.body))?.policy.spreadsFiles == true
+            return (try? ClusterPlan(body: answer.body))?.policy
         }
     }
 

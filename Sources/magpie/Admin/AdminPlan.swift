@@ -81,7 +81,7 @@ extension ClusterPlan: ShownAnswer {
     private var rowPolicy: String {
         policy.hasLearners
             ? "on all nodes (learners on)"
-            : "on three nodes (learners off); shards leave a node \(policy.busyPercent) % busy"
+            : "on three nodes (learners off); a node counts as busy from \(policy.busyPercent) %"
     }
 
     private var filePolicy: String {
