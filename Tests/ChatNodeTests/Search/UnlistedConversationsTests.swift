@@ -23,7 +23,7 @@ struct UnlistedConversationsTests {
     func grace() throws {
         let world = try SimulatedNode.started(seed: 1)
         let store = try #require(world.node?.store)
-        let queries = ChatQueries(store.tree.snapshot())
+        let queries = ChatQueries(ClusterRows(store.tree.snapshot(), in: .unknown))
         let unlisted = UnlistedConversations()
         unlisted.note((1...100).map { Self.work($0) })
         let first = try unlisted.look().all(queries, nowNs: 1)
@@ -43,7 +43,7 @@ struct UnlistedConversationsTests {
         #expect(world.send("hello", to: .user(bob.user), by: ann, cid: 1) != nil)
         let node = try #require(world.node)
         let own = node.names.newPair(ann.user, bob.user)
-        let queries = ChatQueries(node.store.tree.snapshot())
+        let queries = ChatQueries(ClusterRows(node.store.tree.snapshot(), in: .unknown))
         #expect(try queries.hasFeedWork(own), "the mark is still to be worked off")
         let unlisted = UnlistedConversations()
         #expect(try unlisted.look().all(queries, nowNs: 1).conversations == [own])
