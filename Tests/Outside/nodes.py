@@ -88,7 +88,7 @@ class Node:
 
         try:
             wait_until(is_ready, f"node {self.number} is ready", 120)
-        except AssertionError as error:
+        except (AssertionError, ConnectionError) as error:
             error.add_note(self.log.read_text()[-2000:])
             raise
 

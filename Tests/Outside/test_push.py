@@ -16,6 +16,7 @@ from proxies import Certificate
 from push_service import PushService, Reply, decode, encode
 from rooms import HOUR_MS, Caller, Member
 from servers import BINARIES, Server, Service, wait_until
+from spread import shards_at
 
 SUBSCRIPTIONS, TEST = "/v1/push-subscriptions", "/v1/push-subscriptions/test"
 LOOPBACK = ("--push-host", "127.0.0.1")
@@ -54,6 +55,21 @@ def settle(site: Site, pushes: PushService) -> None:
     inbox.next()
     nodes = sender.get("/v1/me").get("nodes", [])
     sites = [Site(node["url"]) for node in nodes] if len(nodes) > 1 else [site]
+    # Each leader pushes in rounds of its own, so with spread rows each needs a last message.
+    shards = [
+        each for each in shards_at(site) if "slots" in each and each.get("kind") != "accounts"
+    ]
+    leaders = {each["leader"] for each in shards if each.get("kind")}
+    while leaders:
+        room = sender.group(receiver)
+        slot = uuid.UUID(room).int >> 114
+        [leader] = [
+            each["leader"] for each in shards if each["slots"][0] <= slot <= each["slots"][1]
+        ]
+        if leader in leaders:
+            leaders.remove(leader)
+            sender.say(room, "the last")
+            inbox.next()
     wait_until(lambda: all(metric(each, "push_waiting") == 0 for each in sites), "no push waits")
 
 
