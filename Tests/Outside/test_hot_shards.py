@@ -26,18 +26,11 @@ CHATS = 40
 
 
 def placement(node):
-    return {
-        share["shard"]: share["nodes"]
-        for share in node.operator.get("/admin/plan")["files"]
-    }
+    return {share["shard"]: share["nodes"] for share in node.operator.get("/admin/plan")["files"]}
 
 
 def held(node):
-    return {
-        shard["shard"]: shard
-        for shard in node.ask("shards")
-        if shard["role"] != "remote"
-    }
+    return {shard["shard"]: shard for shard in node.ask("shards") if shard["role"] != "remote"}
 
 
 def apply_time(node):
@@ -67,9 +60,7 @@ def lower_thresholds(holders):
     assert work > 0.025, "half of the load must exceed the least gain, which is 1 %"
     busy, gain = round(100 * (lane - work / 4)), max(1, round(100 * work / 4))
     options = f"--busy {busy} --gain {gain} --sustain 15s --cooldown 60s --warmup 10s"
-    print(
-        f"lanes are {lane:.1%} busy, {work:.1%} with commands; placement set {options}"
-    )
+    print(f"lanes are {lane:.1%} busy, {work:.1%} with commands; placement set {options}")
     admin(holders[0], "placement", "set", *options.split())
 
 
@@ -103,9 +94,7 @@ def test_a_hot_shard_is_split_and_moved_and_then_rests(zones):
 
     with ExitStack() as load:
         for index, chat in enumerate(chats):
-            load.enter_context(
-                meanwhile(partial(send, chat, nodes[index % len(nodes)]))
-            )
+            load.enter_context(meanwhile(partial(send, chat, nodes[index % len(nodes)])))
         time.sleep(WINDOW_SECONDS)
         before, begun = busiest_share(nodes), time.monotonic()
         assert placement(first) == start
@@ -115,9 +104,7 @@ def test_a_hot_shard_is_split_and_moved_and_then_rests(zones):
             "hot tells of the split",
             120,
         )
-        wait_until(
-            lambda: len(placement(first)) > len(start), "the shard is split", 300
-        )
+        wait_until(lambda: len(placement(first)) > len(start), "the shard is split", 300)
         await_rest(first)
         after, settled = busiest_share(nodes), placement(first)
         print(f"the busiest node's share of apply time: {before:.1%}, then {after:.1%}")
@@ -133,9 +120,7 @@ def test_a_hot_shard_is_split_and_moved_and_then_rests(zones):
             assert placement(first) == settled
             time.sleep(1)
 
-    print(
-        f"{sum(len(chat.sent) for chat in chats)} messages; no move in {STEADY_SECONDS} s"
-    )
+    print(f"{sum(len(chat.sent) for chat in chats)} messages; no move in {STEADY_SECONDS} s")
     for index, chat in enumerate(chats):
         chat.check(nodes[(index + 1) % len(nodes)].site)
 

@@ -23,9 +23,7 @@ def spread(nodes):
 
     def is_settled():
         remote = [remote_shards(node) for node in nodes]
-        has_three = all(
-            sum(shard in own for own in remote) == 3 for shard in set().union(*remote)
-        )
+        has_three = all(sum(shard in own for own in remote) == 3 for shard in set().union(*remote))
         return all(remote) and has_three and not nodes[0].plan()["steps"]
 
     wait_until(is_settled, "each shard of conversations is on three nodes", 400)
@@ -60,9 +58,7 @@ class Diary:
 
 def dump(*words, status=0):
     command = [BINARIES / "magpie-dump", *words]
-    done = subprocess.run(
-        command, capture_output=True, text=True, check=False, timeout=120
-    )
+    done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=120)
     assert done.returncode == status, done
     return done.stdout + done.stderr
 
@@ -85,18 +81,13 @@ def test_a_backup_of_six_nodes_restores_to_one_and_to_six(zones, own_folder):
 
 
 def check_tools(node, other, lacking):
-    slots = [
-        json.loads(line)
-        for line in dump("db", "slots", node.data, "--json").splitlines()
-    ]
+    slots = [json.loads(line) for line in dump("db", "slots", node.data, "--json").splitlines()]
     assert {each["shard"] for each in slots if each["isVacant"]} == lacking
     assert {each["of"] for each in slots} == {"accounts", "conversations"}
     assert "only other nodes have shard" in dump("db", "export", node.data, status=2)
     assert dump("db", "positions", node.data).count("on other nodes") == len(lacking)
     compared = dump("db", "verify", node.data, "--against", other.data)
-    assert "Not compared" in compared and re.search(
-        r"entries: \d+ keys, 0 differ", compared
-    )
+    assert "Not compared" in compared and re.search(r"entries: \d+ keys, 0 differ", compared)
     dump("log", "gaps", node.data)
     assert "needs no repair" in dump("db", "repair", node.data)
     said = dump("db", "repair", node.data, "--from", "tables", "--write", status=2)
