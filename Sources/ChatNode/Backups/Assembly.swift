@@ -18,7 +18,7 @@ struct Assembly {
     private let base: NodeImage
     private let map: ShardMap
 
-    /// Chooses the donors. Those that are `damaged` give only what no other has.
+    /// Chooses the donors. One that is `damaged` is chosen only where it is ahead of all others.
     init(into base: NodeImage, from others: [NodeImage], damaged: [NodeImage] = []) throws {
         // The logs of a cluster that was restored or recovered count anew.
         let images =
@@ -26,11 +26,11 @@ struct Assembly {
         self.base = base
         // The map leaves out the repetitions of a split.
         map = base.seed.shards.with(images.flatMap(\.seed.shards.splits))
-        var best: [ShardID: (Int, ShardID, Term, LogIndex)] = [:]
+        var best: [ShardID: (ShardID, Term, LogIndex, Int)] = [:]
         for image in images {
             let soundness = damaged.contains { $0 === image } ? 0 : 1
             for (shard, reach) in try Self.catchUp(image.seed, with: map) {
-                let rank = (soundness, reach.log, reach.term, reach.index)
+                let rank = (reach.log, reach.term, reach.index, soundness)
                 if let other = best[shard], other >= rank { continue }
                 (best[shard], donors[shard]) = (rank, image)
             }

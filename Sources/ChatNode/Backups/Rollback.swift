@@ -174,8 +174,12 @@ package final class Rollback: @unchecked Sendable {
                 loss.unreadable.append("\(node.directory): \(error)")
             }
         }
-        if let base = readable.first(where: { !$0.seed.vacant.isEmpty }) {
-            let assembly = try Assembly(into: base, from: readable)
+        if let partial = readable.first(where: { !$0.seed.vacant.isEmpty }) {
+            let sound = try readable.filter { try $0.damage(progress: progress).isEmpty }
+            let base = sound.first ?? partial
+            let assembly = try Assembly(
+                into: base, from: readable,
+                damaged: readable.filter { image in !sound.contains { $0 === image } })
             try assembly.fill()
             closures = try Closures(from: earlier.seed.rows, to: base.seed.rows)
             try closures?.noteDeleted(of: earlier.seed.rows, in: &erasures)
