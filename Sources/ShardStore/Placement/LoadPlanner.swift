@@ -134,6 +134,8 @@ package struct LoadPlanner: Sendable {
     ) -> [Remedy] {
         guard let own = work.nodes[node], let source = watches[node] else { return [] }
         let sustainedMs = (source.gainSinceMs ?? nowMs) + policy.sustainMs
+        // A move may last long, and other remedies must not wait behind it.
+        let moving = sets.compactMap(\.move).flatMap { [$0.source, $0.target] }
         var found: [Remedy] = []
         for (place, set) in sets.enumerated() where set.voters.allSatisfy(watches.keys.contains) {
             guard let arrivedMs = arrivals[place][node], let shard = own[set.shard] else {
@@ -153,7 +155,7 @@ package struct LoadPlanner: Sendable {
                         Remedy(
                             shard: set.shard, move: move,
                             slot: slots.width == shard.slotCount ? nil : shard.loadMedian,
-                            gain: gain, isHeld: nowMs < freeMs,
+                            gain: gain, isHeld: nowMs < freeMs || moving.contains(other),
                             dueMs: max(freeMs, sustainedMs, target.measuredMs)))
                 }
             }
