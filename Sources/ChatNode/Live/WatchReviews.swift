@@ -57,7 +57,7 @@ final class WatchReviews: @unchecked Sendable {
         else { return }
         var review = suspended[endpoint]?.review ?? Review(asker: asker)
         review.users.formUnion(users.prefix(max(0, HubLimits().watchedUsers - review.users.count)))
-        review.conversations = Set(conversations)
+        if !conversations.isEmpty { review.conversations = Set(conversations) }
         suspensions += 1
         suspended[endpoint] = (suspensions, review)
     }
@@ -119,16 +119,17 @@ final class WatchReviews: @unchecked Sendable {
             suspend(
                 endpoint, of: review.asker, users: ended,
                 conversations: machine.hub.watched(by: endpoint).conversations)
+        }
+        if review.isDoubt || rights?.isPartial != false {
             tell(endpoint, ended.map { PresenceView(user: $0, state: .offline, lastSeenMs: nil) })
         }
         let resumed = visible.filter { suspended[endpoint]?.review.users.contains($0.user) == true }
-        if resumed.isEmpty { return }
+        // A block that came in between found no watch to end, so the next look decides.
+        guard isCurrent, !resumed.isEmpty else { return }
         forget(endpoint, users: resumed.map(\.user))
         machine.watch(endpoint, conversations: [], users: resumed) { [self] in
             tell(endpoint, (try? $0.get()) ?? [])
         }
-        // A block that came in between found no watch to end.
-        if !isCurrent { self.review(endpoint, of: review.asker, users: resumed.map(\.user)) }
     }
 
     /// What the hub has collected goes first.
