@@ -214,7 +214,6 @@ def test_a_device_may_want_only_the_mentions_of_groups(site: Site, pushes: PushS
 
     bob.change("POST", SUBSCRIPTIONS, phone.subscription)
     ann.say(quiet, "everything again")
-    wait_until(lambda: len(phone.bodies) > 2, "the push, which another shard may overtake")
     settle(site, pushes)
     assert phone.bodies[2:] == ["everything again"]
 
