@@ -106,6 +106,21 @@ import Testing
         #expect(audience.split(at: 4).others == [Self.id(2)])
     }
 
+    @Test("Commands gather behind two batches of their shard, and a new shard overtakes none")
+    func gathering() {
+        var gathering = CommandGathering()
+        func send(_ number: UInt64, to shard: ShardID, answered: UInt64 = 0) -> [UInt64] {
+            gathering.add(number, bytes: 1, for: shard)
+            return gathering.takeDue { $0 <= answered }
+        }
+        #expect((1...4).map { send($0, to: 1) } == [[1], [2], [], []])
+        #expect(send(5, to: 1, answered: 1) == [3, 4, 5])
+        #expect(send(6, to: 1).isEmpty)
+        #expect(send(7, to: 2) == [6, 7])
+        #expect(send(8, to: 1).isEmpty)
+        #expect(send(9, to: 2) == [9])
+    }
+
     @Test("A backlog replays what it has whole, and says when it has not")
     func backlog() {
         var backlog = EventBacklog(behind: AppliedEntry(shard: 1, index: 4))

@@ -24,6 +24,7 @@ final class SourceLink {
     private var commands: [UInt64: (command: RemoteCommand, sinceMs: Milliseconds)] = [:]
     private var calls: [UInt64: Call] = [:]
     private var unsent: ArraySlice<Call> = []
+    private var gathering = CommandGathering()
     private var weight = 0
     private var lastNumber: UInt64 = 0
 
@@ -31,11 +32,19 @@ final class SourceLink {
 
     var isIdle: Bool { pins.isEmpty && commands.isEmpty && calls.isEmpty }
 
-    func send(_ command: RemoteCommand, nowMs: Milliseconds) {
+    func send(_ command: RemoteCommand, of shard: ShardID, nowMs: Milliseconds) {
         lastNumber += 1
         commands[lastNumber] = (command, nowMs)
         slots[command.slot, default: 0] += 1
-        end.say(.command(number: lastNumber, command.slot, command.bytes))
+        gathering.add(lastNumber, bytes: command.bytes.count, for: shard)
+    }
+
+    /// Puts the commands that need not gather any longer into the next frame.
+    func sendDueCommands() {
+        for number in gathering.takeDue(isAnswered: { commands[$0] == nil }) {
+            guard let command = commands[number]?.command else { continue }
+            end.say(.command(number: number, command.slot, command.bytes))
+        }
     }
 
     func finish(command number: UInt64, _ result: Result<CommandResult, ServiceError>) {

@@ -22,7 +22,10 @@ final class Sources: @unchecked Sendable {
     private let clock: any Clock
     private let random: any RandomSource
     private var choices: [ShardID: Choice] = [:]
-    private var links: [NodeNumber: SourceLink] = [:]
+    private var links: [NodeNumber: SourceLink] = [:] {
+        didSet { orderedLinks = links.values.sorted { $0.end.node < $1.end.node } }
+    }
+    private var orderedLinks: [SourceLink] = []
     /// The store bounds their bytes.
     private var waitingCommands: [(command: RemoteCommand, sinceMs: Milliseconds)] = []
     private var waitingSlots: Set<Slot> = []
@@ -38,7 +41,6 @@ final class Sources: @unchecked Sendable {
     }
 
     private var nowMs: Milliseconds { clock.monotonicNanoseconds() / 1_000_000 }
-    private var orderedLinks: [SourceLink] { links.values.sorted { $0.end.node < $1.end.node } }
 
     // MARK: Choosing
 
@@ -129,7 +131,7 @@ final class Sources: @unchecked Sendable {
         if let link = link(for: shard), !waitingSlots.contains(slot),
             links.values.allSatisfy({ $0 === link || $0.slots[slot] == nil })
         {
-            return link.send(command, nowMs: nowMs)
+            return link.send(command, of: shard, nowMs: nowMs)
         }
         if let error = refusal(of: shard, sinceMs: sinceMs ?? nowMs) {
             return command.answer(.failure(error))
@@ -235,8 +237,8 @@ final class Sources: @unchecked Sendable {
             }
             for call in exchange(&waitingCalls, with: []) { send(call) }
         }
-        guard links.values.contains(where: { $0.end.hasNotes || $0.end.isBroken }) else { return }
         for link in orderedLinks {
+            link.sendDueCommands()
             link.end.flush()
             if link.end.isBroken { close(link.end.node) }
         }
