@@ -34,6 +34,7 @@ final class SearchShard {
     private(set) var phase = Phase.closed
     /// Kept for reading after it has failed.
     private var store: SearchStore?
+    private var life = IndexLife()
     private var tail = SegmentBuilder(memoryMax: SearchLimits.tailBytesMax)
     /// The tree's rows up to here were touched.
     private(set) var taken: IndexedPosition
@@ -107,7 +108,7 @@ final class SearchShard {
 
     /// What can be searched now. Cheap: what it costs is paid by who searches.
     var current: SearchShardView {
-        SearchShardView(stage: currentStage, isWhole: isComplete)
+        SearchShardView(stage: currentStage, isWhole: isComplete, life: life)
     }
 
     /// Those who look often pay for what is new alone: many events become a stage that stays.
@@ -169,6 +170,8 @@ final class SearchShard {
         (mustRebuild, isComplete, committed) = (true, false, nil)
         emptyTail()
         nextFileID = store?.nextFileID ?? nextFileID
+        life.end()
+        life = IndexLife()
         try SearchStore.discard(files: files, directory: directory)
         store = try SearchStore.open(
             files: files, directory: directory, tokens: .current, nextFileID: nextFileID)

@@ -43,4 +43,15 @@ package struct SearchShardView: Sendable {
     let stage: SearchStage
     /// False while documents may be missing.
     var isWhole: Bool
+    var life = IndexLife()
+}
+
+/// Tells the views of an index when a rebuild deletes its files. From then on they cannot read the
+/// segments that nobody has opened.
+final class IndexLife: Sendable {
+    private let hasEnded = Atomic(false)
+
+    var isOver: Bool { hasEnded.load(ordering: .acquiring) }
+
+    func end() { hasEnded.store(true, ordering: .releasing) }
 }

@@ -34,6 +34,9 @@ package struct Searcher: Sendable {
         nowMs = clock.wallMilliseconds()
     }
 
+    /// Whether one of the indexes has been thrown away since, so that its files may be gone.
+    package var isOutdated: Bool { views.values.contains { $0.life.isOver } }
+
     /// One page of hits. It also throws ``RemoteError``.
     package func search(
         _ query: SearchQuery, _ cursor: SearchCursor?, for asker: UserID,

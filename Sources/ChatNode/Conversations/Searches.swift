@@ -14,6 +14,9 @@ import ShardStore
 /// The rows that rights and entries come from are newer than the index that is searched. So nothing
 /// is shown that may not be read any more, and nothing counted.
 final class Searches: SearchPort {
+    /// A search begins again at most so often because an index was thrown away under it.
+    private static let repeatsMax = 3
+
     private let shards: Shards
     /// The shards that have an index.
     private let founders: ShardMap
@@ -78,10 +81,14 @@ final class Searches: SearchPort {
 
     /// Passes the barrier, looks at the indexes, and only then takes the rows.
     private func read<Value>(
-        _ indexes: [GroupID], _ freshness: Freshness, for asker: Asker,
+        _ indexes: [GroupID], _ freshness: Freshness, for asker: Asker, repeats: Int = 0,
         _ answer: @escaping Answer<Value>,
         _ body: @escaping @Sendable (Searcher, Read) throws -> Value
     ) {
+        let answerOrRepeat: Answer<Value?> = unlessRefused(answer) { [self] found in
+            if let found { return answer(.success(found)) }
+            read(indexes, freshness, for: asker, repeats: repeats + 1, answer, body)
+        }
         shards.confirm(freshness) { [self] error in
             if let error { return shards.refuse(answer, error) }
             let remote = shards.map.dataShards.filter { !shards.isLocal($0) }
@@ -90,22 +97,27 @@ final class Searches: SearchPort {
                     views: views, unconfirmed: remote, unlisted: touches.unlisted.look(),
                     founders: founders, names: names, clock: shards.clock)
                 let lane: QueryRun<Value>.Lane = { [lanes] in lanes.run(for: asker, $0) }
-                shards.run(.any, for: asker, on: lane, answer) { try body(searcher, $0) }
+                shards.run(.any, for: asker, on: lane, answerOrRepeat) { [self] rows -> Value? in
+                    do { return try body(searcher, rows) } catch let error as SearchError {
+                        if searcher.isOutdated, repeats < Self.repeatsMax { return nil }
+                        throw report(error)
+                    }
+                }
             }
             if !isAsked { shards.refuse(answer, .overloaded) }
         }
     }
 
-    /// Charges the asker for a search, and has an index that it cannot read made anew.
+    /// Charges the asker for a search.
     private func measure<Value>(_ asker: Asker, _ search: () throws -> Value) throws -> Value {
-        do {
-            return try work.measure(asker) { Result(catching: search) }.get()
-        } catch let error as SearchError {
-            indexer.noteCorruption(error)
-            _ = shards.report(error)
-            throw ServiceError(
-                .unavailable, "the search index cannot be read now",
-                retryAfterMs: StoreLimits.retryMs)
-        }
+        try work.measure(asker) { Result(catching: search) }.get()
+    }
+
+    /// Has an index that cannot be read made anew, and returns the refusal for the client.
+    private func report(_ error: SearchError) -> ServiceError {
+        indexer.noteCorruption(error)
+        _ = shards.report(error)
+        return ServiceError(
+            .unavailable, "the search index cannot be read now", retryAfterMs: StoreLimits.retryMs)
     }
 }

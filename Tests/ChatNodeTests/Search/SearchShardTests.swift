@@ -27,4 +27,20 @@ import Testing
             #expect(try start(hasChild: hasChild).isWhole)
         }
     }
+
+    @Test("A view from before a shard was dropped learns when its files are deleted")
+    func outdatesViews() throws {
+        let index = SearchShard(
+            1, slots: Slot(rawValue: 0)...Slot(rawValue: 9), directory: "/search",
+            files: SimulatedFileSystem(), position: IndexedPosition(founder: 1), vacant: [],
+            tailEventsMax: 8)
+        try index.open()
+        let before = index.current
+        index.drop(1)
+        let between = index.current
+        #expect(!before.life.isOver)
+        try index.open()
+        #expect(before.life.isOver && between.life.isOver)
+        #expect(!index.current.life.isOver)
+    }
 }
