@@ -113,19 +113,25 @@ extension ChatQueries {
         return .people(.leave(group, user, heirs: try heirs(of: user, in: group)))
     }
 
-    /// The first users of a shard whose chores are due, or whose time as a guest is over.
-    package func usersWithChores(in shard: UInt16, nowMs: Milliseconds) throws -> [UserID] {
+    /// The next users of a shard whose chores are due, and the first whose time as a guest is over;
+    /// and the place after which to go on, if more may be due.
+    package func usersWithChores(in shard: UInt16, nowMs: Milliseconds, after last: [UInt8]? = nil)
+        throws -> (users: [UserID], last: [UInt8]?)
+    {
         // Guests whose time is over only by the clock must not hold up those behind them.
         let late = try shards.tablePrefixes(of: UInt32(shard)).flatMap { prefix -> [UserID] in
             try view.due(.guests, in: prefix, before: nowMs, limit: 4_096)
         }
-        var users = Set(try due(.chores, in: shard, nowMs: nowMs, waitMaxMs: 600_000))
+        let rows = try due(.chores, in: shard, nowMs: nowMs, waitMaxMs: 600_000, after: last)
+            .sorted { $0.place.lexicographicallyPrecedes($1.place) }.prefix(Self.choresMax)
+        var users = Set(rows.map(\.id))
         try prefetch(late) { try isOver($0, nowMs: nowMs) }
         for guest in late where try users.count < 2 * Self.choresMax && isOver(guest, nowMs: nowMs)
         {
             users.insert(guest)
         }
-        return users.sorted()
+        let next = rows.count == Self.choresMax ? rows.last.map { Array($0.place) } : nil
+        return (users.sorted(), next)
     }
 
     /// Whether an account is a guest's and is to be deleted. That cannot be undone, so the clock is
@@ -148,13 +154,22 @@ extension ChatQueries {
     /// A time that lies further ahead than anything waits was set by a wrong clock. It counts as
     /// due, or the work might rest for years.
     private func due(
-        _ table: ShardTable, in shard: UInt16, nowMs: Milliseconds, waitMaxMs: Milliseconds
-    ) throws -> [UserID] {
+        _ table: ShardTable, in shard: UInt16, nowMs: Milliseconds, waitMaxMs: Milliseconds,
+        after last: [UInt8]? = nil
+    ) throws -> [TableRow<UserKind>] {
         let horizonMs = min(nowMs, .max - waitMaxMs) + waitMaxMs
-        return try shards.tablePrefixes(of: UInt32(shard)).flatMap { prefix -> [UserID] in
-            try view.due(table, in: prefix, before: nowMs, limit: Self.choresMax)
-                + view.due(table, in: prefix, from: horizonMs, before: .max, limit: Self.choresMax)
+        var found: [TableRow<UserKind>] = []
+        for prefix in shards.tablePrefixes(of: UInt32(shard)) {
+            let resumed = last.map { table.key($0, in: prefix) + [0] } ?? []
+            for span in [0..<nowMs, horizonMs..<Milliseconds.max] {
+                let first = table.key(at: span.lowerBound, in: prefix)
+                let lower = first.precedes(resumed) ? resumed : first
+                let upper = table.key(at: span.upperBound, in: prefix)
+                guard lower.precedes(upper) else { continue }
+                found += try view.rows(from: lower, to: upper, limit: Self.choresMax)
+            }
         }
+        return found
     }
 
     /// The grant of a provider's account; nil while it is signed out.
@@ -165,7 +180,7 @@ extension ChatQueries {
         in shard: UInt16, nowMs: Milliseconds
     ) throws -> [(user: UserID, grant: Grant)] {
         // No grant is given more than an hour.
-        let users = try due(.grants, in: shard, nowMs: nowMs, waitMaxMs: 2 * 3_600_000)
+        let users = try due(.grants, in: shard, nowMs: nowMs, waitMaxMs: 2 * 3_600_000).map(\.id)
         return try users.compactMap { user in try view.grant(user).map { (user, $0) } }
     }
 

@@ -119,13 +119,12 @@ extension RowView {
         return found
     }
 
-    /// The first ids of a table that is sorted by time, within a span of time.
+    /// The first ids of a table that is sorted by time, before some time.
     func due<Kind>(
-        _ table: ShardTable, in shard: UInt16 = 0, from firstMs: Milliseconds = 0,
-        before ms: Milliseconds, limit: Int
+        _ table: ShardTable, in shard: UInt16 = 0, before ms: Milliseconds, limit: Int
     ) throws -> [Identifier<Kind>] {
         let found: [TableRow<Kind>] = try rows(
-            from: table.key(at: firstMs, in: shard), to: table.key(at: ms, in: shard), limit: limit)
+            from: table.key(at: 0, in: shard), to: table.key(at: ms, in: shard), limit: limit)
         return found.map(\.id)
     }
 

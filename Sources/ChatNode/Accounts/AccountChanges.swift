@@ -79,14 +79,18 @@ final class AccountChanges: Sendable {
 
     /// Does the due chores every few seconds. Before that, it enters the accounts of version 0.2.0
     /// in the directory, once in the life of the process.
-    private func lookAfterAccounts(of shard: GroupID, isListed: Bool = false) {
+    private func lookAfterAccounts(
+        of shard: GroupID, isListed: Bool = false, after last: [UInt8]? = nil
+    ) {
         shards.later(after: .seconds(isListed ? 5 : 1)) { [self] in
             if shards.isStopping { return }
             guard shards.leads(shard), shards.level.hasPeopleCommands else {
                 return lookAfterAccounts(of: shard, isListed: isListed)
             }
             if isListed {
-                return doDueChores(in: shard) { self.lookAfterAccounts(of: shard, isListed: true) }
+                return doDueChores(in: shard, after: last) {
+                    self.lookAfterAccounts(of: shard, isListed: true, after: $0)
+                }
             }
             listAccounts(of: shard, from: nil) { result in
                 self.lookAfterAccounts(of: shard, isListed: (try? result.get()) != nil)
@@ -111,15 +115,22 @@ final class AccountChanges: Sendable {
         }
     }
 
-    /// A chore that fails stays due for the next round.
-    private func doDueChores(in shard: GroupID, done: @escaping @Sendable () -> Void) {
+    /// A chore that fails stays due, as all do while a shard is down. So that they do not hold up
+    /// those behind them, `done` gets the place after which the next round goes on.
+    private func doDueChores(
+        in shard: GroupID, after last: [UInt8]?, done: @escaping @Sendable ([UInt8]?) -> Void
+    ) {
         let nowMs = shards.wallMs
-        shards.read(.any, for: .node, orRefuse: { (_: Result<Void, _>) in done() }) { queries in
-            try queries.usersWithChores(in: UInt16(shard), nowMs: nowMs)
-                .map { ($0, try queries.account($0), try queries.isOver($0, nowMs: nowMs)) }
-        } then: { [self] due in
-            if due.isEmpty { return done() }
-            let tally = Tally(due.count) { _ in done() }
+        shards.read(.any, for: .node, orRefuse: { (_: Result<Void, _>) in done(nil) }) {
+            queries -> ([(UserID, Account, Bool)], [UInt8]?) in
+            let found = try queries.usersWithChores(in: UInt16(shard), nowMs: nowMs, after: last)
+            let due = try found.users.map {
+                ($0, try queries.account($0), try queries.isOver($0, nowMs: nowMs))
+            }
+            return (due, found.last)
+        } then: { [self] due, next in
+            if due.isEmpty { return done(next) }
+            let tally = Tally(due.count) { _ in done(next) }
             for (user, account, isOver) in due {
                 finishChores(of: user, account, endsGuest: isOver) { _ in tally.count(if: true) }
             }

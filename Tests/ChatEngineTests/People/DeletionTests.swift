@@ -73,7 +73,7 @@ import Testing
         world.nowMs = try #require(try world.ask.account(anna).choreDueMs)
         try deleteAnna()
         try world.change(anna, .finishChores(dueMs: world.nowMs))
-        #expect(try world.ask.usersWithChores(in: 3, nowMs: .max) == [anna])
+        #expect(try world.ask.usersWithChores(in: 3, nowMs: .max).users == [anna])
     }
 
     @Test("Chores wait for their time, unless a clock that was far ahead has set it")
@@ -82,7 +82,21 @@ import Testing
         try world.change(bert, .setWriters(.nobody))
         world.nowMs += 86_400_000
         try deleteAnna()
-        #expect(try world.ask.usersWithChores(in: 3, nowMs: nowMs) == [anna])
+        #expect(try world.ask.usersWithChores(in: 3, nowMs: nowMs).users == [anna])
+    }
+
+    @Test("Chores that stay due do not hold up those behind them")
+    func stuckChores() throws {
+        var crowd = try World(accounts: 70)
+        let users = (1...70).map { Make.user($0) }
+        for user in users { try crowd.change(user, .setWriters(.nobody)) }
+        // At time 0, they are due because they lie too far ahead.
+        for nowMs in [0, crowd.nowMs + 60_000] {
+            let first = try crowd.ask.usersWithChores(in: 3, nowMs: nowMs)
+            let second = try crowd.ask.usersWithChores(in: 3, nowMs: nowMs, after: first.last)
+            #expect(first.users.count == 64 && second.last == nil)
+            #expect((first.users + second.users).sorted() == users.sorted())
+        }
     }
 
     @Test("Members who were away hear of a deleted account, though it has left their group")

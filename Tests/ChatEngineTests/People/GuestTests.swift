@@ -36,9 +36,9 @@ import Testing
         let sent = try world.send("hello", by: guest, to: group)
         try world.change(guest, .finishChores(dueMs: 1_030_000))
         for nowMs in [world.nowMs, untilMs - 1] {
-            #expect(try world.ask.usersWithChores(in: 3, nowMs: nowMs) == [])
+            #expect(try world.ask.usersWithChores(in: 3, nowMs: nowMs).users == [])
         }
-        #expect(try world.ask.usersWithChores(in: 3, nowMs: untilMs + 1) == [guest])
+        #expect(try world.ask.usersWithChores(in: 3, nowMs: untilMs + 1).users == [guest])
         world.nowMs = untilMs - 1
         #expect(try world.change(guest, .endGuest).code == .conflict)
         world.nowMs = untilMs
@@ -48,7 +48,7 @@ import Testing
         #expect(try world.ask.user(guest)?.displayName == "Gus")
         #expect(try world.text(group, sent.seq, asker: users[0]) == "hello")
         try world.change(guest, .finishChores(dueMs: untilMs + 30_000))
-        #expect(try world.ask.usersWithChores(in: 3, nowMs: .max) == [])
+        #expect(try world.ask.usersWithChores(in: 3, nowMs: .max).users == [])
     }
 
     @Test("A guest inherits a group last, and cannot open it")
