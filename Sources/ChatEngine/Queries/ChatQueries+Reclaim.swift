@@ -10,12 +10,23 @@ extension ChatQueries {
 
     /// Bytes of a user's uploads that are not deleted.
     package func usage(of user: UserID) throws -> UInt64 {
-        func part(_ shard: UInt16) throws -> UInt64 {
-            try view.row(.meta, ShardTable.usage.key(user.bytes, in: shard)) ?? 0
+        let (sum, isPartial) = try usageSum(of: user)
+        if isPartial { throw RemoteError.silent }
+        return sum
+    }
+
+    /// The same without the shards that are down. It is for showing, and admits no upload.
+    package func knownUsage(of user: UserID) throws -> (bytes: UInt64, isPartial: Bool) {
+        let (sum, isPartial) = try usageSum(of: user)
+        // The part of a split's child may be below zero.
+        return (UInt64(clamping: Int64(truncatingIfNeeded: sum)), isPartial)
+    }
+
+    private func usageSum(of user: UserID) throws -> (sum: UInt64, isPartial: Bool) {
+        let parts = try collect(ShardTable.usage.prefixes(in: shards)) {
+            try view.row(.meta, ShardTable.usage.key(user.bytes, in: $0), UInt64.self)
         }
-        let prefixes = ShardTable.usage.prefixes(in: shards)
-        try prefetch(prefixes, part)
-        return try prefixes.map(part).reduce(0, &+)
+        return (parts.values.reduce(0, &+), parts.isPartial)
     }
 
     /// The inner time of each data shard, in the order of their slots.

@@ -4,6 +4,12 @@ import LSMTree
 /// What a query does so that it needs few round trips, and outlives a shard that is down. None of
 /// it costs anything on a node that has all shards.
 extension ChatQueries {
+    /// A part of a walk takes at most so many steps that each need round trips of their own.
+    package static var remoteStepsMax: Int { 25 }
+
+    /// Whether this read has asked for a shard that is down.
+    package var hasMetSilence: Bool { view.remote?.silent.isEmpty == false }
+
     /// Whether a shard is read from this node's own rows.
     package func isLocal(_ shard: UInt32) -> Bool { view.remote?.shards.contains(shard) != true }
 
@@ -36,6 +42,14 @@ extension ChatQueries {
         return narrowed(to: Set(versions.map(\.shard)))
     }
 
+    /// The same rows, with lists narrowed to the shards that are not down.
+    func narrowedToAnswering() throws -> Self {
+        guard view.remote != nil else { return self }
+        let all = shards.owners(of: .conversations)
+        try prefetch(all) { try turn(of: UInt16($0)) }
+        return narrowed(to: Set(all).subtracting(view.remote?.silent ?? []))
+    }
+
     /// Goes before a loop over independent items, so that one round trip fetches for all of them.
     /// Whatever else goes wrong, the loop itself meets again.
     package func prefetch<Item>(
@@ -49,6 +63,23 @@ extension ChatQueries {
             }
         }
         if isPending { throw RemoteError.pending }
+    }
+
+    /// Prefetches for a loop that reads only one conversation, unless that is local.
+    package func prefetch<Item>(
+        in conversation: ConversationID, _ items: @autoclosure () throws -> some Sequence<Item>,
+        _ read: (Item) throws -> some Any
+    ) throws {
+        if !isLocal(conversation.slot) { try prefetch(items(), read) }
+    }
+
+    /// Goes before a loop over the marks of all members, which lie side by side.
+    func prefetchMarks(in conversation: ConversationID) throws {
+        if isLocal(conversation.slot) { return }
+        let marks = Array(KeySchema.marks(conversation, .server).dropLast(16))
+        try prefetch([KeySchema.members(conversation), marks]) {
+            try view.scan(.conversations, prefix: $0) { _, _ in true }
+        }
     }
 
     /// Fetches the rows about files from all shards that answer, for a pass over all of them.
