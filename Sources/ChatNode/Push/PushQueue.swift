@@ -113,8 +113,8 @@ struct PushQueue {
         return (delivery, tried)
     }
 
-    /// Ends a request that was not made, because its rows are out of reach. That uses up no try,
-    /// and does not count against the service.
+    /// Ends a request that was not made, because its rows are out of reach or outdated. That uses
+    /// up no try, and does not count against the service.
     mutating func postpone(_ target: Target, nowMs: Milliseconds) {
         var (delivery, tried) = endRequest(target)
         let pauseMs = min(max(1_000, 2 * delivery.postponedMs), PushLimits.pauseMsMax)

@@ -161,16 +161,32 @@ final class PushWorker: @unchecked Sendable {
         defer { isSendingDue = false }
         let nowMs = shards.wallMs
         while let (target, seqs) = queue.next() {
-            // Whether the receiver blocks the sender may stand in a shard of other nodes.
-            shards.read(on: lane) { [names] in
-                try $0.push(
-                    of: target.conversation, seqs, to: target.user, target.device, names,
-                    nowMs: nowMs)
+            shards.read(on: lane) { [self] in
+                try push(of: seqs, to: target, $0, nowMs: nowMs)
             } then: { [self] in
                 send($0, to: target)
             }
         }
         figures.withLock { ($0.waiting, $0.dropped) = (queue.count, queue.dropped) }
+    }
+
+    /// Whether the receiver blocks the sender may stand in a shard of other nodes. The snapshot
+    /// ages during the fetch, so a push whose message or subscription has changed is postponed.
+    private func push(
+        of seqs: ClosedRange<EntrySequence>, to target: PushQueue.Target, _ queries: Queries,
+        nowMs: Milliseconds
+    ) throws -> Push? {
+        let (id, user, device) = (target.conversation, target.user, target.device)
+        let push = try queries.push(of: id, seqs, to: user, device, names, nowMs: nowMs)
+        guard let remote = queries.view.remote, remote.byteCount > 0,
+            case .message(let entry, _, _, _)? = push?.content
+        else { return push }
+        let isCurrent = shards.attempt { now in
+            try now.entry(id, entry.seq) == queries.entry(id, entry.seq)
+                && now.subscription(user, device, nowMs: nowMs) == push?.subscription
+        }
+        guard try isCurrent.get() else { throw ServiceError(.unavailable, "the push is outdated") }
+        return push
     }
 
     private func send(_ found: Result<Push?, ServiceError>, to target: PushQueue.Target) {

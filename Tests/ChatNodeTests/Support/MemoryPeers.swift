@@ -19,6 +19,7 @@ final class MemoryPeers: Sendable {
         var endpoints: [NodeNumber: Endpoint] = [:]
         var channels: [Channel] = []
         var delayed: [NodeNumber: [(channel: Channel, frame: [UInt8])]] = [:]
+        var delayedKinds: [NodeNumber: UInt8] = [:]
     }
 
     /// One process's end.
@@ -95,6 +96,13 @@ final class MemoryPeers: Sendable {
         for (channel, frame) in missed { channel.to.tell(.frame(from: channel.hello, frame)) }
     }
 
+    /// The same, but it misses only the frames of one kind.
+    func delay(kind: UInt8, to node: NodeNumber, while body: () -> Void) {
+        state.withLock { $0.delayedKinds[node] = kind }
+        delayLog(to: node, while: body)
+        state.withLock { $0.delayedKinds[node] = nil }
+    }
+
     fileprivate func connect(_ endpoint: Endpoint) {
         let others = state.withLock { $0.endpoints.values.filter { $0 !== endpoint } }
         for other in others.sorted(by: { $0.number < $1.number }) {
@@ -122,6 +130,7 @@ final class MemoryPeers: Sendable {
         let isDelayed = state.withLock { state in
             guard state.delayed[node] != nil, frame.first != NodeFrame.presence([]).encoded().first
             else { return false }
+            if let kind = state.delayedKinds[node], frame.first != kind { return false }
             state.delayed[node]?.append((channel, frame))
             return true
         }
