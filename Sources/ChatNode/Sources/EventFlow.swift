@@ -97,10 +97,15 @@ final class EventFlow: @unchecked Sendable {
             return begin(behind: entry)
         }
         let place = place(of: entry.shard)
+        let isNext = lines[place].toldIndex == lines[place].backlog.newest.index
         lines[place].backlog.append(entry, commandBytes: commandBytes, second: second)
         subscribers.pass(entry, isForAll: isSplit)
-        catchUp(entry.shard)
-        audience?.publish(entry.events.filter { !$0.isForSockets })
+        if isNext, entry.index > lines[place].toldIndex {
+            tell(entry, entry.events)
+        } else {
+            catchUp(entry.shard)
+            audience?.publish(entry.events.filter { !$0.isForSockets })
+        }
         trim(place)
     }
 
