@@ -63,11 +63,11 @@ package final class ChatNode: Sendable {
     let storage: NodeStorage
     let names: Names
     let signingKey: SigningKey
+    let flow: EventFlow
 
     private let hooks: NodeHooks
     private let lanes: NodeLanes
     private let feeds: FeedWorker
-    private let flow: EventFlow
     private let participation: Participation
 
     /// Rows and log.
@@ -113,7 +113,7 @@ package final class ChatNode: Sendable {
         flow.subscribers.search = { [searches = parts.searches] in
             searches.answer($0, $1, for: $2, by: $3, $4)
         }
-        media.reader = { [shards] in shards.read(for: $0) }
+        media.reader = { [shards] in shards.read(on: $0.lane, $0.body, then: $0.done) }
         storage.indexer.start()
         participation.readMap()
         try store.start(

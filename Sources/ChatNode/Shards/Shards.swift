@@ -1,5 +1,4 @@
 import ChatEngine
-import ChatMedia
 import ChatModel
 import LSMTree
 import Platform
@@ -224,18 +223,6 @@ final class Shards: Sendable {
             if let error { return refuse(answer, error) }
             run.enqueue { run.step() }
         }
-    }
-
-    /// Runs a query of the media workers, beginning on the caller's lane.
-    func read(for media: MediaQuery) {
-        let lane: QueryRun<Void>.Lane = { job in
-            media.lane.submit(job)
-            return true
-        }
-        QueryRun(
-            shards: self, asker: .node, lane: lane, answer: media.done,
-            query: { [self] in try media.body(queries($0)) }
-        ).step()
     }
 
     /// Questions about the rows of a read. A closed account is refused.
