@@ -301,7 +301,7 @@ let package = Package(
                 "Bytes", "Platform", "RaftCore", "ChatModel", "RecordLog", "SortedTable",
                 "LSMTree", "Replication", "SearchIndex", "ShardStore", "MediaPrivacy", "BlobStore",
                 "ChatMedia", "Archive", "ChatImport", "Backup", "ChatEngine", "EncryptionCore",
-                "FanOut", "Session", "RelayLink", "ChatText",
+                "FanOut", "Session", "RelayLink", "ChatText", "ChatSearch", "ChatNode",
             ], path: "Tests/Fuzz"),
         library("TestSupport", ["Bytes", "LSMTree", "Simulation"], path: "Tests/TestSupport"),
         // These tests name MagpieSim and MagpieLoad only so that building the tests makes every

@@ -78,6 +78,10 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
     case webhook
     /// A form or a file from a bot.
     case multipart
+    /// What a node and its source say to each other.
+    case sourceFrame
+    /// A search that a source is asked for, or what it has found.
+    case searchQuestion
 
     /// What became of an input.
     package enum Outcome: Sendable {
@@ -125,6 +129,8 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .sourceRows: FuzzSource.run(input)
         case .webhook: FuzzWebhooks.body(input)
         case .multipart: FuzzMultipart.body(input)
+        case .sourceFrame: FuzzPortables.sourceFrames.run(input)
+        case .searchQuestion: FuzzPortables.searchQuestions.run(input)
         }
     }
 
@@ -165,6 +171,8 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .sourceRows: FuzzSource.seeds
         case .webhook: FuzzWebhooks.seeds
         case .multipart: FuzzMultipart.seeds
+        case .sourceFrame: FuzzPortables.sourceFrames.seeds
+        case .searchQuestion: FuzzPortables.searchQuestions.seeds
         }
     }
 
