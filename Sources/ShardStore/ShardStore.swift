@@ -274,9 +274,12 @@ package final class ShardStore: Sendable {
     package var tree: Tree { files.tree }
 
     /// Estimates the bytes that each shard has in tables. Any thread may ask.
-    package func tableBytes() -> [(shard: ShardID, bytes: UInt64)] {
+    package func tableBytes(without others: Set<ShardID> = []) -> [(shard: ShardID, bytes: UInt64)]
+    {
         let map = owners.map
-        return map.all.map { ($0, tree.estimatedBytes(in: options.scheme.ranges(map, $0))) }
+        return map.all.filter { !others.contains($0) }.map {
+            ($0, tree.estimatedBytes(in: options.scheme.ranges(map, $0)))
+        }
     }
 
     /// How far a shard is applied; nil when it is not here. Belongs to the apply lane.

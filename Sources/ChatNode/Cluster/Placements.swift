@@ -120,10 +120,7 @@ package final class Placements: Sendable {
         if map.isPlain { return }
         let loads = Dictionary(
             uniqueKeysWithValues: reports.nodes().filter(\.isReady).map { ($0.number, $0.load) })
-        let measured = reports.loadOfAllShards().shards
-        let rates = (0..<shards.map.nextShard).map { shard in
-            measured.first { $0.shard == shard }?.commandsPerSecond ?? 0
-        }
+        let rates = reports.commandRates()
         let move = balancer.withLock {
             $0.step(map, loads: loads, rates: rates, nowMs: shards.monotonicMs)
         }

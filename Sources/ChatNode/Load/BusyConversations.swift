@@ -7,6 +7,7 @@ import ChatModel
 /// work has a counter in the end. Its counts start at the takeover, and are never too high.
 struct BusyConversations {
     static let countersMax = 32
+    private static let slotsMax = 1 << 20
 
     /// What one conversation has caused.
     struct Count: Equatable {
@@ -25,16 +26,16 @@ struct BusyConversations {
     /// What was counted in one period. That includes the events of remote shards.
     struct Counts {
         var conversations: [Count] = []
-        /// The exact number of changes, by the number of their slot.
-        var slots: [UInt16: Int] = [:]
+        /// The slot of each change. Only nodes without learners pay for adding them up.
+        var slots: [Slot] = []
     }
 
-    private var slots: [UInt16: Int] = [:]
+    private var slots: [Slot] = []
     private var counters: [(count: Count, weight: Int)] = []
 
     /// Counts one entry or read mark, and the sockets that heard of it.
     mutating func note(_ conversation: ConversationID, deliveries: Int) {
-        slots[conversation.slot.rawValue, default: 0] += 1
+        if slots.count < Self.slotsMax { slots.append(conversation.slot) }
         let new = Count(conversation: conversation, changes: 1, deliveries: deliveries)
         var lightest = (place: 0, weight: Int.max)
         for place in counters.indices {
@@ -57,7 +58,7 @@ struct BusyConversations {
     mutating func take() -> Counts {
         defer {
             counters.removeAll(keepingCapacity: true)
-            slots = [:]
+            slots = []
         }
         return Counts(conversations: counters.map(\.count), slots: slots)
     }

@@ -38,7 +38,9 @@ final class LoadMeter: Sendable {
     func sample(_ counts: BusyConversations.Counts) {
         var sample = Self.read(store.meters, clock)
         sample.conversations = counts.conversations
-        if !store.cluster.map.hasLearners { sample.slots = counts.slots }
+        if !store.cluster.map.hasLearners {
+            for slot in counts.slots { sample.slots[slot.rawValue, default: 0] += 1 }
+        }
         // Catching up after a start says nothing about the capacity for clients.
         let isCaughtUp = meters.isCaughtUp.load(ordering: .relaxed)
         window.withLock { [sample] window in
@@ -50,8 +52,10 @@ final class LoadMeter: Sendable {
         present.report(tableBytes: store.tableBytes(), map: store.owners.map)
     }
 
-    func work(under map: ShardMap) -> NodeWork {
-        present.work(tableBytes: store.tableBytes(), map: map)
+    func commandsPerSecond(of shard: ShardID) -> Double { present.commandsPerSecond(of: shard) }
+
+    func work(under map: ShardMap, without remote: Set<ShardID>) -> NodeWork {
+        present.work(tableBytes: store.tableBytes(without: remote), map: map)
     }
 
     private static func read(_ meters: StoreMeters, _ clock: any Clock) -> LoadWindow.Sample {

@@ -39,6 +39,8 @@ struct LoadWindow {
     /// How many cores the process kept busy.
     var busyCores: Double { rate { $0.processorNs } / 1e9 }
 
+    func commandsPerSecond(of shard: ShardID) -> Double { rate { $0.shards[shard]?.commands } }
+
     mutating func add(_ sample: Sample) {
         guard sample.nowNs >= last.nowNs else { return }
         // A sample that spans more than a window stands for all the windows within it.
@@ -74,7 +76,7 @@ struct LoadWindow {
             let busyNs = rate { $0.shards[shard]?.nanoseconds }
             return LoadReport.Shard(
                 shard: shard, tableBytes: bytes,
-                commandsPerSecond: rate { $0.shards[shard]?.commands },
+                commandsPerSecond: commandsPerSecond(of: shard),
                 bytesPerSecond: rate { $0.shards[shard]?.bytes }, busyRatio: min(1, busyNs / 1e9))
         }
         report.conversations = rankedConversations.prefix(Self.conversationsMax).map {

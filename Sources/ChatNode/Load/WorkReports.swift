@@ -14,7 +14,8 @@ final class WorkReports: Sendable {
     private struct State {
         var ticks = 0
         var reports: [NodeNumber: (work: NodeWork, tick: Int)] = [:]
-        var sizeMedians: [ShardID: Slot] = [:]
+        /// Each comes with the size that its shard had then.
+        var sizeMedians: [ShardID: (slot: Slot?, bytes: UInt64, slotCount: Int)] = [:]
     }
 
     private let store: ShardStore
@@ -48,14 +49,15 @@ final class WorkReports: Sendable {
         }
         let (map, remote) = (store.owners.map, store.owners.remote)
         if store.cluster.map.hasLearners, remote.isEmpty { return }
+        var work = meter.work(under: map, without: remote)
         // Finding a median walks the tables many times, so the shards take turns.
         let local = map.owners(of: .conversations).filter { !remote.contains($0) }
-        if !local.isEmpty { findSizeMedian(of: local[ticks % local.count], in: map) }
+        if !local.isEmpty, let shard = work[local[ticks % local.count]] {
+            findSizeMedian(of: shard, in: map)
+        }
         let medians = state.withLock { $0.sizeMedians }
-        var work = meter.work(under: map)
-        work.shards.removeAll { remote.contains($0.shard) }
         for (place, shard) in work.shards.enumerated() {
-            work.shards[place].sizeMedian = medians[shard.shard]
+            work.shards[place].sizeMedian = medians[shard.shard]?.slot
         }
         work.vacant = store.owners.vacant.sorted()
         work.splits = map.splits.filter { !$0.isFinished }
@@ -63,10 +65,12 @@ final class WorkReports: Sendable {
         store.cluster.tellAll { work.packed }
     }
 
-    private func findSizeMedian(of shard: ShardID, in map: ShardMap) {
-        let slot = map.slots(of: shard)?.median {
+    private func findSizeMedian(of shard: NodeWork.Shard, in map: ShardMap) {
+        let known = state.withLock { $0.sizeMedians[shard.shard] }
+        if known?.bytes == shard.tableBytes, known?.slotCount == shard.slotCount { return }
+        let slot = map.slots(of: shard.shard)?.median {
             store.tree.estimatedBytes(in: [map.range(of: $0)])
         }
-        state.withLock { $0.sizeMedians[shard] = slot }
+        state.withLock { $0.sizeMedians[shard.shard] = (slot, shard.tableBytes, shard.slotCount) }
     }
 }

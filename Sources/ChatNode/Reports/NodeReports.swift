@@ -88,6 +88,16 @@ package final class NodeReports: Sendable {
         return report
     }
 
+    /// The commands a second of each shard, by number. Unlike a whole report, it reads no table.
+    func commandRates() -> [Double] {
+        let remote = store.owners.remote
+        let reported = remote.isEmpty ? nil : work.all
+        return (0..<store.owners.map.nextShard).map { shard in
+            let told = remote.contains(shard) ? reported?[shard] : nil
+            return told?.commandsPerSecond ?? loadMeter.commandsPerSecond(of: shard)
+        }
+    }
+
     /// What the log and the apply lane count.
     package var storeMeters: StoreMeters { store.meters }
 
