@@ -40,7 +40,7 @@ struct AdminCalls: Sendable {
             return .json(
                 HotSpots(
                     status.reports.loadOfAllShards(), nodes: status.reports.nodes(),
-                    relief: placements.relief))
+                    relief: placements.relief, down: status.reports.downShards()))
         case .media: return .json(mediaList)
         case .verifyMedia:
             defer { media.verifyEverywhere() }

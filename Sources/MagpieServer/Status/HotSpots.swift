@@ -1,5 +1,6 @@
 import ChatModel
 import ChatNode
+import ShardStore
 
 /// `GET /admin/hot`: the load, the conversations that cause most of it, and what would help.
 package struct HotSpots: Codable, Sendable {
@@ -19,12 +20,15 @@ package struct HotSpots: Codable, Sendable {
     package let node: UInt16
     /// How busy nodes and shards are.
     package let load: LoadStatus
+    /// The shards for which no node answers, if there are any. Their figures mean nothing.
+    package let downShards: [UInt32]?
     /// Up to ten conversations, beginning with the busiest.
     package let conversations: [Conversation]
     /// What stands out, and what would help.
     package let advice: [String]
 
-    init(_ report: LoadReport, nodes: [NodeReport], relief: [String]?) {
+    init(_ report: LoadReport, nodes: [NodeReport], relief: [String]?, down: [ShardReport]) {
+        downShards = down.isEmpty ? nil : down.map(\.shard)
         node = nodes.first(where: \.isSelf)?.number ?? 0
         load = LoadStatus(report, nodes: nodes)
         conversations = report.conversations.map {
@@ -32,6 +36,8 @@ package struct HotSpots: Codable, Sendable {
                 conversation: $0.conversation.description, shard: $0.shard,
                 changesPerSecond: $0.changesPerSecond, deliveriesPerSecond: $0.deliveriesPerSecond)
         }
-        advice = LoadAdvice(report: report, nodes: nodes, relief: relief).all
+        advice =
+            down.compactMap(ServerOverview.outage)
+            + LoadAdvice(report: report, nodes: nodes, relief: relief).all
     }
 }

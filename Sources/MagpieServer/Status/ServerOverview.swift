@@ -78,7 +78,7 @@ struct ServerOverview {
             + "Use 'magpie-dump blob restore' with a backup, or erase the messages that show them."
     }
 
-    private static func outage(of shard: ShardReport) -> String? {
+    static func outage(of shard: ShardReport) -> String? {
         let voters = shard.voters.map(\.description).joined(separator: ", ")
         return "Shard \(shard.shard) is down, so its conversations cannot be read or written. It "
             + "needs two of the nodes \(voters)."

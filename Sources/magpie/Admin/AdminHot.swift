@@ -43,14 +43,17 @@ extension HotSpots: ShownAnswer {
     }
 
     private var shardLines: [String] {
-        let rows = load.shards.prefix(Self.shardsMax).map {
+        let down = downShards ?? []
+        let outages: [String] = down.map { column("\($0)", 7) + "down" }
+        let running = load.shards.filter { !down.contains($0.shard) }
+        let rows = running.prefix(Self.shardsMax).map {
             [
                 column("\($0.shard)", 7), column(percent($0.busyRatio), 7),
                 column(rate($0.commandsPerSecond), 12), column(rate($0.bytesPerSecond / 1_000), 10),
                 megabytes($0.tableBytes.value),
             ].joined()
         }
-        return ["shard  busy   commands/s  kB/s      in tables"] + rows
+        return ["shard  busy   commands/s  kB/s      in tables"] + outages + rows
     }
 
     private var conversationLines: [String] {
