@@ -1,4 +1,6 @@
 import BlobStore
+import ChatEngine
+import ChatModel
 import LSMTree
 import Platform
 import RaftCore
@@ -51,7 +53,9 @@ struct RepairInspector {
         }
         let plan = try choose(repair, wishes, coverage)
         if plan.isFromTables || repair.history.corruption != nil || wishes.takesPositionsFromLog {
-            try requireAllShards(known, coverage ?? [:], in: data)
+            let rows = TableRows(plan.tables.map(\.summary), in: tree, places: places)
+            let map = try? rows.queries.clusterMap()
+            try requireAllShards(known, coverage ?? [:], map, in: data)
         }
         addPlan(plan, repair, tree)
         if !plan.conflicts.isEmpty { return addConflicts(plan, tree) }
@@ -76,13 +80,15 @@ struct RepairInspector {
 
     /// Only the manifest's last record tells a shard that is elsewhere from one without rows.
     private func requireAllShards(
-        _ known: [ShardPosition], _ coverage: [GroupID: LogCoverage], in data: String
+        _ known: [ShardPosition], _ coverage: [GroupID: LogCoverage], _ map: ClusterMap?,
+        in data: String
     ) throws {
         let hasPeers = coverage.values.contains { $0.voters.count > 1 }
         let isOutsideGroup = coverage.values.contains {
             $0.voters.isEmpty && $0.entries == nil && $0.base.index == 0
         }
-        guard known.contains(where: \.wasVacant) || hasPeers && isOutsideGroup else { return }
+        let isSpread = map?.hasLearners == false || known.contains(where: \.wasVacant)
+        guard isSpread || hasPeers && isOutsideGroup else { return }
         throw UsageMistake(
             "\(data) may hold only some shards, and this repair cannot tell which. Move it away "
                 + "and start the node with an empty directory, or restore a backup")

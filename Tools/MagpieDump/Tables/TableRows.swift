@@ -37,6 +37,13 @@ final class TableRows: RowView {
         shards = (try? readShards()) ?? ShardMap(dataShards: shardCount)
     }
 
+    /// Reads tables that no manifest lists, so it knows nothing of shards.
+    init(_ summaries: [TableSummary], in directory: String, places: Places) {
+        (self.places, self.directory) = (places, directory)
+        tables = Dictionary(grouping: summaries, by: \.keyspace)
+        (vacant, shardCount) = ([], 1)
+    }
+
     func readShards() throws -> ShardMap { try ShardMap(of: self, presentShards: shardCount) }
 
     /// Throws if the rows of a conversation, or else any rows, are on other nodes.
