@@ -176,6 +176,8 @@ def test_a_shard_that_is_down_takes_only_its_conversations(zones, tabs, screens)
     ada.say(garden, "magpie above")
     wait_until(lambda: ben.listed() == [garden], "the list has the rest")
     assert ben.get("/v1/conversations")["partial"]
+    hot = admin(survivor, "hot")
+    assert f"\n{down['shard']:<7}down\n" in hot and f"Shard {down['shard']} is down" in hot
     wait_until(lambda: ben.hits("magpie") == ["magpie above"], "search finds the rest")
     assert ben.get("/v1/search?q=magpie")["partial"]
     check_summaries({garden}, partial=True)
@@ -222,3 +224,11 @@ def test_messages_and_files_expire_in_every_shard(start_nodes):
             await_empty(there, room)
             assert there.status("GET", link) in (403, 404)
         assert not there.hits("magpie")
+
+
+def test_learners_stay_if_the_accounts_would_need_more_than_128_shards(zones):
+    node = found(zones, 3, shards=64)[0]
+    admin(node, "split", "--shard", "1", "--slot", "100")
+    wait_until(lambda: len(node.ask("shards")) == 66, "the shard has split")
+    said = admin(node, "placement", "set", "--learners", "off", status=1)
+    assert "needs 65 more shards" in said and "only 63 of 128" in said

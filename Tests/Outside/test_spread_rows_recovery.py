@@ -4,12 +4,14 @@ import json
 import re
 import shutil
 import subprocess
+import uuid
 
 import pytest
 from keeping import admin, back_up, magpie, restored, texts
 from rooms import Member
 from servers import BINARIES, wait_until
-from test_splits import found
+from test_splits import found, split
+from test_spread_rows import spread
 
 pytestmark = pytest.mark.slow
 
@@ -18,22 +20,10 @@ def remote_shards(node):
     return {each["shard"] for each in node.ask("shards") if each["role"] == "remote"}
 
 
-def spread(nodes):
-    admin(nodes[0], "placement", "set", "--learners", "off")
-
-    def is_settled():
-        remote = [remote_shards(node) for node in nodes]
-        has_three = all(sum(shard in own for own in remote) == 3 for shard in set().union(*remote))
-        return all(remote) and has_three and not nodes[0].plan()["steps"]
-
-    wait_until(is_settled, "each shard of conversations is on three nodes", 400)
-
-
 class Diary:
-    """Groups all over six nodes, each with a message from before the spreading and one after."""
+    """Groups all over a cluster, each with a message from before the spreading and one after."""
 
-    def __init__(self, zones):
-        nodes = found(zones, 6)
+    def __init__(self, nodes):
         self.owner = Member(nodes[0].site)
         self.rooms = [self.owner.group() for _ in range(40)]
         self.write(nodes[0], "before")
@@ -64,7 +54,7 @@ def dump(*words, status=0):
 
 
 def test_a_backup_of_six_nodes_restores_to_one_and_to_six(zones, own_folder):
-    diary, place = Diary(zones), own_folder / "place"
+    diary, place = Diary(found(zones, 6)), own_folder / "place"
     back_up(zones.nodes[3], place)
     for node in zones.nodes:
         node.kill()
@@ -92,10 +82,14 @@ def check_tools(node, other, lacking):
     assert "needs no repair" in dump("db", "repair", node.data)
     said = dump("db", "repair", node.data, "--from", "tables", "--write", status=2)
     assert "only some shards" in said
+    bare = node.data.with_name("only-tables")
+    lost = shutil.ignore_patterns("CURRENT", "*.manifest")
+    shutil.copytree(node.data / "tree", bare / "tree", ignore=lost)
+    assert "only some shards" in dump("db", "repair", bare, "--write", status=2)
 
 
 def test_survivors_are_put_together_and_one_alone_is_refused(zones):
-    diary, nodes = Diary(zones), list(zones.nodes)
+    diary, nodes = Diary(found(zones, 6)), list(zones.nodes)
     for node in nodes:
         diary.check(node.site)
     first, second, *others = nodes
@@ -123,3 +117,59 @@ def test_survivors_are_put_together_and_one_alone_is_refused(zones):
     for node in zones.nodes:
         diary.check(node.site)
     diary.write(first, "again")
+
+
+def test_each_shard_comes_from_the_furthest_survivor_even_if_that_missed_a_split(zones):
+    nodes = found(zones, 4, shards=4)
+    diary, (ahead, behind, *lost) = Diary(nodes), nodes
+    admin(ahead, "plan", "pause")
+    diary.check(behind.site)
+    behind.stop()
+    shards = ahead.ask("shards")
+    lacked = {each["shard"]: each["slots"] for each in shards if each["role"] == "remote"}
+    parent, child = min(lacked), len(shards)
+    wait_until(lambda: len(diary.owner.listed()) == len(diary.rooms), "all shards answer")
+    diary.write(ahead, "later")
+    split(ahead, parent, sum(lacked[parent]) // 2)
+    wait_until(lambda: child in remote_shards(ahead), "the node hears of the split")
+    ahead.stop()
+    for node in lost:
+        node.kill()
+
+    zones.delist(*lost)
+    said = magpie("recover", "--data", behind.data, "--data", ahead.data, "--yes")
+    [given] = re.findall(rf"From {behind.data}: shards ([\d, ]+)", said)
+    assert {int(shard) for shard in given.split(",")} >= {*lacked, child}
+    other = behind if f"Start node {ahead.number}," in said else ahead
+    magpie("recover", "--data", other.data, "--join", "--yes")
+    zones.start()
+    for room in diary.rooms:
+        slot = uuid.UUID(room).int >> 114
+        is_old = any(first <= slot <= last for first, last in lacked.values())
+        words = ["after", "before"] if is_old else ["after", "before", "later"]
+        assert sorted(texts(diary.owner, room)) == [f"{word} {room}" for word in words]
+    assert sorted(diary.owner.listed()) == sorted(diary.rooms)
+    diary.write(ahead, "again")
+
+
+def test_a_rollback_needs_a_whole_checkpoint_and_counts_over_all_directories(zones):
+    def take_checkpoint(node):
+        node.stop()
+        (node.data / "RELEASE").unlink()
+        zones.start()
+
+    nodes = found(zones, 4, shards=4)
+    whole, partial, *_ = nodes
+    take_checkpoint(whole)
+    diary = Diary(nodes)
+    take_checkpoint(partial)
+    diary.check(partial.site)
+    for node in nodes:
+        node.kill()
+
+    said = magpie("rollback", "--data", partial.data, "--source", "2", "--yes", status=1)
+    assert "it lacks shard" in said and "Nothing was changed" in said
+    said = magpie("rollback", "--data", whole.data, "--dry-run")
+    assert "which only other nodes have" in said and "Their number is unknown" in said
+    said = magpie("rollback", "--data", whole.data, "--data", partial.data, "--dry-run")
+    assert "80 messages would be lost" in said

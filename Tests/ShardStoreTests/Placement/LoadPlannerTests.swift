@@ -123,6 +123,22 @@ import Testing
         #expect(paused.changes.isEmpty && paused.planner.next != nil)
     }
 
+    @Test("A remedy that is held is shown, and holds up neither disks nor other targets")
+    func heldRemedy() {
+        var young = Cluster(idleMinutes: 0)
+        young.run(minutes: 20, load: 0.8)
+        let held = young.planner.findings.filter {
+            if case .remedy(let remedy) = $0.verdict { remedy.isHeld } else { false }
+        }
+        #expect(held.map(\.node) == [1, 2, 3])
+        #expect(young.planner.next == nil)
+
+        var moving = Cluster()
+        moving.map.layout?.sets[1].move = ReplicaSet.Move(source: 4, target: 3)
+        moving.run(minutes: 6, load: 0.8)
+        #expect(moving.changes.map(\.remedy.move.target) == [5])
+    }
+
     @Test("Nothing is split for one conversation, or without room for a half")
     func limits() {
         let id = ConversationID(high: 1, low: 2)
