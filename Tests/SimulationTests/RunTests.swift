@@ -49,7 +49,7 @@ import Testing
         var plan = SimulationPlan(firstSeed: 1, seedCount: 20)
         plan.plant = .skipSync
         plan.jobs = 2
-        let report = SimulationBatch(plan).run { _ in }
+        let report = SimulationBatch(plan).run()
         #expect(report.failure != nil && report.seeds < 20)
         #expect(report.failure?.plant == .skipSync)
         #expect(report.failure?.trace.isEmpty == false)

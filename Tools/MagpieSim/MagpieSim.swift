@@ -96,11 +96,9 @@ struct MagpieSim: ParsableCommand {
         if report.failure != nil { throw ExitCode(1) }
     }
 
-    /// Runs a part of the seeds for the process that started this one, and tells it what came out.
+    /// Runs a seed for the process that started this one, and tells it what came out.
     private func work(_ plan: SimulationPlan) throws {
-        let report = SimulationBatch(plan).run { seed in
-            Console.tell(Workers.seedMark + "\(seed)")
-        }
+        let report = SimulationBatch(plan).run()
         let json = try JSONEncoder().encode(report)
         Console.tell(Workers.reportMark + String(decoding: json, as: UTF8.self))
     }

@@ -5,23 +5,20 @@ import Simulation
 /// Runs seeds in child processes, some at a time: a seed that traps takes only its own process with
 /// it, and is reported like any other broken promise.
 enum Workers {
-    /// Seeds for one process: enough that its start costs nothing.
-    private static let seedsPerProcess: UInt64 = 10
-    /// What a child prints in front of what it has to say.
-    static let seedMark = "seed: "
+    /// What a child prints in front of its report.
     static let reportMark = "report: "
 
     /// Runs all seeds, or until one fails, and shows the progress.
     static func run(_ plan: SimulationPlan) -> SimulationReport {
         SimulationBatch(plan).run(
-            seedsPerPart: seedsPerProcess,
-            progress: { Console.progress($0.progress(of: plan.seedCount)) }, runChild)
+            progress: { Console.progress($0.progress(of: plan.seedCount)) },
+            { runChild($0, of: plan) })
     }
 
-    private static func runChild(_ part: SimulationPlan) -> SimulationReport {
+    private static func runChild(_ seed: UInt64, of plan: SimulationPlan) -> SimulationReport {
         let process = Process()
         process.executableURL = URL(fileURLWithPath: "/proc/self/exe")
-        process.arguments = arguments(part)
+        process.arguments = arguments(seed, of: plan)
         let pipe = Pipe()
         process.standardOutput = pipe
         process.standardError = pipe
@@ -40,35 +37,34 @@ enum Workers {
                 return report
             }
         }
-        return trapped(part, output)
+        return trapped(seed, of: plan, output)
     }
 
-    private static func arguments(_ part: SimulationPlan) -> [String] {
+    private static func arguments(_ seed: UInt64, of plan: SimulationPlan) -> [String] {
         var arguments = [
-            "--worker", "--seed", "\(part.firstSeed)", "--seeds", "\(part.seedCount)",
-            "--replay-every", "\(part.replayEvery)",
+            "--worker", "--seed", "\(seed)", "--seeds", "1",
+            "--replay-every", "\(plan.replayEvery)",
         ]
-        if let nodes = part.nodes { arguments += ["--nodes", "\(nodes)"] }
-        if let plant = part.plant { arguments += ["--plant", plant.rawValue] }
-        if part.dropsLearners { arguments.append("--learners-off") }
-        if let events = part.traceEvents { arguments += ["--trace", "\(events)"] }
-        if part.isVerbose { arguments.append("--verbose") }
+        if let nodes = plan.nodes { arguments += ["--nodes", "\(nodes)"] }
+        if let plant = plan.plant { arguments += ["--plant", plant.rawValue] }
+        if plan.dropsLearners { arguments.append("--learners-off") }
+        if let events = plan.traceEvents { arguments += ["--trace", "\(events)"] }
+        if plan.isVerbose { arguments.append("--verbose") }
         return arguments
     }
 
-    /// The child ended without a report: the last seed it named is to blame.
-    private static func trapped(_ part: SimulationPlan, _ output: [Substring]) -> SimulationReport {
-        let seeds = output.filter { $0.hasPrefix(Self.seedMark) }
-        let last = seeds.last.flatMap { UInt64($0.dropFirst(Self.seedMark.count)) }
-        let seed = last ?? part.firstSeed
-        let lines = output.filter { !$0.hasPrefix(Self.seedMark) }.map(String.init)
+    /// The report for a child that ended without one.
+    private static func trapped(_ seed: UInt64, of plan: SimulationPlan, _ output: [Substring])
+        -> SimulationReport
+    {
+        let lines = output.map(String.init)
         let reason = lines.first { $0.contains("Fatal error") || $0.contains("cannot start") }
         var report = SimulationReport()
-        report.seeds = UInt64(max(1, seeds.count))
+        report.seeds = 1
         report.failure = SimulationFailure(
-            seed: seed, options: part.options(of: seed).description,
+            seed: seed, options: plan.options(of: seed).description,
             violation: Violation(invariant: .traps, text: reason ?? "the process was ended"),
-            trace: Array(lines.prefix(60)), plant: part.plant)
+            trace: Array(lines.prefix(60)), plant: plan.plant)
         return report
     }
 }

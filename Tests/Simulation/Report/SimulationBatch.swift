@@ -55,20 +55,17 @@ package final class SimulationBatch: Sendable {
         state = Mutex(State(next: plan.firstSeed))
     }
 
-    /// Runs them; stops early when one fails. `begins` hears of every seed, on any thread.
-    package func run(_ begins: @escaping @Sendable (UInt64) -> Void) -> SimulationReport {
+    /// Runs them in this process, until one fails.
+    package func run() -> SimulationReport {
         Plant.plant(plan.plant)
         defer { Plant.plant(nil) }
-        return run(seedsPerPart: 1, progress: { _ in }) { [self] part in
-            begins(part.firstSeed)
-            return report(of: part.firstSeed)
-        }
+        return run(progress: { _ in }) { [self] in report(of: $0) }
     }
 
-    /// Hands the seeds to `runPart`, until one fails. `progress` gets the total after each part.
+    /// Hands the seeds to `runSeed`, until one fails. `progress` gets the total after each.
     package func run(
-        seedsPerPart: UInt64, progress: @escaping @Sendable (SimulationReport) -> Void,
-        _ runPart: @escaping @Sendable (SimulationPlan) -> SimulationReport
+        progress: @escaping @Sendable (SimulationReport) -> Void,
+        _ runSeed: @escaping @Sendable (UInt64) -> SimulationReport
     ) -> SimulationReport {
         let count = min(max(1, plan.jobs), Int(clamping: plan.seedCount))
         let began = clock.monotonicNanoseconds()
@@ -76,8 +73,8 @@ package final class SimulationBatch: Sendable {
         let lanes = (0..<count).map { ThreadScheduler().lane("seeds-\($0)") }
         for lane in lanes {
             lane.submit { [self] in
-                while let part = take(seedsPerPart) {
-                    let found = runPart(part)
+                while let seed = takeSeed() {
+                    let found = runSeed(seed)
                     state.withLock { $0.report.add(found) }
                     progress(report(since: began))
                 }
@@ -89,15 +86,12 @@ package final class SimulationBatch: Sendable {
         return report(since: began)
     }
 
-    private func take(_ count: UInt64) -> SimulationPlan? {
+    private func takeSeed() -> UInt64? {
         state.withLock { state in
             let end = plan.firstSeed &+ plan.seedCount
             if state.report.failure != nil || state.next >= end { return nil }
-            var part = plan
-            part.firstSeed = state.next
-            part.seedCount = min(count, end - state.next)
-            state.next += part.seedCount
-            return part
+            defer { state.next += 1 }
+            return state.next
         }
     }
 
