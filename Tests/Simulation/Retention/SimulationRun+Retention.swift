@@ -10,12 +10,13 @@ extension SimulationRun {
         guard finish({ diary.currentStep }) else { return [] }
         diary.setExempt(false)
         guard finish({ diary.currentStep }) else { return [] }
-        var problem = retentionProblem()
+        var unchecked = world.members[...]
+        var problem = retentionProblem(among: &unchecked)
         // A stamp that is slightly ahead of the clock stands still for up to a minute.
         for _ in 0..<60 where problem != nil && world.verdict.violation == nil {
             let nextMs = world.nowMs + 3_000
             pass(ms: 4_000) { world.nowMs >= nextMs }
-            problem = retentionProblem()
+            problem = retentionProblem(among: &unchecked)
         }
         if let problem { world.verdict.fail(.retention, problem) }
         // The last look may have woken the compaction lane, which must be quiet for the next.
@@ -47,9 +48,11 @@ extension SimulationRun {
         return world.verdict.violation == nil
     }
 
-    private func retentionProblem() -> String? {
+    /// Removes the nodes that pass. A look at one node also reads the trees of holders, and may
+    /// wake their compaction lanes, so not all nodes can be read at one moment.
+    private func retentionProblem(among members: inout ArraySlice<SimulatedMember>) -> String? {
         let diary = world.diary
-        for member in world.members {
+        while let member = members.first {
             guard let logs = diary.look(at: member) else {
                 return "the rows of node \(member.number) cannot be read"
             }
@@ -58,6 +61,7 @@ extension SimulationRun {
                     in: log, within: Diary.shortMsMax, readSeq: diary.readSeqs[room] ?? 0)
                 if let due { return "seq \(due) of \(room) never expires on node \(member.number)" }
             }
+            members.removeFirst()
         }
         return nil
     }
