@@ -10,6 +10,8 @@ from servers import wait_until
 
 OnRequest = Callable[[Request], None] | None
 IDLE_WORKER_SECONDS = 3
+# A page lists only its first 250 requests by default, and its modules alone are almost as many.
+LIST_ALL_REQUESTS = "performance.setResourceTimingBufferSize(10000)"
 WORKER_STATE = """async (script) => {
   const workers = navigator.serviceWorker;
   const { installing, waiting, active } = (await workers?.getRegistration()) ?? {};
@@ -38,6 +40,7 @@ class Tabs:
             reduced_motion="reduce",
             permissions=["clipboard-read", "clipboard-write"],
         ).new_page()
+        page.context.add_init_script(LIST_ALL_REQUESTS)
         self._pages.append(page)
         complain = self._complaints.append
         page.on("pageerror", lambda error: complain(str(error)))

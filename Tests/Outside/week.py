@@ -15,7 +15,7 @@ from playwright.sync_api import Browser, ConsoleMessage, Locator, Page, WebSocke
 from push_service import Inbox, Push, PushService
 from rooms import Member
 from servers import wait_until
-from tabs import enter, is_listed
+from tabs import LIST_ALL_REQUESTS, enter, is_listed
 from websockets.sync.client import connect
 
 # Headless Chromium has no push service, so PushManager hands out a subscription of ours.
@@ -148,6 +148,7 @@ class Device:
             permissions=["clipboard-read", "clipboard-write", "microphone"]
             + (["notifications"] if inbox else []),
         )
+        self.context.add_init_script(LIST_ALL_REQUESTS)
         if inbox:
             self.context.add_init_script(f"({NOTIFIED_DEVICE})({json.dumps(inbox.subscription)})")
         self.errors: list[str] = []
