@@ -18,7 +18,7 @@ import Testing
         @discardableResult
         mutating func run(_ command: Command, in shard: UInt32? = nil) throws -> CommandResult {
             var engine = ChatEngine(
-                shard: UInt16(shard ?? (command.isMeta ? 0 : map.shard(of: command.slot))))
+                shard: UInt16(shard ?? (command.isMeta ? 0 : map.shard(of: command.slot))), in: map)
             let applied = try engine.apply(
                 CommandBatch(stampMs: nowMs, level: level, [command]),
                 view: OwnRows(rows, of: UInt32(engine.shard), in: map))
@@ -222,6 +222,20 @@ import Testing
         #expect(try rows.run(.createAccount(Make.account(1)), in: 2) == .done)
         let seen = [2, 1].map { LastSeenRow(user: Make.user($0), atMs: 5) }
         #expect(try rows.run(.setLastSeenBatch(seen)).code == .conflict)
+    }
+
+    @Test("No shard writes the last seen of a user of its parent, child or sibling")
+    func lastSeenAcrossSplits() throws {
+        var rows = Rows()
+        for slot: UInt16 in [12_000, 6_000] { try rows.split(at: slot) }
+        let users = Make.users(6)
+        try #require(Set(users.map { rows.map.shard(of: $0.slot) }) == [1, 2, 3])
+        for pair in users.flatMap({ first in users.map { [first, $0] } }) {
+            let owners = Set(pair.map { rows.map.shard(of: $0.slot) })
+            let seen = pair.map { LastSeenRow(user: $0, atMs: 5) }
+            let result = try rows.run(.setLastSeenBatch(seen))
+            #expect(owners.count == 1 ? result == .done : result.code == .conflict)
+        }
     }
 
     @Test("A step that comes early, late or before level 3 changes nothing")

@@ -129,9 +129,10 @@ extension Applier {
         return .done
     }
 
+    /// A batch from before a split follows its first user, to the parent or to the child.
     mutating func setLastSeen(_ batch: [LastSeenRow]) throws -> CommandResult {
         guard level >= .careful else { throw ServiceError.olderNodes }
-        guard !batch.contains(where: { hasGivenAway($0.user.slot) }) else {
+        guard batch.allSatisfy({ holdsAccount(of: $0.user) }) else {
             throw ServiceError(.conflict, "the users are in two shards now")
         }
         for row in batch { _ = try setLastSeen(row.user, atMs: row.atMs) }

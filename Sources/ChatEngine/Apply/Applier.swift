@@ -26,6 +26,8 @@ struct Applier {
     var audiences: ConversationCache<Audience>
     var events: [Event] = []
     var splits = SplitsRow()
+    /// The shard's slots of accounts, of which ``splits`` may have given some away.
+    var accountSlots: ClosedRange<Slot>?
     /// A split has begun, has moved all its rows, or is finished.
     var hasSplitNews = false
     /// The programs among the users whom the present command names.

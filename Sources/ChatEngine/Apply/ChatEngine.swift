@@ -13,19 +13,25 @@ package struct ChatEngine {
     /// What commands may take; the same on every replica.
     package let limits: Limits
     private let newest: ShardLevel
+    private let accountSlots: ClosedRange<Slot>?
     private var audiences: ConversationCache<Audience>
     private var conversations: ConversationCache<HotConversation>
     private var splits: SplitsRow?
 
     /// An engine that knows rules up to level `newest`, and whose caches hold about
     /// `audienceMembersMax` members and `conversationsMax` conversations.
+    ///
+    /// - Parameter map: any map from the shard's birth up to its rows; nil if it began with all
+    ///   slots. The rows tell only what the shard has given away, and not what it was born with.
     package init(
-        shard: UInt16, limits: Limits = Limits(), newest: ShardLevel = .newest,
-        audienceMembersMax: Int = 1 << 18, conversationsMax: Int = 1_024
+        shard: UInt16, in map: ShardMap? = nil, limits: Limits = Limits(),
+        newest: ShardLevel = .newest, audienceMembersMax: Int = 1 << 18,
+        conversationsMax: Int = 1_024
     ) {
         self.shard = shard
         self.limits = limits
         self.newest = newest
+        accountSlots = (map ?? ShardMap(only: UInt32(shard))).slots(of: UInt32(shard), .accounts)
         // An empty audience takes as much as eight members.
         audiences = ConversationCache(budget: audienceMembersMax) { $0.members.count + 8 }
         conversations = ConversationCache(budget: conversationsMax) { _ in 1 }
@@ -47,6 +53,7 @@ package struct ChatEngine {
         var applier = Applier(
             rows: rows, shard: shard, limits: limits, stamp: stamp, audiences: audiences)
         applier.splits = try splits ?? rows.splits(of: shard)
+        applier.accountSlots = accountSlots
         // Until the batch is through, the engine has no cache: a throw leaves nothing half told.
         forgetCaches()
         var results: [CommandResult] = []

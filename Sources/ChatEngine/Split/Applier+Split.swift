@@ -18,7 +18,11 @@ extension Applier {
         if hasGivenAway(slot) { throw ServiceError.slotMoved }
     }
 
-    func hasGivenAway(_ slot: Slot) -> Bool {
+    func holdsAccount(of user: UserID) -> Bool {
+        accountSlots?.contains(user.slot) == true && !hasGivenAway(user.slot)
+    }
+
+    private func hasGivenAway(_ slot: Slot) -> Bool {
         splits.splits.contains { $0.isFinished && $0.takes(slot) }
     }
 

@@ -115,7 +115,7 @@ final class Seed {
         }
         let log = try Replicator.entries(files, path, groups: starts)
         for start in starts where !vacant.contains(start.group) {
-            var engine = ChatEngine(shard: UInt16(start.group))
+            var engine = ChatEngine(shard: UInt16(start.group), in: shards)
             var configuration = start.configuration
             positions[start.group] = (start.appliedIndex, start.appliedTerm)
             for entry in log[start.group] ?? [] {

@@ -100,8 +100,8 @@ final class ChatMachine: StateMachine, PresenceAudience, EventAudience, @uncheck
         let share = NodeLimits.hotConversationsMax / shards.owners(of: .conversations).count
         return (0..<shards.nextShard).map {
             ChatEngine(
-                shard: UInt16($0), limits: configuration.limits, newest: configuration.newestLevel,
-                conversationsMax: share)
+                shard: UInt16($0), in: shards, limits: configuration.limits,
+                newest: configuration.newestLevel, conversationsMax: share)
         }
     }
 
