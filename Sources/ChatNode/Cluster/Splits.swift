@@ -88,6 +88,12 @@ package final class Splits: Sendable {
                 throw ServiceError(
                     .conflict, "shard \(other.parent) is still being split: try again in a moment")
             }
+            // A node can know the newest split, and lack an earlier one of a remote shard. A split
+            // of slots that have moved could never end, and would block all others.
+            guard queries.shards.all.count == queries.shards.nextShard else {
+                throw ServiceError(
+                    .conflict, "this node has not heard of all splits yet: try again in a moment")
+            }
             return try plan(queries.shards)
         } then: { [self] split in
             shards.propose(.split(.reserve, split), orRefuse: answer) { _ in answer(.success(split))
