@@ -207,6 +207,26 @@ import Testing
         #expect(reason(1, 5).contains("still being split"))
     }
 
+    @Test("A node that lacks an earlier split plans none, and later splits go on")
+    func gapInMap() throws {
+        let owners = try #require(world.node(3)).store.owners
+        func split(_ shard: ShardID, at slot: UInt64) -> String? {
+            defer { world.pass(seconds: 10) }
+            return world.call(3) { $0.splits.split(shard, at: slot, answer: $1) }?.error?.detail
+        }
+        #expect(split(1, at: 8_000) == nil && split(1, at: 4_000) == nil)
+        let splits = owners.map.splits
+        try #require(splits.map(\.child) == [2, 3])
+
+        // Without the first split, the slots of shard 2 seem to belong to shard 3.
+        owners.set([splits[1]], of: 1) {}
+        #expect(split(3, at: 12_000)?.contains("has not heard of all splits") == true)
+
+        owners.set(splits, of: 1) {}
+        #expect(split(2, at: 12_000) == nil)
+        #expect(owners.map.dataShards == [1, 3, 2, 4])
+    }
+
     @Test("Nothing is split before level 3, or beyond 128 shards", arguments: [false, true])
     func limits(isOlder: Bool) throws {
         let alone = try SimulatedNode.started(seed: 1) {
