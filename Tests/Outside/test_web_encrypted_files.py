@@ -278,11 +278,22 @@ def test_files_that_were_sent_offline_meet_encryption(
     assert not pair.has_sent("heliotrope") and not pair.has_sent("ftyp")
 
 
+BREAK_DOWNLOADS = """() => {
+  const real = fetch;
+  window.mendDownloads = () => { window.fetch = real; };
+  window.fetch = async (url, options) => {
+    if (!String(url).includes("media/") || options?.method) return real(url, options);
+    window.hasBroken = true;
+    throw new TypeError("Failed to fetch");
+  };
+}"""
+
+
 @slow
 def test_voice_and_video_play_once_they_are_decrypted(
     pair: Pair, tabs: Tabs, own_folder: Path
 ) -> None:
-    """Neither is downloaded before somebody asks for it."""
+    """Neither is downloaded before somebody asks for it. The poster outlasts a broken download."""
     film = own_folder / "film.webm"
     run("ffmpeg", "-f", "lavfi", "-i", "testsrc2=size=320x240:duration=3:rate=5", film)
     page = pair.open(tabs)
@@ -292,8 +303,13 @@ def test_voice_and_video_play_once_they_are_decrypted(
     expect(page.locator(".msg[data-seq] .voice")).to_be_visible()
     page.set_input_files("#file", film)
     is_uploaded(page)
+    page.evaluate(BREAK_DOWNLOADS)
     page.click("#send")
+    assert pair.await_message(pair.secret, 2)["message"]["media"][0].get("thumbnail")
     video = page.locator(".msg[data-seq] video")
+    expect(video).to_be_visible()
+    wait_until(lambda: page.evaluate("window.hasBroken"), "the poster's download breaks")
+    page.evaluate("mendDownloads()")
     expect(video).to_have_attribute("poster", re.compile("^blob:"))
     for entry in entries(pair.bob, pair.secret):
         assert not pair.has_sent(f"fetch media/{entry['message']['media'][0]['blob']}")

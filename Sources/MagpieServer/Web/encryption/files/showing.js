@@ -59,8 +59,9 @@ function pictureAddress(file, isSmall) {
 // The address of a sound or a video.
 export const addressOf = (file) => addressIn(played, file, file.media.digest, () => typed(file));
 
-// `fail` is for a picture that fails a check, or that the browser cannot show.
-export async function showPicture(file, img, isSmall, fail) {
+// `fail` is for a picture that fails a check, or that the browser cannot show. A download that
+// breaks is repeated while `shownIn` is in the page.
+export async function showPicture(file, img, isSmall, fail, shownIn = img) {
   const { store, media } = file;
   if (isSmall && !media.thumbnail && Number(media.size) > UNASKED_BYTES_MAX) return fail();
   try {
@@ -70,7 +71,7 @@ export async function showPicture(file, img, isSmall, fail) {
   } catch (problem) {
     ignoreExpected(problem);
     if (!isPassing(problem)) return fail();
-    const again = () => img.isConnected && showPicture(file, img, isSmall, fail);
+    const again = () => shownIn.isConnected && showPicture(file, img, isSmall, fail, shownIn);
     if (store.link.isReady) setTimeout(again, RETRY_MS);
     else store.link.addEventListener("ready", again, { once: true });
   }
@@ -102,7 +103,7 @@ export function offerVideo(file, video, fail) {
       video.poster = poster.src;
     },
   });
-  showPicture(file, poster, true, () => {});
+  showPicture(file, poster, true, () => {}, video);
 }
 
 export async function saveFile({ store, entry, media }) {
