@@ -30,7 +30,7 @@ from keyholders import IDENTITIES, Body, HeldEpoch, Keyholder, identity_body, ne
 from people import Site
 from playwright.sync_api import expect
 from servers import wait_until
-from tabs import Tabs, confirm, sees, write
+from tabs import Tabs, await_worker, confirm, sees, write
 
 pytestmark = pytest.mark.slow
 
@@ -466,6 +466,7 @@ def test_entries_of_a_page_name_another_conversation(scene: Scene) -> None:
     """There the first would verify, and the second need no mark. The third has no real seq."""
     elsewhere, plain = scene.bob.encrypted_group(scene.ann), scene.bob.group(scene.ann)
     moved = scene.bob.newest(elsewhere).send(scene.bob.keys, "Yes, do it")
+    await_worker(scene.page)
     scene.page.goto("about:blank")
     scene.deliver(moved, conversation=elsewhere)
     for claims in ({"conversation": plain}, {"seq": "none"}):

@@ -40,7 +40,20 @@ from keyholders import Keyholder, new_cid
 from people import PASSWORD, Site
 from playwright.sync_api import Browser, Page, expect
 from servers import wait_until
-from tabs import Tabs, confirm, enter, go_to, is_listed, press, reload, row, sees, switch, write
+from tabs import (
+    Tabs,
+    await_worker,
+    confirm,
+    enter,
+    go_to,
+    is_listed,
+    press,
+    reload,
+    row,
+    sees,
+    switch,
+    write,
+)
 from test_web_data import NO_SERVER
 from test_web_newcomers import PICTURE
 
@@ -273,6 +286,7 @@ def test_the_field_for_the_phrase_helps(site: Site, tabs: Tabs, shoot: Shoot) ->
     expect(message(page, "The tulips are out")).to_be_visible()
     expect(message(page, "Which colour?")).to_be_visible()
 
+    await_worker(page)
     go_to(page, "Sign out")
     sees(page, "You will need your recovery phrase to read encrypted messages again.")
     shoot(page, "signing-out")

@@ -10,7 +10,7 @@ from keyholders import IDENTITIES, Keyholder
 from people import Site
 from playwright.sync_api import Page, Route, expect
 from servers import wait_until
-from tabs import Tabs, confirm, enter, go_to, has_its_files, is_listed, reload
+from tabs import Tabs, await_worker, confirm, enter, go_to, has_its_files, is_listed, reload
 from test_web_data import NO_SERVER, magpie
 
 pytestmark = pytest.mark.slow
@@ -99,6 +99,7 @@ def test_new_keys_lock_the_other_device_and_open_all_history(tabs: Tabs, site: S
 
     first.page.route("**/key-epochs", fail_renewals)
     phrase = first.replace_keys()
+    await_worker(first.page)
     first.page.goto("about:blank")
     assert len(bob.key_epochs(room)) == 1
     first.page.unroute("**/key-epochs")
@@ -147,12 +148,14 @@ def test_only_signing_out_erases_the_secrets(tabs: Tabs, site: Site) -> None:
     core.send(room, "Roses")
     assert kept(core.page, ann) == {"secrets", "keyEpochs", "pins", "trust"}
 
+    await_worker(core.page)
     core.page.evaluate("void store.api.signOut()")  # as another device would end this session
     expect(core.page.locator("#auth-submit")).to_be_visible()
     assert kept(core.page, ann) == {"secrets", "pins", "trust"}
     sign_in_again(core, ann)
     core.reads(room, "Tulips", "Roses")
 
+    await_worker(core.page)
     go_to(core.page, "Sign out")
     confirm(core.page)
     expect(core.page.locator("#auth-submit")).to_be_visible()
@@ -177,6 +180,7 @@ def test_signing_out_erases_the_secrets_without_their_code(tabs: Tabs, site: Sit
     reload(page)
     is_listed(page)
     assert "secrets" in kept(page, ann)
+    await_worker(page)
     go_to(page, "Sign out")
     confirm(page)
     expect(page.locator("#auth-submit")).to_be_visible()
@@ -216,6 +220,7 @@ def test_without_staying_signed_in_the_keys_are_in_the_tab_alone(tabs: Tabs, sit
     core.reads(room, "Tulips", "Roses")
     assert kept(page, ann) == {"tab", "pins", "trust"}
 
+    await_worker(page)
     other = page.context.new_page()
     other.goto(site.url)
     other.uncheck("[name=stay]")
@@ -227,6 +232,7 @@ def test_tabs_share_the_keys_and_the_answers(tabs: Tabs, site: Site) -> None:
     """What the user does in one tab holds in the other without a reload."""
     ann, bob, room = pair(site)
     first = Core.of(tabs, ann)
+    await_worker(first.page)
     page = first.page.context.new_page()
     page.goto(site.url)
     second = Core(page)

@@ -8,7 +8,7 @@ from keyholders import Keyholder, new_cid
 from people import Site
 from playwright.sync_api import Route
 from servers import wait_until
-from tabs import Tabs
+from tabs import Tabs, await_worker
 
 pytestmark = pytest.mark.slow
 
@@ -136,6 +136,7 @@ def test_a_departure_in_the_history_counts_although_the_person_is_back(
     room = bob.encrypted_group(ann, carl)
     core = unlocked(tabs, ann)
     core.send(room, "Before")
+    await_worker(core.page)
     core.page.goto("about:blank")
     bob.remove(room, carl)
     bob.add(room, carl)

@@ -207,8 +207,7 @@ def test_the_count_is_the_servers_after_random_changes(team: Team, tabs: Tabs) -
                 change()
             first.page.context.set_offline(False)
         elif step % 20 == 19:
-            second.page.reload()
-            second.attach()
+            second.reload()
         change()
         view = team.ada.get(team.path)
         wanted = [int(view.get(key, 0)) for key in ("head", "read", "unreadMentions")]
