@@ -18,6 +18,7 @@ from cores import Core, unlocked
 from encrypting import message, phrase_of, unlock
 from json_socket import JSONSocket
 from keyholders import Keyholder, new_cid
+from pairs import await_decrypting_worker
 from people import Person, Site
 from playwright.sync_api import Browser, Locator, Page, expect
 from push_service import PushService
@@ -535,18 +536,18 @@ def test_the_list_is_usable_within_a_second(
 ) -> None:
     """From opening the only tab until the server's list is painted; the median of five."""
     page = tabs.sign_in(absence.ann)
-    has_its_files(page)
+    await_decrypting_worker(page)
     page.context.add_init_script("""
-      window.listed = new Promise((resolve) => new MutationObserver(() => {
+      new MutationObserver(() => {
         if (document.querySelector("#list[aria-busy=false] .row"))
-          requestAnimationFrame(() => setTimeout(() => resolve(performance.now())));
-      }).observe(document, { subtree: true, attributeFilter: ["aria-busy"] }));""")
+          requestAnimationFrame(() => setTimeout(() => (window.listed ??= performance.now())));
+      }).observe(document, { subtree: true, attributeFilter: ["aria-busy"] });""")
     times = []
     for _ in range(5):
         page.close()
         page = page.context.new_page()
         page.goto(absence.ann.site.url)
-        times.append(page.evaluate("listed"))
+        times.append(page.wait_for_function("() => window.listed").json_value())
         expect(page).to_have_title(absence.title)
     with capsys.disabled():
         print(f"\nThe list is usable after {', '.join(f'{ms:.0f}' for ms in times)} ms")
