@@ -282,7 +282,8 @@ BREAK_DOWNLOADS = """() => {
   const real = fetch;
   window.mendDownloads = () => { window.fetch = real; };
   window.fetch = async (url, options) => {
-    if (!String(url).includes("media/") || options?.method) return real(url, options);
+    const response = await real(url, options);
+    if (!String(url).includes("media/") || options?.method) return response;
     window.hasBroken = true;
     throw new TypeError("Failed to fetch");
   };
