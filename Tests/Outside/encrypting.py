@@ -11,7 +11,7 @@ unlock(tabs.sign_in(bob_again), phrase_of_bob)
 from encryption_formats import phrase_positions, phrase_secret
 from playwright.sync_api import Locator, Page, expect
 from servers import ROOT, wait_until
-from tabs import confirm, go_to, press, row
+from tabs import await_worker, confirm, go_to, press, row
 
 SWITCH = "Encrypt this conversation"
 WORDS = (
@@ -27,6 +27,15 @@ def phrase_of(secret: bytes) -> str:
 def secret_of(phrase: str) -> bytes:
     """The recovery secret that a page has shown."""
     return phrase_secret([WORDS.index(word) for word in phrase.split()])
+
+
+def await_decrypting_worker(page: Page) -> None:
+    """Waits until that service worker serves the page.
+
+    Under Playwright, a load that meets the change to it can hang: that of a page, or of the worker
+    that makes thumbnails. So setting up and unlocking end with this wait.
+    """
+    await_worker(page, "/decrypting-worker.js")
 
 
 def close_dialogs(page: Page) -> None:
@@ -91,6 +100,7 @@ def learn_phrase(page: Page) -> str:
     confirm(page)
     type_two_words(page, phrase)
     confirm(page)
+    await_decrypting_worker(page)
     return phrase
 
 
@@ -124,6 +134,7 @@ def unlock(page: Page, phrase: str) -> None:
     press(page, "Unlock")
     phrase_field(page).fill(phrase)
     confirm(page)
+    await_decrypting_worker(page)
     close_dialogs(page)
 
 

@@ -22,10 +22,9 @@ from statistics import median
 
 from chromium import launch
 from cores import Core
-from encrypting import phrase_of
+from encrypting import await_decrypting_worker, phrase_of
 from json_socket import JSON_FRAMES
 from keyholders import Body, Keyholder, new_cid
-from pairs import await_decrypting_worker
 from playwright.sync_api import expect, sync_playwright
 from servers import Server
 from tabs import Tabs, row

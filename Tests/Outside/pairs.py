@@ -10,7 +10,7 @@ from keyholders import Keyholder
 from people import Site
 from playwright.sync_api import Locator, Page, expect
 from servers import wait_until
-from tabs import Tabs, await_worker
+from tabs import Tabs
 
 # The page's requests with a body, and its frames. Playwright does not tell the bytes of a Blob.
 NOTE_REQUESTS = """() => {
@@ -35,11 +35,6 @@ NOTE_REQUESTS = """() => {
 def has_loaded(picture: Locator) -> None:
     """Waits until an <img> shows something."""
     wait_until(lambda: picture.evaluate("(img) => img.naturalWidth > 0"), "the picture shows")
-
-
-def await_decrypting_worker(page: Page) -> None:
-    """Waits until that service worker serves the page."""
-    await_worker(page, "/decrypting-worker.js")
 
 
 def saved(page: Page, link: Locator) -> tuple[str, bytes]:

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 from conftest import Keep
 from cores import Core
-from encrypting import open_conversation
+from encrypting import await_decrypting_worker, open_conversation
 from playwright.sync_api import expect
 from rooms import Member
 from servers import Server
@@ -45,6 +45,7 @@ class Exchange:
         self.room = self.ada.group(self.ben, title="Both")
         self.swift, self.web = Device(self.ada, folder, keep), Core.of(tabs, self.ben)
         self.phrases = {"swift": self.swift.set_up(), "web": self.web.set_up()}
+        await_decrypting_worker(self.web.page)
         self.swift.do("encrypt", conversation=self.room, users=[self.ben.id])
         open_conversation(self.web.page, "Both")
         self.said: dict[int, Said] = {}

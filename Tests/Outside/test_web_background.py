@@ -9,7 +9,7 @@ import pytest
 from conftest import StartNodes
 from encrypting import message, open_conversation
 from keeping import back_up, entries, magpie, texts
-from pairs import Pair, await_decrypting_worker
+from pairs import Pair
 from people import Site
 from playwright.sync_api import Browser, Page, Worker, expect
 from push_service import Inbox, PushService
@@ -269,7 +269,6 @@ def test_nothing_plain_leaves_for_an_encrypted_conversation(site: Site, browser:
     own = pair.ann.tell(pair.secret, "Medler")
     with Phone(browser, pair.ann) as phone:
         page = pair.use(phone.page)
-        await_decrypting_worker(page)
         phone.await_stored("histories", bob.entry(pair.secret, own)["cid"])
         phone.context.set_offline(True)
         phone.choose("Quince", "👍")

@@ -17,7 +17,7 @@ from encryption_formats import FILE_HEAD, b64, decrypt_file, encrypt_file, unb64
 from engines import ENTER, Engine, Firefox, WebKit
 from keeping import MB, download, entries
 from keyholders import Keyholder
-from pairs import Pair, await_decrypting_worker, has_loaded, saved
+from pairs import Pair, has_loaded, saved
 from people import PASSWORD, Site
 from playwright.sync_api import Browser, Page, expect, sync_playwright
 from servers import wait_until
@@ -100,8 +100,7 @@ def await_held(page: Page) -> str:
 
 
 def go_offline(page: Page, tabs: Tabs) -> None:
-    """Once the page needs the server for none of its code."""
-    await_decrypting_worker(page)
+    """An unlocked page needs the server for none of its code."""
     tabs.expected += ["WebSocket connection", "when fetching the script"]
     page.context.set_offline(True)
     expect(page.locator("#banner")).to_be_visible()
@@ -203,7 +202,6 @@ def test_a_large_file_outlives_its_node(
     tabs.expected += [*NO_NODE, "status of 404"]
     pair, content = Pair(nodes[0].site), large_file(own_folder / "all.zip")
     page = pair.open(tabs)
-    await_decrypting_worker(page)
     hold(page, f"Upload-Offset: {8 * MB}")
     page.set_input_files("#file", own_folder / "all.zip")
     write(page, "Everything")

@@ -14,7 +14,7 @@ import pytest
 from conftest import Serve
 from encrypting import message, open_conversation, open_details
 from encryption_formats import b64, flipped, unb64
-from pairs import Pair, await_decrypting_worker, saved
+from pairs import Pair, saved
 from people import Site
 from playwright.sync_api import Browser, Page, expect
 from push_service import Push, PushService
@@ -228,7 +228,6 @@ def test_notifications_have_the_text_only_if_the_device_can_vouch_for_it(
         device = Device(browser, Record(), pair.ann, site, inbox=inbox)
         page = pair.use(device.page)
         open_conversation(page, "Open")
-        await_decrypting_worker(page)
         bob.tell(room, "Zinnia")
         wait_until(
             lambda: ["Secret", "Bob: Zinnia"] in device.notified(), "the page's notification"

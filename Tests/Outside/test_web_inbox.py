@@ -15,10 +15,9 @@ from typing import Any
 import pytest
 from conftest import Serve
 from cores import Core, unlocked
-from encrypting import message, phrase_of, unlock
+from encrypting import await_decrypting_worker, message, phrase_of, unlock
 from json_socket import JSONSocket
 from keyholders import Keyholder, new_cid
-from pairs import await_decrypting_worker
 from people import Person, Site
 from playwright.sync_api import Browser, Locator, Page, expect
 from push_service import PushService

@@ -1,9 +1,9 @@
 """The change from the classic service worker to the one that decrypts."""
 
 import pytest
+from encrypting import await_decrypting_worker
 from go_between import COMPLAINTS, GoBetween
 from keyholders import Keyholder
-from pairs import await_decrypting_worker
 from people import Site
 from tabs import Tabs, has_its_files, is_listed, reload
 
