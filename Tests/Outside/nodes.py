@@ -12,7 +12,7 @@ from typing import Any
 
 from people import Site
 from rooms import Caller
-from servers import BINARIES, free_port, listens, wait_until
+from servers import BINARIES, await_acquainted, free_port, listens, wait_until
 
 FAKETIME = next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
 REAL_TIMERS = """
@@ -94,11 +94,7 @@ class Node:
 
     def await_acquainted(self) -> None:
         """Waits until it has heard that all nodes serve. Until then, it names other home nodes."""
-
-        def knows_all() -> bool:
-            return all(node["ready"] for node in self.site.call("GET", "/status").json()["nodes"])
-
-        wait_until(knows_all, f"node {self.number} knows that all serve")
+        await_acquainted(self.site)
 
     def kill(self) -> None:
         """As kill -9."""
@@ -178,11 +174,13 @@ class Nodes:
                 node.settings["cluster"] = {"name": "test", "number": node.number, "nodes": members}
 
     def start(self) -> None:
-        """Starts all and waits until they serve."""
+        """Starts all and waits until each knows that all serve."""
         for node in self.all:
             node.start()
         for node in self.all:
             node.await_ready()
+        for node in self.all:
+            node.await_acquainted()
 
     def stop(self) -> None:
         """Ends all and removes their data."""

@@ -52,6 +52,15 @@ def wait_until(condition: Callable[[], bool], what: str, seconds: float = 30) ->
         time.sleep(0.05)
 
 
+def await_acquainted(site: Site) -> None:
+    """Waits until a node has heard that all nodes serve, which they tell it once a second."""
+
+    def knows_all() -> bool:
+        return all(node["ready"] for node in site.call("GET", "/status").json()["nodes"])
+
+    wait_until(knows_all, f"{site.url} knows that all serve")
+
+
 def listens(port: int) -> bool:
     """Whether somebody accepts connections there."""
     with socket.socket() as probe:
@@ -172,3 +181,5 @@ class Cluster(Service):
         while not self.first_line().startswith("ready"):
             pass
         self.sites = [Site(f"http://127.0.0.1:{first + node}") for node in range(3)]
+        for site in self.sites:
+            await_acquainted(site)

@@ -131,8 +131,6 @@ def test_new_clients_pass_an_overloaded_node(
     """Its own clients stay, and new ones come again once the load is gone."""
     monkeypatch.setenv("MAGPIE_PASSWORD_HASHING", "strong")
     nodes = start_nodes().all
-    for node in nodes:
-        node.await_acquainted()
     busy = nodes[0].site
     people = (Member(busy) for _ in range(60))
     ada = next(one for one in people if one.get("/v1/me")["websocketUrl"] == busy.socket_url)

@@ -117,7 +117,6 @@ def test_answers_and_the_page_name_only_the_relay(
 ) -> None:
     """Its clients may be unable to reach a node, and must not move to one."""
     first, second, _ = nodes
-    first.await_acquainted()
     relay = start_relay(first.site.url)
     ada = Member(relay.site)
     signed_in = relay.site.sign_in(ada.name, PASSWORD).json()

@@ -195,7 +195,6 @@ def test_a_wrong_argument_changes_no_key_and_no_node(
     """Neither does a dry run, which counts."""
     first, second, third = start_nodes(backups="off").all
     chat = Chat(first.site)
-    first.await_acquainted()
     before = places(first), operator_of(first).token
     assert "2 accounts" in admin(first, "new-key", "--dry-run")
     admin(first, "new-key", "--node", "3", "--yes", status=2)
@@ -304,7 +303,6 @@ def test_a_node_is_removed_after_a_kill(start_nodes: StartNodes, kill: Kill) -> 
 def test_a_removed_node_that_starts_again_says_so(start_nodes: StartNodes) -> None:
     """It does not ask to be left running."""
     first, _, third = start_nodes(backups="off").all
-    third.await_acquainted()
     first.await_filled()
     admin(first, "remove-node", "--node", "3")
     wait_until(lambda: third.site.url not in admin(first, "nodes"), "node 3 is gone", 120)

@@ -170,7 +170,7 @@ def test_a_program_signs_in_at_a_living_address_and_goes_home(
     start_nodes: StartNodes, own_folder: Path, keep: Keep
 ) -> None:
     """It was not given its home. Behind https, the same nodes are not used: they speak http."""
-    nodes = acquainted(start_nodes())
+    nodes = start_nodes()
     ada = member_at_home(nodes.all[2])
     dead = f"http://127.0.0.1:{free_port()}"
     keep(program := SwiftUser(ada, [dead, nodes.all[0].site.url], own_folder))
@@ -217,7 +217,7 @@ def test_behind_a_balancer_the_own_addresses_of_the_nodes_may_lead_nowhere(
     for member, hole in zip(nodes.all[0].settings["cluster"]["nodes"], holes, strict=True):
         member["url"] = f"http://127.0.0.1:{hole.getsockname()[1]}"
     nodes.start()
-    url = start_balancer(acquainted(nodes), own_folder, keep)
+    url = start_balancer(nodes, own_folder, keep)
     ada = Member(nodes.all[1].site)
     room, file = ada.group(), own_folder / "sent.bin"
     file.write_bytes(os.urandom(FILE_BYTES))

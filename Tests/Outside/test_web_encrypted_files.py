@@ -197,8 +197,6 @@ def test_a_large_file_outlives_its_node(
 ) -> None:
     """The page moves, begins the upload again, and downloads from the other node."""
     nodes = start_nodes().all
-    for node in nodes:
-        node.await_acquainted()
     tabs.expected += [*NO_NODE, "status of 404"]
     pair, content = Pair(nodes[0].site), large_file(own_folder / "all.zip")
     page = pair.open(tabs)

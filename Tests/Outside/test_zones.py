@@ -17,7 +17,7 @@ from conftest import Keep
 from keeping import Chat, admin, magpie
 from people import LiveSocket, Site
 from rooms import Member
-from servers import BINARIES, ROOT, Program, free_port, wait_until
+from servers import BINARIES, ROOT, Program, await_acquainted, free_port, wait_until
 from zones import PATIENCE_SECONDS, ZoneNode, Zones, meanwhile, send
 
 RELEASED = Path(os.environ.get("MAGPIE_RELEASED_BIN", ROOT / ".build-35c5ef4" / "programs"))
@@ -199,6 +199,7 @@ def test_one_command_starts_six_nodes_in_three_zones(own_folder: Path, keep: Kee
     keep(cluster)
     assert cluster.first_line().startswith("ready")
     sites = [Site(f"http://127.0.0.1:{port}") for port in ports]
+    await_acquainted(sites[0])
     access = ["--url", sites[0].url, "--token-file", str(own_folder / "node-1/operator-token")]
     nodes = json.loads(magpie("admin", "nodes", "--json", *access))["nodes"]
     assert Counter(node["zone"] for node in nodes) == {"zone-1": 2, "zone-2": 2, "zone-3": 2}

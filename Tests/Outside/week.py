@@ -346,8 +346,6 @@ class Week:
 
     def __init__(self, browser: Browser, nodes: Nodes, pushes: PushService) -> None:
         self.browser, self.nodes, self.record = browser, nodes, Record()
-        for node in nodes.all:
-            node.await_acquainted()
         site = nodes.all[0].site
         nora, otto, priya, wren = (
             Member(site, site.register(username=name.split()[0].lower(), displayName=name))
