@@ -177,8 +177,17 @@ export class Steps {
     return keyEpoch;
   }
 
-  async renew(c, before, members) {
+  // Answers the keys to sign with. Others check a signature against the listed identity, so the
+  // steps begin again if the keys were replaced since `members` were read.
+  keysAmong(members) {
     const { current } = this.device;
+    if (members[current.user] !== current.identity)
+      throw new Problem(0, { code: "stale_key_epoch" });
+    return current;
+  }
+
+  async renew(c, before, members) {
+    const current = this.keysAmong(members);
     const key = random(KEY_BYTES);
     const { keyEpoch, record } = await makeRecord(c.id, before, members, key, current);
     const keys = await Promise.all(

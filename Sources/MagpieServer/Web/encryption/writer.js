@@ -9,12 +9,11 @@ import { isStale, untilFresh } from "./steps.js";
 
 export class Writer {
   store;
-  device;
   steps;
   reader;
 
-  constructor(store, { device, steps, reader }) {
-    Object.assign(this, { store, device, steps, reader });
+  constructor(store, { steps, reader }) {
+    Object.assign(this, { store, steps, reader });
   }
 
   async entryAt({ history }, seq) {
@@ -67,7 +66,8 @@ export class Writer {
     };
     return untilFresh(async () => {
       const keyEpoch = await this.steps.prepare(c);
-      const bytes = await makeMessage(content, keyEpoch, this.device.current, cid);
+      const keys = this.steps.keysAmong(keyEpoch.members);
+      const bytes = await makeMessage(content, keyEpoch, keys, cid);
       if (bytes.length > MESSAGE_BYTES_MAX) throw new EncryptionError("too_large");
       try {
         await request(toBase64(bytes));
