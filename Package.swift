@@ -240,9 +240,12 @@ let package = Package(
                 "Bytes", "Platform", "ChatModel", "RecordLog", "LSMTree", "Replication",
                 "ShardStore", "ChatSearch", "ChatMedia", "ChatNode", "Session", "Secrets",
                 "Gateway", "WebPush", "SlackAPI", "Backup", "Relay", "RelayCache", "RelayLink",
-                "PeerLink", "ACME", "Outbound", "CZlib", asyncHTTPClient, yams,
+                "PeerLink", "ACME", "Outbound", "WebClient", "CZlib", asyncHTTPClient, yams,
                 logging, lifecycle, nioCore, nioHTTP1, nioPosix, nioSSL, signals,
             ],
+            settings: unoptimized),
+        library(
+            "WebClient", path: "Sources/Clients/WebClient",
             exclude: ["Web"], plugins: ["EmbedWebClient"], settings: unoptimized),
         .plugin(name: "EmbedWebClient", capability: .buildTool(), path: "Tools/EmbedWebClient"),
         // Rank 8

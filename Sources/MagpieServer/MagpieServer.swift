@@ -135,8 +135,8 @@ package struct MagpieServer: Sendable {
         var gateway = try listener.gatewayConfiguration(certificate)
         gateway.connectionsMax = min(gateway.connectionsMax, opener.connectionsMax)
         gateway.waitingBytesMax = (configuration.memoryMegabytes << 20) / 4
-        gateway.staticFiles = WebClient.files
-        gateway.clusterFiles = { WebClient.files(naming: $0) }
+        gateway.staticFiles = WebFiles.files
+        gateway.clusterFiles = { WebFiles.files(naming: $0) }
         gateway.jitsiURL = configuration.jitsiURL
         gateway.provider = { provider.flow }
         gateway.push = { push.port }

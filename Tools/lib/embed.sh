@@ -374,7 +374,7 @@ for joined in joined.js $(printf '%s\n' "$@" | sed -n '\|^[^/]*/joined[.]js$|p')
     join_modules "$joined" >"$output.parts/$joined"
 done
 {
-    echo 'extension WebClient {'
+    echo 'extension EmbeddedFile {'
     echo '    static let encoded: [(path: String, plain: String, gzip: String)] = ['
     for path; do
         case $path in

@@ -3,16 +3,16 @@ import Foundation
 import Gateway
 import NIOCore
 import Synchronization
+import WebClient
 
-/// The web client's files, built into the program, so that every node serves it with nothing
-/// beside it. `Tools/EmbedWebClient` generates `encoded` from the folder `Web`.
-enum WebClient {
+/// The web client's files as the gateway serves them.
+enum WebFiles {
     /// The files by path, with `/files.js`.
     static let files = embedded.merging(["/files.js": list(embedded)]) { $1 }
 
     private static let embedded = Dictionary(
-        uniqueKeysWithValues: encoded.map { path, plain, gzip in
-            ("/" + path, file(path, decode(plain), gzip: decode(gzip)))
+        uniqueKeysWithValues: EmbeddedFile.all.map {
+            ("/" + $0.path, file($0.path, $0.bytes, gzip: $0.gzip))
         })
 
     /// The latest answer of ``files(naming:)``.
@@ -46,13 +46,6 @@ enum WebClient {
     private static func list(_ files: [String: StaticFile]) -> StaticFile {
         let tags = files.map { #""\#($0.key.dropFirst())":"\#($0.value.tag)""# }.sorted()
         return file("files.js", [UInt8]("self.FILES = {\(tags.joined(separator: ","))};".utf8))
-    }
-
-    private static func decode(_ base64: String) -> [UInt8] {
-        guard let bytes = Data(base64Encoded: base64) else {
-            preconditionFailure("the build embeds files in Base64")
-        }
-        return [UInt8](bytes)
     }
 
     private static func file(_ path: String, _ bytes: [UInt8], gzip: [UInt8]? = nil) -> StaticFile {
