@@ -1,6 +1,7 @@
 """Stores the story with today's programs, as the data of a new release."""
 
 import argparse
+import io
 import json
 import lzma
 import os
@@ -14,19 +15,32 @@ from pathlib import Path
 from typing import Any
 
 import released_people
+import released_sealed
 import released_story
-from released_client import Session, User
+from released_client import Session, User, request
 from released_commands import PROGRAMS, commands
 from released_processes import Process, require_free_cluster_ports, run, serve
-from released_versions import CLUSTER_URLS, FIRST_PORT, HERE, PASSPHRASE
+from released_versions import CLUSTER_SIZES, CLUSTER_URLS, FIRST_PORT, HERE, PASSPHRASE
 from websockets.exceptions import ConnectionClosed
 
+CLUSTER_OPTIONS = {"three": [], "killed": ["--shards", "4"], "spread": ["--zones", "3"]}
 
-def store_and_read(urls: list[str]) -> dict[str, Any]:
-    """Plays both parts of the story, and returns what the last node answers."""
+
+def store(urls: list[str]) -> released_sealed.Programs:
+    """Plays all parts of the story."""
     released_story.store(urls)
     released_people.store(urls[0])
-    return {**released_story.read(urls[-1]), "_people": released_people.read(urls[-1])}
+    return released_sealed.store(urls[0])
+
+
+def read(url: str, programs: released_sealed.Programs) -> dict[str, Any]:
+    """What a node answers about all parts of the story."""
+    return {
+        **released_story.read(url),
+        "_people": released_people.read(url),
+        "_sealed": released_sealed.read(url),
+        "_programs": programs,
+    }
 
 
 def worth_keeping(item: tarfile.TarInfo) -> tarfile.TarInfo | None:
@@ -46,13 +60,25 @@ def keep(out: Path, name: str, folder: Path, reads: dict[str, Any]) -> None:
     (out / f"{name}.json.xz").write_bytes(lzma.compress(json.dumps(reads).encode()))
 
 
+def keep_web_client(out: Path, url: str) -> None:
+    """Writes the archive of the files that the server lists in files.js, as it serves them."""
+    listing = request("GET", f"{url}/files.js").body.decode()
+    with tarfile.open(out / "client.tar.xz", "w:xz") as archive:
+        for path in sorted(json.loads(listing.removeprefix("self.FILES = ").removesuffix(";"))):
+            answer, item = request("GET", f"{url}/{path}"), tarfile.TarInfo(path)
+            assert answer.status == 200, answer
+            item.size, item.mtime = len(answer.body), int(time.time())
+            archive.addfile(item, io.BytesIO(answer.body))
+
+
 def make_single_node(out: Path, scratch: Path) -> None:
-    """Keeps a single node after kill -9, and an encrypted backup of it."""
+    """Keeps a single node after kill -9, an encrypted backup of it, and its web client."""
     data, backup, secret = scratch / "one", scratch / "backup", scratch / "passphrase"
     secret.write_text(PASSPHRASE + "\n")
     with serve(data, "--memory", "64") as server:
         server.await_ready()
-        reads = store_and_read([server.url])
+        reads = read(server.url, store([server.url]))
+        keep_web_client(out, server.url)
         run("magpie", "backup", "--url", server.url, "--out", backup, "--passphrase-file", secret)
         server.kill()
     keep(out, "one", data, reads)
@@ -60,16 +86,19 @@ def make_single_node(out: Path, scratch: Path) -> None:
 
 
 def make_cluster(out: Path, scratch: Path, name: str) -> None:
-    """Keeps three nodes. Those of "killed" are killed one after the other while a user writes."""
-    data = scratch / name / "three"
+    """Keeps a cluster. The nodes of "killed" are killed in turn while a user writes."""
+    data, urls = scratch / name / "three", CLUSTER_URLS[: CLUSTER_SIZES[name]]
     data.parent.mkdir()
     options = ["--data", str(data), "--port", str(FIRST_PORT), "--memory", "64"]
-    options += ["--rate-limits", "off", *(["--shards", "4"] if name == "killed" else [])]
+    options += ["--rate-limits", "off", "--nodes", str(len(urls)), *CLUSTER_OPTIONS[name]]
     require_free_cluster_ports()
     with Process(CLUSTER_URLS[0], scratch / f"{name}.log", "cluster", *options) as cluster:
-        for url in CLUSTER_URLS:
+        for url in urls:
             cluster.await_ready(90, url)
-        reads = store_and_read(CLUSTER_URLS)
+        programs = store(urls)
+        if name == "spread":
+            spread(urls[0])
+        reads = read(urls[-1], programs)
         if name == "killed":
             threading.Thread(target=write_until_killed, daemon=True).start()
             time.sleep(3)
@@ -81,6 +110,18 @@ def make_cluster(out: Path, scratch: Path, name: str) -> None:
     for settings in data.glob("node-*.json"):
         settings.write_text(settings.read_text().replace("\\/", "/").replace(str(data), "@DATA@"))
     keep(out, name, data, reads)
+
+
+def spread(url: str) -> None:
+    """Lets the nodes share the conversations, and waits until the plan stays empty."""
+    run("magpie", "admin", "placement", "set", "--learners", "off", "--url", url)
+    quiet_seconds, end = 0, time.monotonic() + 600
+    while quiet_seconds < 15:
+        assert time.monotonic() < end, "the plan does not end"
+        time.sleep(1)
+        plan = json.loads(run("magpie", "admin", "plan", "--json", "--url", url))
+        quiet_seconds = 0 if plan.get("steps") else quiet_seconds + 1
+    assert "remote" in run("magpie", "admin", "shards", "--url", url)
 
 
 def write_until_killed() -> None:
@@ -104,8 +145,8 @@ def main() -> None:
     (out / "commands.json").write_text(json.dumps(listed, indent=1))
     with tempfile.TemporaryDirectory(prefix="magpie-release-") as scratch:
         make_single_node(out, Path(scratch))
-        make_cluster(out, Path(scratch), "three")
-        make_cluster(out, Path(scratch), "killed")
+        for name in CLUSTER_SIZES:
+            make_cluster(out, Path(scratch), name)
     print(f"Wrote {out}. Add program.swift.txt, and name the commit in released_versions.py.")
 
 

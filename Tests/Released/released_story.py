@@ -80,7 +80,7 @@ def store(urls: list[str]) -> None:
     adas.change("erase", direct, target=str(erased), forAll=True)
     blob = ada.upload(png(40, 30, (200, 40, 90)), "image/png")["blob"]
     media = [{"blob": blob, "name": "bird é.png"}]
-    adas.send(group, "a picture", media=media, replyTo="4", mentions=[grace.id])
+    adas.send(group, "a picture", media=media, replyTo="30", mentions=[grace.id])
     assert "done" in graces.mark(direct, delivered=erased, read=edited)
     members = f"/v1/conversations/{group}/members"
     ada.http("PUT", f"{members}/{grace.id}", {"role": "ADMIN"}).json()

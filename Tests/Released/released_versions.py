@@ -8,8 +8,10 @@ ROOT = HERE.parents[1]
 VERSIONS = {
     "9e9c359": ["one", "three", "killed"],
     "35c5ef4": ["one", "three", "killed", "backup"],
+    "2e0e595": ["one", "three", "killed", "spread", "backup"],
 }
+CLUSTER_SIZES = {"three": 3, "killed": 3, "spread": 6}
 PASSPHRASE = "released backup"
 # The stored clusters know their nodes by these addresses.
 FIRST_PORT = 18500
-CLUSTER_URLS = [f"http://127.0.0.1:{FIRST_PORT + node}" for node in range(3)]
+CLUSTER_URLS = [f"http://127.0.0.1:{FIRST_PORT + node}" for node in range(6)]

@@ -11,10 +11,11 @@ from typing import Any
 
 import pytest
 import released_people
+import released_sealed
 import released_story
 from released_client import Session, User, new_cid
 from released_processes import Process, require_free_cluster_ports, run, serve, stored_node, unpack
-from released_versions import HERE, PASSPHRASE, VERSIONS
+from released_versions import CLUSTER_SIZES, HERE, PASSPHRASE, VERSIONS
 
 STORED = [(version, name) for version, names in VERSIONS.items() for name in names]
 # JSON frames may leave out a field that has such a value.
@@ -41,9 +42,24 @@ def differences(then: Any, now: Any, where: str) -> Iterator[str]:
         yield f"{where}: {str(then)[:80]!r} then, {str(now)[:80]!r} now"
 
 
+def stored_reads(version: str, name: str) -> Any:
+    """What the released version answered."""
+    return json.loads(lzma.decompress((HERE / version / f"{name}.json.xz").read_bytes()))
+
+
+def read_again(then: dict[str, Any], url: str) -> dict[str, Any]:
+    """Today's answers, for the parts of the story that the released version stored."""
+    now = released_story.read(url)
+    if "_people" in then:
+        now["_people"] = released_people.read(url)
+    if "_sealed" in then:
+        now |= {"_sealed": released_sealed.read(url), "_programs": then["_programs"]}
+    return now
+
+
 @pytest.fixture
 def nodes(version: str, name: str) -> Iterator[list[Process]]:
-    """Today's program on a copy of the stored data. The last node is ready."""
+    """Today's program on a copy of the stored data. At least the last node is ready."""
     with ExitStack() as stack:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="magpie-released-")))
         unpack(version, name, folder)
@@ -57,8 +73,10 @@ def nodes(version: str, name: str) -> Iterator[list[Process]]:
             started.append(stack.enter_context(serve(folder / "one", "--memory", "64")))
         else:
             require_free_cluster_ports()
-            started += [stack.enter_context(stored_node(folder, number)) for number in (1, 2, 3)]
-        started[-1].await_ready(90)
+            for number in range(1, CLUSTER_SIZES[name] + 1):
+                started.append(stack.enter_context(stored_node(folder, number)))
+        for node in started if name == "spread" else started[-1:]:
+            node.await_ready(90)
         yield started
 
 
@@ -85,14 +103,12 @@ def write_through_every_node(nodes: list[Process]) -> None:
 @pytest.mark.parametrize(("version", "name"), STORED)
 def test_stored_data_opens_whole(version: str, name: str, nodes: list[Process]) -> None:
     """Every read gives what it gave then."""
-    then = json.loads(lzma.decompress((HERE / version / f"{name}.json.xz").read_bytes()))
-    url = nodes[-1].url
-    now = released_story.read(url)
-    if "_people" in then:
-        now["_people"] = released_people.read(url)
-    assert list(differences(then, now, name)) == []
+    then, url = stored_reads(version, name), nodes[-1].url
+    assert list(differences(then, read_again(then, url), name)) == []
 
-    conversation = next(iter(then["ada"]["entries"]))
+    if programs := then.get("_programs"):
+        released_sealed.post(url, programs)
+    conversation = programs["room"] if programs else next(iter(then["ada"]["entries"]))
     Session(User(url, "ada", register=False)).send(conversation, "written today")
     if len(nodes) > 1:
         write_through_every_node(nodes)

@@ -27,9 +27,8 @@ import PackageDescription
 let package = Package(
     name: "programs",
     dependencies: [.package(url: "file://{clone}", exact: "99.0.0")],
-    targets: [{names}].map {{
-        .executableTarget(
-            name: $0, dependencies: [.product(name: "MagpieClient", package: "magpie")])
+    targets: [{targets}].map {{ name, product in
+        .executableTarget(name: name, dependencies: [.product(name: product, package: "magpie")])
     }}
 )
 """
@@ -44,6 +43,11 @@ for room in words[4...] {
 }
 await client.close()
 """
+
+
+def product(program: str) -> str:
+    """The one library that a program depends on."""
+    return "MagpieEncryption" if "import MagpieEncryption" in program else "MagpieClient"
 
 
 @pytest.fixture(scope="module")
@@ -76,8 +80,8 @@ def package(url: str) -> Iterator[Path]:
             source = package / "Sources" / name / "main.swift"
             source.parent.mkdir(parents=True)
             source.write_text(program.replace("http://127.0.0.1:8080", url))
-        names = ", ".join(f'"{name}"' for name in programs)
-        (package / "Package.swift").write_text(MANIFEST.format(clone=clone, names=names))
+        targets = ", ".join(f'("{name}", "{product(text)}")' for name, text in programs.items())
+        (package / "Package.swift").write_text(MANIFEST.format(clone=clone, targets=targets))
         yield package
 
 

@@ -2,14 +2,10 @@
 
 import http.client
 import itertools
-import json
-import lzma
 from collections import defaultdict
 from contextlib import ExitStack, suppress
 
 import pytest
-import released_people
-import released_story
 from people import LiveSocket, Site
 from released_client import User, new_cid, request
 from released_processes import (
@@ -20,9 +16,9 @@ from released_processes import (
     stored_node,
     unpack,
 )
-from released_versions import HERE, VERSIONS
+from released_versions import VERSIONS
 from servers import wait_until
-from test_released_data import differences
+from test_released_data import differences, read_again, stored_reads
 from zones import meanwhile
 
 
@@ -101,12 +97,11 @@ class Upgraded:
 @pytest.mark.parametrize("name", ["one", "three"])
 @pytest.mark.parametrize("version", VERSIONS)
 def test_stored_data_is_split(version, name, tmp_path):
-    then = json.loads(lzma.decompress((HERE / version / f"{name}.json.xz").read_bytes()))
+    then = stored_reads(version, name)
 
     def check(url):
-        now = released_story.read(url)
+        now = read_again(then, url)
         if "_people" in then:
-            now["_people"] = released_people.read(url)
             now["_people"]["accounts"].remove([writer.user.name, False])
         assert list(differences(then, now, name)) == []
 
