@@ -1,7 +1,7 @@
 import Foundation
 import PackagePlugin
 
-/// Builds every file below a target's folder `Web` into the target, as `WebClient.encoded`.
+/// Builds every file below a target's folder `Web` into the target, as `EmbeddedFile.encoded`.
 ///
 /// SwiftPM's own `embedInCode` needs a list of files, refuses two of the same name, and writes
 /// array literals, which compile slowly.
@@ -11,8 +11,8 @@ struct EmbedWebClient: BuildToolPlugin {
         let folder = target.directoryURL.appending(path: "Web")
         let paths = try FileManager.default.subpathsOfDirectory(atPath: folder.path)
             .filter { Self.isServed($0, in: folder) }.sorted()
-        let script = context.package.directoryURL.appending(path: "Tools/lib/embed.sh")
-        let output = context.pluginWorkDirectoryURL.appending(path: "WebClient+Encoded.swift")
+        let script = context.package.directoryURL.appending(path: "Tools/lib/web-client.sh")
+        let output = context.pluginWorkDirectoryURL.appending(path: "Encoded.swift")
         // The paths are arguments too, so that the command runs again when a file is removed.
         return [
             .buildCommand(
