@@ -1,25 +1,47 @@
 package import Platform
 package import SortedTable
+import Synchronization
 
 /// What a tree directory held.
 struct RecoveredTree {
     var keyspaces: [KeyspaceLevels]
     var lastSequence: SequenceNumber
     var state: [UInt8]?
+    /// The names of tables that the manifest does not list, and of all manifests.
+    var leftovers: [String]
 }
 
 extension Tree {
-    /// Opens the tree in `directory`, or makes one. Blocks on the disk.
+    /// Reads and resumes the tree in `directory`, or makes one, for an owner that has no log to
+    /// compare it with. Blocks on the disk.
+    package static func open(
+        fileSystem: any FileSystem, directory: String, options: TreeOptions,
+        scheduler: any Scheduler, cache: BlockCache? = nil,
+        onFailure: @escaping @Sendable (TreeError) -> Void,
+        onCorruption: @escaping @Sendable (TreeError) -> Void = { _ in }
+    ) throws(TreeError) -> Tree {
+        let tree = try read(
+            fileSystem: fileSystem, directory: directory, options: options, scheduler: scheduler,
+            cache: cache, onFailure: onFailure, onCorruption: onCorruption)
+        do {
+            try tree.resume()
+        } catch {
+            tree.close()
+            throw error
+        }
+        return tree
+    }
+
+    /// Opens the tree in `directory` for reading, and changes no file. Blocks on the disk.
     ///
-    /// Everything recovered is on the platter when this returns: the manifest is written anew and
-    /// synced, since what was read may have been page cache. Files that no manifest lists are
-    /// removed.
+    /// A manifest that has lost its end looks like that of an older tree. Only the owner's log can
+    /// tell the two apart, so the owner checks ``installedState`` before it calls ``resume()``.
     ///
     /// - Parameters:
     ///   - cache: shared with other trees; nil: one of the options' size.
     ///   - onFailure: called once, on a lane of the tree, when background work fails for good.
     ///   - onCorruption: called on a lane of the tree for each table that goes into quarantine.
-    package static func open(
+    package static func read(
         fileSystem: any FileSystem, directory: String, options: TreeOptions,
         scheduler: any Scheduler, cache: BlockCache? = nil,
         onFailure: @escaping @Sendable (TreeError) -> Void,
@@ -34,20 +56,10 @@ extension Tree {
             cache: cache ?? BlockCache(budgetBytes: options.blockCacheBytes),
             graveyard: graveyard)
         do throws(TreeError) {
-            let manifest = Manifest(store)
-            let recovered = try recover(store, manifest)
-            let tree = Tree(
-                options: options, store: store, manifest: manifest, recovered: recovered,
-                installLane: installLane, compactionLane: compactionLane, onFailure: onFailure,
-                onCorruption: onCorruption)
-            store.alarm.listen { [weak tree] finding in
-                switch finding {
-                case .corrupt(let fileID, let error): tree?.noteCorruption(fileID, error)
-                case .loads: if options.compactsForReads { tree?.wakeCompaction() }
-                }
-            }
-            tree.wakeCompaction()
-            return tree
+            return Tree(
+                options: options, store: store, manifest: Manifest(store),
+                recovered: try recover(store), installLane: installLane,
+                compactionLane: compactionLane, onFailure: onFailure, onCorruption: onCorruption)
         } catch {
             installLane.stop()
             compactionLane.stop()
@@ -55,14 +67,35 @@ extension Tree {
         }
     }
 
-    private static func recover(
-        _ store: TableStore, _ manifest: Manifest
-    ) throws(TreeError) -> RecoveredTree {
+    /// Whether the tree was opened beside tables that its manifest does not list.
+    package var foundUnlistedTables: Bool { leftovers.contains { TableName.fileID($0) != nil } }
+
+    /// Lets a tree that was read take writes, and starts its background work. Blocks on the disk.
+    ///
+    /// The manifest is written anew and synced, since what was read may have been page cache. Then
+    /// the files that it does not list are removed.
+    package func resume() throws(TreeError) {
+        try asTreeError(disk: { () throws(DiskError) in
+            try store.fileSystem.makeDirectory(store.directory)
+            try store.fileSystem.syncDirectory(FilePath.parent(of: store.directory))
+        })
+        try manifest.rewrite(
+            state.withLock { $0.view.keyspaces }, lastSequence: lastSequence, state: installedState)
+        // A file that cannot be removed does no harm, and the next start tries again.
+        for name in leftovers { try? store.fileSystem.unlink(store.directory + "/" + name) }
+        store.alarm.listen { [weak self, options] finding in
+            switch finding {
+            case .corrupt(let fileID, let error): self?.noteCorruption(fileID, error)
+            case .loads: if options.compactsForReads { self?.wakeCompaction() }
+            }
+        }
+        wakeCompaction()
+    }
+
+    private static func recover(_ store: TableStore) throws(TreeError) -> RecoveredTree {
         let (fileSystem, directory) = (store.fileSystem, store.directory)
         let names = try asTreeError(disk: { () throws(DiskError) in
-            try fileSystem.makeDirectory(directory)
-            try fileSystem.syncDirectory(FilePath.parent(of: directory))
-            return try fileSystem.list(directory)
+            try fileSystem.listIfPresent(directory)
         })
         let current = try ManifestReader.currentID(fileSystem: fileSystem, directory: directory)
         var contents = ManifestContents()
@@ -77,11 +110,13 @@ extension Tree {
         let keyspaces = try openTables(store, contents)
         let highest = names.compactMap { TableName.fileID($0) ?? ManifestFormat.id($0) }.max() ?? 0
         store.raiseFileIDs(to: max(contents.nextFileID, highest + 1))
-        try manifest.rewrite(keyspaces, lastSequence: contents.lastSequence, state: contents.state)
         let live = Set(contents.listed.map(\.summary.fileID))
-        removeOrphans(names, live: live, manifest: manifest.id, store)
+        let leftovers = names.filter { name in
+            TableName.fileID(name).map { !live.contains($0) } ?? (ManifestFormat.id(name) != nil)
+        }
         return RecoveredTree(
-            keyspaces: keyspaces, lastSequence: contents.lastSequence, state: contents.state)
+            keyspaces: keyspaces, lastSequence: contents.lastSequence, state: contents.state,
+            leftovers: leftovers)
     }
 
     private static func readManifest(
@@ -131,22 +166,5 @@ extension Tree {
             }
         }
         return keyspaces
-    }
-
-    private static func removeOrphans(
-        _ names: [String], live: Set<UInt64>, manifest: UInt64, _ store: TableStore
-    ) {
-        for name in names {
-            let isOrphan =
-                if let id = TableName.fileID(name) {
-                    !live.contains(id)
-                } else if let id = ManifestFormat.id(name) {
-                    id != manifest
-                } else {
-                    false
-                }
-            // One that stays is an orphan still, and the next open tries again.
-            if isOrphan { try? store.fileSystem.unlink(store.directory + "/" + name) }
-        }
     }
 }

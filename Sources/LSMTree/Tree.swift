@@ -62,6 +62,8 @@ package final class Tree: Sendable {
     let store: TableStore
     let state: Mutex<State>
     let manifest: Manifest
+    /// The files that ``resume()`` removes.
+    let leftovers: [String]
     let spares: SpareChunks
     let installLane: any Lane
     let compactionLane: any Lane
@@ -86,6 +88,7 @@ package final class Tree: Sendable {
         context = TreeContext(options: options, gate: store.cache.gate)
         self.store = store
         self.manifest = manifest
+        leftovers = recovered.leftovers
         self.installLane = installLane
         self.compactionLane = compactionLane
         self.onFailure = onFailure

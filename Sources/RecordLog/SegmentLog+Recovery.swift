@@ -24,8 +24,10 @@ package struct LogRecovery: Equatable, Sendable {
 ///    released. Each must be readable up to the end that its successor states: less is corruption.
 /// 4. The owner sees every record below the last mark, and the last segment's header in any case.
 /// 5. What lies past the last mark may have been read from memory that never reached the platter.
-///    It is copied to a fresh segment; copies first, sync, then the header that makes them count
-///    and the old tail not count, sync. Then the owner sees the copies, at their new positions.
+///    The owner sees these records at the positions that they will have in a fresh segment.
+/// 6. Up to here no file has changed, so the owner can still refuse the log. Now the fresh segment
+///    is written: copies first, sync, then the header that makes them count and the old tail not
+///    count, sync.
 extension SegmentLog {
     /// What a visitor gets: position, type, payload. The payload lives as long as the call.
     package typealias Visit = (
@@ -49,18 +51,15 @@ extension SegmentLog {
         options: SegmentLogOptions = SegmentLogOptions(), lane: (any Lane)? = nil,
         segmentHeader: @escaping () -> [UInt8], visit: Visit
     ) throws(LogError) -> SegmentLog {
-        var start = try LogStart(
-            fileSystem: fileSystem, directory: directory, options: options, lane: lane)
-        try start.findSegments()
-        try start.visitDurable(visit)
-        try start.writeFresh(header: segmentHeader())
-        try start.visitMoved(visit)
-        return start.finish(segmentHeader)
+        try LogStart(
+            fileSystem: fileSystem, directory: directory, options: options, lane: lane,
+            segmentHeader: segmentHeader, visit: visit
+        ).resume()
     }
 }
 
-/// The steps of a start, in the order of its methods.
-private struct LogStart {
+/// A log that has been read and not yet changed.
+package struct LogStart {
     private struct Found {
         let header: SegmentHeader
         let file: any File
@@ -79,29 +78,39 @@ private struct LogStart {
     /// Where the last segment stops being readable.
     private var readableEnd: UInt64 = 0
     private var floor: UInt64 = 1
-    private var fresh: SegmentLog.Segment?
-    private var freshHeaderEnd: UInt64 = 0
+    private let segmentHeader: () -> [UInt8]
+    /// The payload of the fresh segment's first record.
+    private var freshHeader: [UInt8] = []
     private var report = LogRecovery()
 
-    init(
+    private var freshID: UInt64 { (ids.last ?? 0) + 1 }
+    private var freshHeaderEnd: UInt64 { UInt64(RecordFormat.size(payload: freshHeader.count)) }
+
+    /// Whether the directory has no segment.
+    package var isNew: Bool { chain.isEmpty }
+
+    /// Takes steps 1 to 5, with the parameters of `SegmentLog.recover`.
+    package init(
         fileSystem: any FileSystem, directory: String, options: SegmentLogOptions,
-        lane: (any Lane)?
+        lane: (any Lane)?, segmentHeader: @escaping () -> [UInt8], visit: SegmentLog.Visit
     ) throws(LogError) {
         self.fileSystem = fileSystem
         self.directory = directory
         self.options = options
         pool = SegmentPool(
             fileSystem: fileSystem, directory: directory, options: options, lane: lane)
-        let names = try onDisk { () throws(DiskError) in
-            try fileSystem.makeDirectory(directory)
-            return try fileSystem.list(directory)
-        }
+        self.segmentHeader = segmentHeader
+        let names = try onDisk { () throws(DiskError) in try fileSystem.listIfPresent(directory) }
         ids = names.compactMap(SegmentName.id).sorted()
+        try findSegments()
+        try visitDurable(visit)
+        planFresh()
+        try visitMoved(visit)
     }
 
     // MARK: 1–3: what is there
 
-    mutating func findSegments() throws(LogError) {
+    private mutating func findSegments() throws(LogError) {
         for id in ids.reversed() {
             if let found = try open(id) {
                 chain = [found]
@@ -191,7 +200,7 @@ private struct LogStart {
 
     // MARK: 4: what is durable
 
-    mutating func visitDurable(_ visit: SegmentLog.Visit) throws(LogError) {
+    private mutating func visitDurable(_ visit: SegmentLog.Visit) throws(LogError) {
         for found in chain {
             report.segments += 1
             let id = found.header.segment
@@ -227,7 +236,7 @@ private struct LogStart {
         }
     }
 
-    // MARK: 5: a fresh segment for the tail
+    // MARK: 5 and 6: a fresh segment for the tail
 
     /// Calls `body` for every record of the owner past the last mark.
     private func forTail(
@@ -244,8 +253,8 @@ private struct LogStart {
         }
     }
 
-    mutating func writeFresh(header owner: [UInt8]) throws(LogError) {
-        let id = (ids.last ?? 0) + 1
+    private mutating func planFresh() {
+        let id = freshID
         var header = SegmentHeader(
             segment: id, previous: 0, previousEnd: 0, first: chain.isEmpty ? id : floor)
         if let last = chain.last {
@@ -253,9 +262,15 @@ private struct LogStart {
             header.previous = isProved ? last.header.segment : last.header.previous
             header.previousEnd = isProved ? last.end : last.header.previousEnd
         }
-        let payload = header.encode(owner: owner)
-        let headerEnd = UInt64(RecordFormat.size(payload: payload.count))
-        let made = try onDisk { () throws(DiskError) in try pool.prepare(id: id) }
+        freshHeader = header.encode(owner: segmentHeader())
+    }
+
+    private func writeFresh() throws(LogError) -> SegmentLog.Segment {
+        let (id, headerEnd) = (freshID, freshHeaderEnd)
+        let made = try onDisk { () throws(DiskError) in
+            try fileSystem.makeDirectory(directory)
+            return try pool.prepare(id: id)
+        }
         var buffer: [UInt8] = []
         var written = headerEnd
         try forTail { (type, payload) throws(LogError) in
@@ -270,7 +285,7 @@ private struct LogStart {
         }
         let end = written + UInt64(buffer.count)
         var front: [UInt8] = []
-        payload.withUnsafeBytes { raw in
+        freshHeader.withUnsafeBytes { raw in
             RecordFormat.append(
                 type: RecordFormat.segmentHeaderType, payload: raw,
                 mark: end > headerEnd ? end : 0, id: id, offset: 0, to: &front)
@@ -283,12 +298,11 @@ private struct LogStart {
             try made.file.write(front, at: 0)
             try made.file.sync()
         }
-        fresh = SegmentLog.Segment(id: id, file: made.file, end: end)
-        freshHeaderEnd = headerEnd
+        return SegmentLog.Segment(id: id, file: made.file, end: end)
     }
 
-    mutating func visitMoved(_ visit: SegmentLog.Visit) throws(LogError) {
-        guard let id = fresh?.id else { return }
+    private mutating func visitMoved(_ visit: SegmentLog.Visit) throws(LogError) {
+        let id = freshID
         var offset = freshHeaderEnd
         var moved = 0
         try forTail { (type, payload) throws(LogError) in
@@ -300,7 +314,9 @@ private struct LogStart {
         report.records += moved
     }
 
-    func finish(_ segmentHeader: @escaping () -> [UInt8]) -> SegmentLog {
+    /// Takes step 6. All records that were visited are durable when this returns.
+    package consuming func resume() throws(LogError) -> SegmentLog {
+        let fresh = try writeFresh()
         var chain = chain
         if let last = chain.last, last.end == 0 { chain.removeLast() }
         // What lies behind counts no more; its space comes back. Failing to is harmless.
@@ -312,8 +328,7 @@ private struct LogStart {
         }
         return SegmentLog(
             options: options, pool: pool, segmentHeader: segmentHeader,
-            recovery: report, segments: segments + (fresh.map { [$0] } ?? []),
-            floor: floor)
+            recovery: report, segments: segments + [fresh], floor: floor)
     }
 
     private func path(_ id: UInt64) -> String {

@@ -190,7 +190,7 @@ struct GroupRecovery {
 extension GroupRecovery.Group {
     /// The group's state as segments restate it.
     var state: GroupState {
-        // A start that is refused writes a header too, and the next start must also be refused.
+        // The fresh header is made before the log's tail is read, and must keep the stated base.
         let base = isShort ? statedBase : LogBase(index: log.baseIndex, term: log.baseTerm)
         return GroupState(
             group: start.group, replica: start.replica, hardState: hardState,

@@ -27,16 +27,10 @@ extension Replicator {
         fileLane: (any Lane)? = nil, readLane: (any Lane)? = nil,
         complete: @escaping @Sendable (LogCompletion) -> Void
     ) throws(LogError) -> Replicator {
-        precondition(
-            options.raft.entryBytesMax <= 8 << 20, "an entry must fit into a record of 16 MiB")
-        let (recovered, positions, extents, writer, log) = try recover(
-            fileSystem, directory, starts, options, fileLane)
-        writer.attach(log)
-        let replicas = recovered.map { (id: $0.start.group, replica: $0.replica(options)) }
-        return Replicator(
-            options: options, replicas: replicas, positions: positions,
-            extents: extents, writer: writer, lane: lane, readLane: readLane ?? lane,
-            complete: complete)
+        try RecoveredLog(
+            fileSystem, directory, groups: starts, options: options, fileLane: fileLane
+        )
+        .resume(lane: lane, readLane: readLane ?? lane, complete: complete)
     }
 
     /// Starts another group, with an empty log.
@@ -74,9 +68,7 @@ extension Replicator {
     package static func entries(
         _ fileSystem: any FileSystem, _ directory: String, groups starts: [GroupStart]
     ) throws(LogError) -> [GroupID: [Entry]] {
-        let (groups, _, _, _, log) = try recover(
-            fileSystem, directory, starts, ReplicatorOptions(), nil)
-        log.close()
+        let groups = try RecoveredLog(fileSystem, directory, groups: starts).groups
         var entries: [GroupID: [Entry]] = [:]
         for group in groups {
             entries[group.start.group] = (group.log.baseIndex..<group.log.lastIndex).map {
@@ -85,39 +77,10 @@ extension Replicator {
         }
         return entries
     }
-
-    private static func recover(
-        _ fileSystem: any FileSystem, _ directory: String, _ starts: [GroupStart],
-        _ options: ReplicatorOptions, _ fileLane: (any Lane)?
-    ) throws(LogError) -> ([GroupRecovery.Group], [GroupID: Int], LogExtents, LogWriter, SegmentLog)
-    {
-        let starts = starts.sorted { $0.group < $1.group }
-        var positions: [GroupID: Int] = [:]
-        for (position, start) in starts.enumerated() {
-            precondition(positions[start.group] == nil, "a group is here once")
-            positions[start.group] = position
-        }
-        var recovery = GroupRecovery(
-            starts, positions: positions, directory: directory, isExact: options.hasPeers)
-        let writer = LogWriter(states: recovery.groups.map(\.state))
-        let log = try SegmentLog.recover(
-            fileSystem: fileSystem, directory: directory, options: options.log, lane: fileLane,
-            segmentHeader: { writer.segmentHeader() },
-            visit: { (position, type, payload) throws(LogError) in
-                try recovery.take(position, type: type, payload)
-                if type == RaftLogFormat.hardStateType || type == RecordFormat.segmentHeaderType {
-                    writer.restate(recovery.states)
-                }
-            })
-        let recovered = try recovery.finish()
-        recovery.extents.note(segment: log.end.segment)
-        writer.restate(recovered.map(\.state))
-        return (recovered, positions, recovery.extents, writer, log)
-    }
 }
 
 extension GroupRecovery.Group {
-    fileprivate func replica(_ options: ReplicatorOptions) -> Replica {
+    func replica(_ options: ReplicatorOptions) -> Replica {
         Replica(
             id: start.replica, configuration: start.configuration, options: options.raft,
             hardState: hardState, log: log, applied: start.appliedIndex,

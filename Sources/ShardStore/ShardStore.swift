@@ -81,24 +81,28 @@ package final class ShardStore: Sendable {
     /// - Parameters:
     ///   - isOwn: true for replica ids that this node ever had, see ``StoreFiles``.
     ///   - isCheckpoint: a tree alone is opened, whose log is elsewhere.
+    ///   - accept: the service's own checks, which run before any file changes.
     ///   - failed: called when the store has to stop, on one of its lanes.
     ///   - corrupt: called for each table that goes into quarantine.
+    /// - Throws: ``ShardStoreError``, or what `accept` throws.
     package init(
         fileSystem: any FileSystem, directory: String, clock: any Clock,
         scheduler: any Scheduler, options: ShardStoreOptions, shards: [ShardPlacement],
         cluster: ClusterLinks = .alone, isOwn: (ReplicaID) -> Bool = { _ in false },
-        isCheckpoint: Bool = false, failed: @escaping @Sendable (StoreFailure) -> Void,
+        isCheckpoint: Bool = false, accept: (RecoveredStore) throws -> Void = { _ in },
+        failed: @escaping @Sendable (StoreFailure) -> Void,
         corrupt: @escaping @Sendable (TreeError) -> Void = { _ in }
-    ) throws(ShardStoreError) {
+    ) throws {
         let lanes = StoreLanes(scheduler)
         let consensusBox = InputBox<ConsensusLoop.Input>(
             limit: StoreLimits.commandsMax, lane: lanes.consensus)
         let applyBox = InputBox<ApplyLoop.Input>(
             limit: StoreLimits.applyInputsMax, lane: lanes.apply)
-        do throws(ShardStoreError) {
+        do {
             files = try StoreFiles.open(
                 fileSystem: fileSystem, directory: directory, scheduler: scheduler,
                 options: options, shards: shards, isOwn: isOwn, isCheckpoint: isCheckpoint,
+                accept: accept,
                 completed: { consensusBox.putCompletion(.logTurn($0), isHandedOver: true) },
                 installed: { cut in
                     consensusBox.putCompletion(.installed(cut))

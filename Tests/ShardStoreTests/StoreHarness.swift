@@ -125,8 +125,9 @@ final class StoreNode {
         _ disk: SimulatedFileSystem, seed: UInt64, tiny: Bool = true,
         segmentBytes: Int? = nil, shards: [ShardPlacement] = StoreNode.shards,
         hasPeers: Bool = false,
-        isOwn: (ReplicaID) -> Bool = { _ in false }
-    ) throws(ShardStoreError) {
+        isOwn: (ReplicaID) -> Bool = { _ in false },
+        accept: (RecoveredStore) throws -> Void = { _ in }
+    ) throws {
         scheduler = SimulatedScheduler(seed: seed)
         machine = scheduler.group()
         var tree = TreeOptions(keyspaces: Commands.keyspaces)
@@ -148,7 +149,7 @@ final class StoreNode {
         options.dirtyMsMax = 1000
         store = try ShardStore(
             fileSystem: disk, directory: "/data", clock: scheduler.clock, scheduler: machine,
-            options: options, shards: shards, isOwn: isOwn,
+            options: options, shards: shards, isOwn: isOwn, accept: accept,
             failed: failed.add)
     }
 

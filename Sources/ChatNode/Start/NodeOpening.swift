@@ -90,19 +90,22 @@ struct NodeOpening {
         }
     }
 
+    /// Damage to the tables may show only once the log is out of the way, so there are two tries.
     private func openOrRebuild() throws -> (ShardStore, BlobStore, Formation) {
-        do {
-            return try openOnce()
-        } catch let error as ShardStoreError where canBeRebuilt {
-            switch error {
-            case .log(let cause) where cause.isCorrupt:
-                try setAside(isTreeSound: true, "\(error)")
-            case .tree(let cause) where cause.isCorrupt:
-                try setAside(isTreeSound: false, "\(error)")
-            default: throw error
+        for _ in 0..<2 {
+            do {
+                return try openOnce()
+            } catch let error as ShardStoreError where canBeRebuilt {
+                switch error {
+                case .log(let cause) where cause.isCorrupt:
+                    try setAside(isTreeSound: true, "\(error)")
+                case .tree(let cause) where cause.isCorrupt:
+                    try setAside(isTreeSound: false, "\(error)")
+                default: throw error
+                }
             }
-            return try openOnce()
         }
+        return try openOnce()
     }
 
     /// What looks after the disk of a store that is open; a failure closes it.
@@ -196,48 +199,42 @@ struct NodeOpening {
         guard let formation = superblock.formation else {
             throw StartFailure("\(directory.path) belongs to no cluster yet")
         }
-        var opened: ShardStore?
-        do {
-            let store = try openStore(superblock, formation)
-            opened = store
-            try requireNobodyMissing(store, formation)
-            try readLevels(store)
-            var volumes = configuration.volumes
-            volumes.openFilesMax = configuration.openFiles.volumes
-            let blobs = try BlobStore.open(
-                fileSystem: seams.fileSystem, directory: directory.blobPath, options: volumes,
-                random: seams.random)
-            for corruption in blobs.corruption { hooks.incident("\(corruption)") }
-            return (store, blobs, formation)
-        } catch {
-            opened?.stop()
-            opened?.close()
-            throw error
+        var level = ShardLevel.first
+        var blobs: BlobStore?
+        let store = try openStore(superblock, formation) { found in
+            try requireNobodyMissing(found, formation)
+            level = try highestLevel(in: found)
+            blobs = try openBlobs()
         }
+        guard let blobs else { preconditionFailure("a store opens only after it was accepted") }
+        store.cluster.reached(level)
+        return (store, blobs, formation)
+    }
+
+    private func openBlobs() throws -> BlobStore {
+        var volumes = configuration.volumes
+        volumes.openFilesMax = configuration.openFiles.volumes
+        let blobs = try BlobStore.open(
+            fileSystem: seams.fileSystem, directory: directory.blobPath, options: volumes,
+            random: seams.random)
+        for corruption in blobs.corruption { hooks.incident("\(corruption)") }
+        return blobs
     }
 
     /// An older program must not go on with rows that it takes for something else.
-    private func readLevels(_ store: ShardStore) throws {
-        for shard in store.owners.map.all where !store.owners.vacant.contains(shard) {
-            let level = try read(store) { try $0.level(of: UInt16(shard)) }
-            guard level <= configuration.newestLevel else {
-                throw StartFailure("\(directory.path): \(LaterRelease())")
-            }
-            store.cluster.reached(level)
+    private func highestLevel(in found: RecoveredStore) throws -> ShardLevel {
+        let held = found.owners.map.all.filter { !found.owners.vacant.contains($0) }
+        let level =
+            try held.map { try ChatQueries(found.rows).level(of: UInt16($0)) }.max() ?? .first
+        guard level <= configuration.newestLevel else {
+            throw StartFailure("\(directory.path): \(LaterRelease())")
         }
+        return level
     }
 
-    private func read<Value>(
-        _ store: ShardStore, _ body: (ChatQueries<Snapshot>) throws -> Value
-    ) throws -> Value {
-        do {
-            return try body(ChatQueries(store.tree.snapshot()))
-        } catch let error as TreeError {
-            throw ShardStoreError.tree(error)
-        }
-    }
-
-    private func openStore(_ superblock: Superblock, _ formation: Formation) throws -> ShardStore {
+    private func openStore(
+        _ superblock: Superblock, _ formation: Formation, accept: (RecoveredStore) throws -> Void
+    ) throws -> ShardStore {
         var tree = TreeOptions(keyspaces: KeySchema.all)
         tree.sizeForNode(memtableBytes: configuration.memtableBytes)
         tree.scrubBytesPerSecond = configuration.scrubBytesPerSecond
@@ -276,7 +273,7 @@ struct NodeOpening {
             cluster: ClusterLinks(
                 own: hello, nodes: configuration.cluster?.nodes ?? [], shards: shards.all.count,
                 port: hasPeers ? seams.peers : nil),
-            isOwn: { ReplicaName.node(of: $0) == superblock.number },
+            isOwn: { ReplicaName.node(of: $0) == superblock.number }, accept: accept,
             failed: { [fail] in fail(.store($0)) },
             corrupt: { [fail, hooks, hasPeers, soleVoter] corruption in
                 // What this node can't read its peers have: it stops, and gets it from them.
@@ -311,14 +308,13 @@ struct NodeOpening {
     /// A node that is configured to be alone must not act for a group that has others. Nor may a
     /// file leave out a founder that its groups still have, while no map but the files' is known:
     /// a leader would take it for removed.
-    private func requireNobodyMissing(_ store: ShardStore, _ formation: Formation) throws {
-        if hasPeers, try read(store, { try $0.clusterMap() }) != nil { return }
+    private func requireNobodyMissing(_ found: RecoveredStore, _ formation: Formation) throws {
+        if hasPeers, try ChatQueries(found.rows).clusterMap() != nil { return }
         let named = Set(configuration.cluster?.nodes.map(\.number) ?? [])
             .union([directory.superblock.number])
         let founders = Set(formation.founders.map(\.number))
-        for shard in store.owners.map.all {
-            let others = (store.replicator.status(of: shard)?.configuration.members ?? [])
-                .map(ReplicaName.node(of:))
+        for group in found.configurations {
+            let others = group.members.map(ReplicaName.node(of:))
                 .filter { !named.contains($0) && (!hasPeers || founders.contains($0)) }
             guard others.isEmpty else {
                 let nodes = Set(others).sorted().map { "\($0)" }.joined(separator: ", ")

@@ -4,7 +4,7 @@ import RecordLog
 import SortedTable
 
 /// Writes the manifest. Belongs to the install lane: one caller at a time.
-// Sendable: only jobs of the install lane, and `open` before the lane has any, touch it.
+// Sendable: only jobs of the install lane, and `resume` before the lane has any, touch it.
 final class Manifest: @unchecked Sendable {
     private let store: TableStore
     private var writer: RecordFileWriter?

@@ -49,6 +49,16 @@ extension FileSystem {
         try syncDirectory(FilePath.parent(of: target))
     }
 
+    /// The names in a directory, or none if the directory is missing.
+    package func listIfPresent(_ directory: String) throws(DiskError) -> [String] {
+        do {
+            return try list(directory)
+        } catch {
+            guard error.reason == .notFound else { throw error }
+            return []
+        }
+    }
+
     /// An empty directory in memory does no harm.
     package func removeDirectory(_ path: String) throws(DiskError) {}
 

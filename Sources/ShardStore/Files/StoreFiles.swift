@@ -67,6 +67,8 @@ final class StoreFiles: @unchecked Sendable {
     /// in the order of its shard: recovery and work are one path. What recovery acted on is durable
     /// when this returns.
     ///
+    /// Tree and log are read and compared first, so a start that is refused changes no file.
+    ///
     /// - Parameters:
     ///   - shards: the shards placed here.
     ///   - isOwn: true for replica ids that this node ever had. Tables of a former incarnation,
@@ -74,6 +76,7 @@ final class StoreFiles: @unchecked Sendable {
     ///     decided.
     ///   - isCheckpoint: a tree alone is opened, whose log is elsewhere; else a log that is gone is
     ///     corruption.
+    ///   - accept: the service's own checks, which throw to refuse the start.
     ///   - completed: called on the log's lane; hand it to `replicator.completed` on the consensus
     ///     lane.
     ///   - installed: called on a lane of the tree when a cut is durable; hand it to
@@ -84,23 +87,24 @@ final class StoreFiles: @unchecked Sendable {
         fileSystem: any FileSystem, directory: String, scheduler: any Scheduler,
         options: ShardStoreOptions, shards: [ShardPlacement],
         isOwn: (ReplicaID) -> Bool = { _ in false }, isCheckpoint: Bool = false,
+        accept: (RecoveredStore) throws -> Void = { _ in },
         completed: @escaping @Sendable (LogCompletion) -> Void,
         installed: @escaping @Sendable (InstalledCut) -> Void,
         onTreeFailure: @escaping @Sendable (TreeError) -> Void,
         onTreeCorruption: @escaping @Sendable (TreeError) -> Void = { _ in }
-    ) throws(ShardStoreError) -> StoreFiles {
+    ) throws -> StoreFiles {
         let tree: Tree
         do throws(TreeError) {
-            tree = try Tree.open(
+            tree = try Tree.read(
                 fileSystem: fileSystem, directory: directory + "/tree", options: options.tree,
                 scheduler: scheduler, onFailure: onTreeFailure, onCorruption: onTreeCorruption)
         } catch {
-            throw .tree(error)
+            throw ShardStoreError.tree(error)
         }
         let lanes =
             [scheduler.hotLane("log", mayBlock: true)]
             + ["log-files", "log-read"].map { scheduler.lane($0) }
-        do throws(ShardStoreError) {
+        do {
             let owners = try readOwners(tree, options.scheme)
             let (positions, hasBegun) = try recoveredPositions(
                 tree, shards + children(of: shards, in: owners.map), isOwn, directory: directory)
@@ -108,15 +112,28 @@ final class StoreFiles: @unchecked Sendable {
             var options = options
             // Every store that was open left a segment.
             if hasBegun { options.replication.log.mayBeNew = isCheckpoint }
-            let replicator = try openLog(
-                fileSystem, directory + "/log", positions, options, lanes, completed: completed)
+            let log = try RecoveredLog(
+                fileSystem, directory + "/log", groups: positions.map(\.groupStart),
+                options: options.replication, fileLane: lanes[1])
+            if log.isNew, tree.installedState == nil, tree.foundUnlistedTables {
+                throw TreeError.corrupt(
+                    file: directory + "/tree", offset: 0,
+                    expected: "a manifest or a log that accounts for the tables", found: "neither")
+            }
+            try accept(
+                RecoveredStore(
+                    rows: tree.snapshot(), owners: owners, configurations: log.configurations))
+            // The log's fresh segment names the tree's positions, so these become durable first.
+            try tree.resume()
+            let replicator = try log.resume(lane: lanes[0], readLane: lanes[2], complete: completed)
             return StoreFiles(
                 tree: tree, owners: owners, replicator: replicator, lanes: lanes, options: options,
                 positions: positions, installed: installed)
         } catch {
             tree.close()
             for lane in lanes { lane.stop() }
-            throw error
+            throw (error as? TreeError).map(ShardStoreError.tree)
+                ?? (error as? LogError).map(ShardStoreError.log) ?? error
         }
     }
 
@@ -182,21 +199,6 @@ final class StoreFiles: @unchecked Sendable {
             positions[place].replica = replica
         }
         return (positions, hasBegun)
-    }
-
-    private static func openLog(
-        _ fileSystem: any FileSystem, _ directory: String, _ positions: [ShardPosition],
-        _ options: ShardStoreOptions, _ lanes: [any Lane],
-        completed: @escaping @Sendable (LogCompletion) -> Void
-    ) throws(ShardStoreError) -> Replicator {
-        let starts = positions.map(\.groupStart)
-        do throws(LogError) {
-            return try Replicator.open(
-                fileSystem, directory, groups: starts, options: options.replication,
-                lane: lanes[0], fileLane: lanes[1], readLane: lanes[2], complete: completed)
-        } catch {
-            throw .log(error)
-        }
     }
 
     // MARK: Apply lane

@@ -1,0 +1,67 @@
+import LSMTree
+import Platform
+import Simulation
+import TestSupport
+import Testing
+
+@testable import ShardStore
+
+@Suite struct RefusedStartTests {
+    private struct Refusal: Error {}
+
+    private let disk = SimulatedFileSystem(seed: 1)
+    private let rows: TreeModel
+
+    /// A first run that has made tables, and has dropped the log behind them.
+    init() throws {
+        let node = try StoreNode(disk, seed: 1)
+        try node.settle()
+        for number in UInt64(1)...28 {
+            #expect(node.propose(ShardID(number % 3), number))
+            try node.settle()
+        }
+        rows = try TreeModel.read(node.store.tree)
+        node.machine.kill()
+        disk.powerCycle(seed: 1)
+    }
+
+    private func files(_ disk: SimulatedFileSystem) -> [String: [UInt8]?] {
+        Dictionary(uniqueKeysWithValues: disk.paths.map { ($0, disk.contents($0)) })
+    }
+
+    @Test(
+        "with a shortened manifest, a start finds all rows or changes no file",
+        arguments: [true, false])
+    func shortManifest(hasLog: Bool) throws {
+        let manifest = try #require(disk.paths(ending: ".manifest").last)
+        let whole = try #require(disk.contents(manifest))
+        var refusedByLog = 0
+        for length in stride(from: 0, to: whole.count, by: 11) {
+            let copy = disk.copy()
+            copy.setContents(manifest, Array(whole[..<length]))
+            for path in copy.paths(ending: ".log") where !hasLog { try copy.unlink(path) }
+            let before = files(copy)
+            do {
+                let node = try StoreNode(copy, seed: 2)
+                try node.settle()
+                #expect(try TreeModel.read(node.store.tree) == rows, "\(length) bytes")
+                node.machine.kill()
+            } catch let error as ShardStoreError {
+                if case .log = error { refusedByLog += 1 }
+                let isUnchanged = files(copy) == before
+                #expect(isUnchanged, "\(length) bytes: \(error)")
+            }
+        }
+        #expect(refusedByLog > 0)
+    }
+
+    @Test("a start that the service refuses changes no file")
+    func refusedByService() {
+        let before = files(disk)
+        #expect(throws: Refusal.self) {
+            try StoreNode(disk, seed: 2, accept: { _ in throw Refusal() })
+        }
+        let isUnchanged = files(disk) == before
+        #expect(isUnchanged)
+    }
+}
