@@ -14,10 +14,12 @@ package struct ShardLevel: RawRepresentable, Comparable, Sendable {
     /// Rows keep nothing that was edited away or erased. They tell what stood when somebody left,
     /// and who was only put into a conversation.
     package static let discreet = ShardLevel(rawValue: 2)
-    /// The rules that came after release 0.3.0. They may still change.
+    /// The rules of release 0.4.0.
     package static let careful = ShardLevel(rawValue: 3)
+    /// The rules that came after release 0.4.0. They may still change.
+    package static let sturdy = ShardLevel(rawValue: 4)
     /// The highest that this program knows.
-    package static let newest = careful
+    package static let newest = sturdy
 
     /// An older one is lower.
     package static func < (one: Self, other: Self) -> Bool { one.rawValue < other.rawValue }

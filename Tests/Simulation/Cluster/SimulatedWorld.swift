@@ -47,7 +47,7 @@ final class SimulatedWorld: @unchecked Sendable {
     /// Nodes start with an older program now and then.
     var isMixed: Bool
     /// The highest level that the older program knows: that of one of the releases.
-    var olderProgram: ShardLevel { options.seed.isMultiple(of: 2) ? .first : .discreet }
+    var olderProgram: ShardLevel { [.first, .discreet, .careful][Int(options.seed % 3)] }
     /// By which rules each shard was seen to go.
     var levels: [GroupID: ShardLevel] = [:]
     private(set) var nextRequest: UInt64 = 1
