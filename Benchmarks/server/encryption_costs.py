@@ -7,7 +7,7 @@
 
 Rounds are interleaved, and each figure is a median with its range.
 
-    .venv-outside/bin/python Tests/Outside/encryption_costs.py [--rounds 9] [--only page]
+    .venv-outside/bin/python Benchmarks/server/encryption_costs.py [--rounds 9] [--only page]
 """
 
 import argparse
@@ -20,6 +20,7 @@ from contextlib import ExitStack
 from pathlib import Path
 from statistics import median
 
+import outside_path  # noqa: F401
 from chromium import launch
 from cores import Core
 from encrypting import await_decrypting_worker, phrase_of

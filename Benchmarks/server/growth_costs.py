@@ -9,10 +9,10 @@ people   Everybody is connected, is in three groups of ten on average, and sends
          100 bytes and reads two pages a minute; the rates are rounded up to whole numbers a second.
          There is no TLS, and there are no marks, searches or files.
 
-    .venv-outside/bin/python Tests/Outside/growth_costs.py group
-    .venv-outside/bin/python Tests/Outside/growth_costs.py group --members 200 --messages 10
-    .venv-outside/bin/python Tests/Outside/growth_costs.py people
-    .venv-outside/bin/python Tests/Outside/growth_costs.py people --people 50 --seconds 5
+    .venv-outside/bin/python Benchmarks/server/growth_costs.py group
+    .venv-outside/bin/python Benchmarks/server/growth_costs.py group --members 200 --messages 10
+    .venv-outside/bin/python Benchmarks/server/growth_costs.py people
+    .venv-outside/bin/python Benchmarks/server/growth_costs.py people --people 50 --seconds 5
 """
 
 import argparse
@@ -31,6 +31,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
+import outside_path  # noqa: F401
 from json_socket import JSON_FRAMES
 from relays import Relay, Upstream, megabytes, metric
 from rooms import Member
@@ -197,7 +198,9 @@ def stored_bytes(folder: Path, messages: int) -> float:
         text = " ".join(random.Random(number).choices(words, k=TEXT_BYTES))[:TEXT_BYTES]
         members[number % 10].at(node.site).say(rooms[number % len(rooms)], text)
 
-    manual = "".join(page.read_text() for page in sorted(ROOT.glob("docs/*.md")))
+    readers = ("develop", "engine", "operate", "use")
+    pages = [page for reader in readers for page in ROOT.glob(f"docs/{reader}/*.md")]
+    manual = "".join(page.read_text() for page in sorted(pages))
     words = re.findall("[A-Za-z]+", manual)
     with running(folder) as node:
         members = [Member(node.site) for _ in range(10)]

@@ -8,8 +8,8 @@ Hashing 10,000 passwords would take half an hour, so all accounts but one on eac
 through the tests' OpenID Connect provider. They are listed and found like any other. The one with
 a password asks the questions and signs in.
 
-    .venv-outside/bin/python Tests/Outside/many_accounts.py
-    .venv-outside/bin/python Tests/Outside/many_accounts.py --accounts 200 --rounds 20
+    .venv-outside/bin/python Benchmarks/server/many_accounts.py
+    .venv-outside/bin/python Benchmarks/server/many_accounts.py --accounts 200 --rounds 20
 """
 
 import argparse
@@ -24,6 +24,7 @@ from contextlib import ExitStack, closing
 from functools import partial
 from pathlib import Path
 
+import outside_path  # noqa: F401
 from provider import Provider
 from rooms import Caller, Member
 from servers import Server

@@ -3,7 +3,7 @@
 Then every acknowledged file must have its exact bytes in the volumes of every node, and the space
 of erased ones must come back. Needs 26 GB of disk and about ten minutes.
 
-    .venv-outside/bin/python Tests/Outside/many_files.py [--uploads 500] [--gigabytes 8]
+    .venv-outside/bin/python Benchmarks/server/many_files.py [--uploads 500] [--gigabytes 8]
 """
 
 import argparse
@@ -22,6 +22,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
+import outside_path  # noqa: F401
 from nodes import Node, Nodes
 from rooms import Member
 from servers import BINARIES, wait_until

@@ -7,8 +7,8 @@ after the last message, so it includes indexing. Build both programs with Tools/
 With --bots, this build also has so many connected bots, each in a group of its own.
 Exit code 1: a ratio of the medians is above 1.05.
 
-    .venv-outside/bin/python Tests/Outside/message_costs.py ../earlier/.build/release/magpie
-    .venv-outside/bin/python Tests/Outside/message_costs.py ../earlier/magpie --nodes 1 --runs 9 --bots 50
+    .venv-outside/bin/python Benchmarks/server/message_costs.py ../earlier/.build/release/magpie
+    .venv-outside/bin/python Benchmarks/server/message_costs.py ../earlier/magpie --nodes 1 --runs 9 --bots 50
 """
 
 import argparse
@@ -21,6 +21,7 @@ import time
 from contextlib import ExitStack, closing
 from pathlib import Path
 
+import outside_path  # noqa: F401
 from bots import Bot
 from rooms import Caller, Member
 from servers import BINARIES, processor_seconds

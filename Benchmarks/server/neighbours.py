@@ -6,8 +6,8 @@ of both beside each kind of flood and without it, in turns. Exit code 1: a flood
 one of them in the median. Floods run at the lowest priority, since they share this machine with the
 server; each has run for some seconds before it counts.
 
-    .venv-outside/bin/python Tests/Outside/neighbours.py
-    .venv-outside/bin/python Tests/Outside/neighbours.py --rounds 3 pages frames
+    .venv-outside/bin/python Benchmarks/server/neighbours.py
+    .venv-outside/bin/python Benchmarks/server/neighbours.py --rounds 3 pages frames
 """
 
 import argparse
@@ -28,6 +28,7 @@ from pathlib import Path
 from socket import create_connection
 from typing import Any
 
+import outside_path  # noqa: F401
 from people import PASSWORD, Person, Site
 from servers import BINARIES, Server
 

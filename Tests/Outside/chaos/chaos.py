@@ -28,7 +28,7 @@ from network import Namespaces, Proxies
 from zone_network import ZoneNetwork
 from zone_trial import ZoneTrial
 
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[3]
 VENV = ROOT / ".venv-chaos"
 WEBSOCKETS = "websockets==15.0.1"
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The checker sees: each broken promise is planted once, and found.    python3 Tests/Chaos/test_history.py"""
+"""The checker sees: each broken promise is planted once, and found.    python3 Tests/Outside/chaos/test_history.py"""
 
 import unittest
 

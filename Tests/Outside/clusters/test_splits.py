@@ -1,4 +1,4 @@
-"""Shards split, with the commands of docs/GROWING.md, and clients notice nothing."""
+"""Shards split, with the commands of docs/operate/growing.md, and clients notice nothing."""
 
 import json
 import os

@@ -1,4 +1,4 @@
-"""Files on three of N nodes, with the commands of docs/GROWING.md."""
+"""Files on three of N nodes, with the commands of docs/operate/growing.md."""
 
 import random
 import shutil

@@ -1,4 +1,4 @@
-"""Conversations on three of six nodes, with the commands of docs/GROWING.md."""
+"""Conversations on three of six nodes, with the commands of docs/operate/growing.md."""
 
 import random
 import secrets

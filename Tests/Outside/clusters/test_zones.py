@@ -1,6 +1,6 @@
-"""Zones, standbys and partitioned presence, with the commands of docs/GROWING.md.
+"""Zones, standbys and partitioned presence, with the commands of docs/operate/growing.md.
 
-The upgrade needs the program of 35c5ef4. `Tests/Chaos/upgrade 35c5ef4` builds it, or
+The upgrade needs the program of 35c5ef4. `Tools/build-released 35c5ef4` builds it, or
 MAGPIE_RELEASED_BIN names its folder.
 """
 
@@ -17,10 +17,11 @@ from conftest import Keep
 from keeping import Chat, admin, magpie
 from people import LiveSocket, Site
 from rooms import Member
-from servers import BINARIES, ROOT, Program, await_acquainted, free_port, wait_until
+from servers import BINARIES, Program, await_acquainted, free_port, wait_until
 from zones import PATIENCE_SECONDS, ZoneNode, Zones, meanwhile, send
 
-RELEASED = Path(os.environ.get("MAGPIE_RELEASED_BIN", ROOT / ".build-35c5ef4" / "programs"))
+BUILDS = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache", "magpie")
+RELEASED = Path(os.environ.get("MAGPIE_RELEASED_BIN", BUILDS / "35c5ef4/.build/release"))
 PLACEMENT = ["placement", "set", "--survive", "zone", "--leader-region", "eu"]
 
 

@@ -20,7 +20,7 @@ from encryption_formats import (
 )
 from servers import ROOT
 
-[FILE] = (ROOT / "Tests/MagpieEncryptionTests/Vectors").glob("*.json")
+[FILE] = (ROOT / "Tests/Clients/MagpieEncryptionTests/Vectors").glob("*.json")
 VECTORS = json.loads(FILE.read_text())
 
 

@@ -79,7 +79,9 @@ def test_the_document_has_the_calls(site: Site) -> None:
     """Every path under /v1 in the sources, and each path with the methods that it takes."""
     document = document_of(site)
     assert document["servers"] == [{"url": site.url}]
-    sources = "".join(file.read_text() for file in ROOT.glob("Sources/Gateway/Routes/*.swift"))
+    sources = "".join(
+        file.read_text() for file in ROOT.glob("Sources/FrontEnd/Gateway/Routes/*.swift")
+    )
     routed = {re.sub(r":(\w+)", r"{\1}", path) for path in re.findall(r'"(/v1/\S+?)"', sources)}
     assert routed == {path for path in document["paths"] if path.startswith("/v1/")}
     assert {"/admin/users/{name}", "/admin/reports", "/media/{blob}"} <= set(document["paths"])

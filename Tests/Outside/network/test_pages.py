@@ -68,7 +68,7 @@ def test_page_below_a_path(
     page.fill("#text", "Hello from below a path")
     page.press("#text", "Enter")
     expect(page.locator(".msg[data-seq]")).to_contain_text("Hello from below a path")
-    page.set_input_files("#file", Path(__file__).parents[2] / "docs" / "images" / "web-client.png")
+    page.set_input_files("#file", Path(__file__).parents[3] / "docs" / "images" / "web-client.png")
     page.click("#send")
     page.wait_for_function(
         "() => [...document.querySelectorAll('.msg .pics img')]"

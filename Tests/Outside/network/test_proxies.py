@@ -1,4 +1,4 @@
-"""The blocks that docs/PROXIES.md prints, in Debian's nginx and Apache."""
+"""The blocks that docs/operate/proxies.md prints, in Debian's nginx and Apache."""
 
 import re
 from pathlib import Path

@@ -5,7 +5,7 @@ Needs root, and Debian's umoci, skopeo and python3-yaml. Everything runs in a ne
 It also makes the image a second time, so it belongs on the machine that made the first.
 
 Example:
-  sudo Tests/Outside/unpacked_image.py .build/package/magpie-0.4.0-amd64.oci.tar
+  sudo Tests/Outside/operations/unpacked_image.py .build/package/magpie-0.5.0-amd64.oci.tar
 
 Exit code 0: all is well; 1: something is not, and the last lines say what.
 """
@@ -30,7 +30,7 @@ import yaml
 from containers import GATEWAY, Container, Engine, Service, run, wait_until
 from first_chat import PASSWORD, Server, conversation
 
-PROJECT = Path(__file__).resolve().parents[2]
+PROJECT = Path(__file__).resolve().parents[3]
 BUNDLE = "/etc/ssl/certs/ca-certificates.crt"
 # The keys of a service that `Container` follows, or that ask for no more than it always does.
 KNOWN_KEYS = {"image", "ports", "volumes", "environment", "healthcheck", "read_only", "cap_drop"}

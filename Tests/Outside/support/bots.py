@@ -22,7 +22,7 @@ Fields = dict[str, Any]
 
 def example(language: str, number: int = 0) -> str:
     """A block of code from the manual."""
-    page = (ROOT / "docs" / "INTEGRATIONS.md").read_text()
+    page = (ROOT / "docs" / "use" / "integrations.md").read_text()
     return str(re.findall(rf"```{language}\n(.*?)```", page, re.DOTALL)[number])
 
 

@@ -14,9 +14,8 @@ from servers import ROOT, wait_until
 from tabs import await_worker, confirm, go_to, press, row
 
 SWITCH = "Encrypt this conversation"
-WORDS = (
-    (ROOT / "Sources/MagpieServer/Web/encryption/wordlist.js").read_text().split("`")[-2].split()
-)
+WORDLIST = ROOT / "Sources/Clients/WebClient/Web/encryption/wordlist.js"
+WORDS = WORDLIST.read_text().split("`")[-2].split()
 
 
 def phrase_of(secret: bytes) -> str:

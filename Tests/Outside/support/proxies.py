@@ -8,7 +8,7 @@ from pathlib import Path
 
 from servers import ROOT, Program, free_port
 
-PAGE = ROOT / "docs" / "PROXIES.md"
+PAGE = ROOT / "docs" / "operate" / "proxies.md"
 MODULES = Path("/usr/lib/apache2/modules")
 # What Debian's Apache has on without being asked.
 APACHE_DEFAULTS = ["mpm_event", "authz_core", "authz_host", "mime", "reqtimeout", "alias", "dir"]

@@ -15,7 +15,7 @@ from urllib.parse import urlsplit
 
 from people import Site
 
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[3]
 BINARIES = Path(os.environ.get("MAGPIE_BIN", ROOT / ".build" / "release"))
 
 

@@ -263,7 +263,7 @@ def test_the_page_returns_to_the_node_that_the_server_names(
 def test_the_balancer_of_the_proxies_page_hides_dead_and_frozen_nodes(
     start_nodes: StartNodes, tabs: Tabs, own_folder: Path, keep: Keep, certificate: Certificate
 ) -> None:
-    """The block and the settings are those of docs/PROXIES.md."""
+    """The block and the settings are those of docs/operate/proxies.md."""
     nodes = start_nodes(begin=False)
     block, port = filled_in(printed_blocks("nginx")[2], 0, certificate)
     for node in nodes.all:

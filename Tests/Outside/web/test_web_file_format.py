@@ -115,7 +115,7 @@ OUTER = {"blob": "b", "url": "/media/b"}
 
 def test_a_decrypted_file_keeps_only_a_type_that_the_server_shows_inline(page: Page) -> None:
     """The two lists are the same."""
-    source = (ROOT / "Sources/Gateway/Files/MediaDisposition.swift").read_text()
+    source = (ROOT / "Sources/FrontEnd/Gateway/Files/MediaDisposition.swift").read_text()
     inline = re.findall(r'"(\w+/\w+)"', source.partition("let inlineTypes")[2].partition("]")[0])
     assert "image/png" in inline
     others = ["image/svg+xml", "text/html", "application/pdf", "text/html;image/png", "video/x", ""]

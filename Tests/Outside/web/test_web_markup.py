@@ -351,7 +351,7 @@ EXAMPLES = {
     "- a\n    - b\n      c\n        1. d\n    - e\n- f\ng\n  - h": (
         "<item ->a</>|<item - 1>b</>|      c|<item 1. 2>d</>|<item - 1>e</>|<item ->f</>|g|<item ->h</>"
     ),
-    # Sources/ChatText writes these for webhooks, bots and imports.
+    # Sources/Chat/ChatText writes these for webhooks, bots and imports.
     "🔴 *Owner:* Ada, ⚠️*$5*, *#7 (new)*": "🔴 <bold>Owner:</> Ada, ⚠️<bold>$5</>, <bold>#7 (new)</>",
     "**_a_** *_~`b`~_*": "<bold><italic>a</></> <bold><italic><struck><code>b</></></></>",
     "*https://a.org/* **/deploy**": "<bold><link https://a.org/>https://a.org/</></> <bold>/deploy</>",

@@ -23,7 +23,7 @@ from rooms import Member
 from servers import ROOT
 from tabs import Tabs, enter, row
 
-WEB = ROOT / "Sources" / "MagpieServer" / "Web"
+WEB = ROOT / "Sources" / "Clients" / "WebClient" / "Web"
 
 
 @pytest.fixture(scope="module")

@@ -7,7 +7,7 @@ from typing import Any
 from servers import ROOT
 
 VECTORS = json.loads(
-    (ROOT / "Tests/MagpieEncryptionTests/Vectors/encryption-vectors.json").read_text()
+    (ROOT / "Tests/Clients/MagpieEncryptionTests/Vectors/encryption-vectors.json").read_text()
 )
 # It is a function of the vectors. Files have tests of their own.
 SCRIPT = Path(__file__).with_name("web_vectors.js").read_text().rstrip(";\n")
