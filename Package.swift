@@ -2,8 +2,8 @@
 import Foundation
 import PackageDescription
 
-// The house. Rank order is import order: see docs/ARCHITECTURE.md. Tools/Tidy holds the table and
-// fails on any import that a row does not name.
+// The targets stand below by folder. Each group of Sources imports only from those before it:
+// see docs/engine/architecture.md. Tools/Tidy fails on any other import.
 
 let optimized: [SwiftSetting] = [
     .swiftLanguageMode(.v6),
@@ -49,21 +49,21 @@ let lifecycle = Target.Dependency.product(
 let yams = Target.Dependency.product(name: "Yams", package: "Yams")
 
 func library(
-    _ name: String, _ dependencies: [Target.Dependency] = [], path: String? = nil,
-    exclude: [String] = [], plugins: [Target.PluginUsage] = [],
+    _ name: String, _ dependencies: [Target.Dependency] = [], exclude: [String] = [],
+    plugins: [Target.PluginUsage] = [],
     settings: [SwiftSetting] = optimized
 ) -> Target {
     .target(
-        name: name, dependencies: dependencies, path: path, exclude: exclude,
-        swiftSettings: settings, plugins: plugins)
+        name: name, dependencies: dependencies, exclude: exclude, swiftSettings: settings,
+        plugins: plugins)
 }
 
 func tool(
-    _ name: String, _ dependencies: [Target.Dependency], path: String, links: [String] = [],
+    _ name: String, _ dependencies: [Target.Dependency] = [], links: [String] = [],
     settings: [SwiftSetting] = optimized
 ) -> Target {
     .executableTarget(
-        name: name, dependencies: dependencies, path: path, swiftSettings: settings,
+        name: name, dependencies: dependencies, swiftSettings: settings,
         linkerSettings: links.map { .linkedLibrary($0) })
 }
 
@@ -122,310 +122,323 @@ let package = Package(
         .package(url: "https://github.com/jpsim/Yams", from: "6.2.2"),
         .package(url: "https://github.com/swift-server/async-http-client", from: "1.37.0"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
-    ],
-    targets: [
-        // System libraries
-        .systemLibrary(name: "CLZ4"),
-        .systemLibrary(name: "CXXHash"),
-        .systemLibrary(name: "CCrypto"),
-        .systemLibrary(name: "CZlib"),
-        .systemLibrary(name: "CLinux"),
-
-        // Rank 0
-        library("Bytes", ["CLZ4", "CXXHash"]),
-        library("Platform", ["Bytes", "CLinux"]),
-        library("RaftCore", ["Bytes"]),
-        // Rank 1
-        library("ChatModel", ["Bytes"]),
-        library("Archive", ["Bytes", "Platform", "CZlib"]),
-        library("ChatText", ["Bytes"]),
-        library("MediaPrivacy"),
-        library("Secrets", ["Bytes", "CCrypto"]),
-        library("RecordLog", ["Bytes", "Platform"]),
-        library("SortedTable", ["Bytes", "Platform"]),
-        library("BlobStore", ["Bytes", "Platform"]),
-        library("Outbound", ["Bytes", asyncHTTPClient, nioCore, nioHTTP1, nioPosix, nioSSL]),
-        // Rank 2
-        library("LSMTree", ["Bytes", "Platform", "RecordLog", "SortedTable"]),
-        library("Replication", ["Bytes", "Platform", "RecordLog", "RaftCore"]),
-        library("SearchIndex", ["Bytes", "Platform"]),
-        library("Presence", ["Bytes", "ChatModel"]),
-        library("RelayCache", ["Bytes", "Platform", "ChatModel"]),
-        library("FanOut", ["Bytes", "ChatModel"]),
-        library("WireProtocol", ["Bytes", "ChatModel", protobuf], exclude: ["magpie.proto"]),
-        library("WebSocketCodec", [nioCore]),
-        library("ChatImport", ["Bytes", "Platform", "Archive", "ChatText"]),
-        library("EncryptionCore", ["Bytes", "Platform", "ChatModel", "Secrets"]),
-        // Rank 3
-        library(
-            "ShardStore",
-            ["Bytes", "Platform", "ChatModel", "RecordLog", "RaftCore", "Replication", "LSMTree"]),
-        library("ChatEngine", ["Bytes", "ChatModel", "Secrets", "LSMTree"]),
-        library("Session", ["Bytes", "ChatModel", "FanOut"]),
-        library(
-            "WebPush",
-            [
-                "Bytes", "Platform", "ChatModel", "ChatText", "Secrets", "Outbound", "WireProtocol",
-                nioCore,
-                nioHTTP1, nioSSL, logging,
-            ]),
-        // Rank 4
-        library("Backup", ["Bytes", "Platform", "ChatModel", "Secrets", "LSMTree", "ChatEngine"]),
-        library(
-            "ChatSearch",
-            [
-                "Bytes", "Platform", "RaftCore", "ChatModel", "LSMTree", "Replication",
-                "SearchIndex", "ShardStore", "ChatEngine",
-            ]),
-        library(
-            "ChatMedia",
-            [
-                "Bytes", "Platform", "ChatModel", "Secrets", "BlobStore", "LSMTree", "Replication",
-                "ShardStore", "ChatEngine",
-            ]),
-        library("RelayLink", ["Bytes", "ChatModel", "FanOut", "WireProtocol", "Session"]),
-        library(
-            "PeerLink", ["Bytes", "Platform", "Replication", nioCore, nioPosix, nioSSL, logging]),
-        library(
-            "ACME",
-            [
-                "Bytes", "Platform", "Secrets", "Outbound", asyncHTTPClient, nioCore, nioHTTP1,
-                logging,
-            ], settings: unoptimized),
-        library(
-            "SlackAPI",
-            [
-                "Bytes", "Platform", "ChatModel", "ChatText", "Secrets", "Outbound",
-                "WebSocketCodec", "Session", nioCore, nioHTTP1, logging,
-            ], settings: unoptimizedInTests),
-        // Rank 5
-        library(
-            "Gateway",
-            [
-                "Bytes", "Platform", "ChatModel", "WireProtocol", "WebSocketCodec", "Session",
-                "FanOut", "RelayLink", "ChatText", "SlackAPI", httpTypes, nioCore, nioPosix,
-                nioHTTP1, nioHTTPTypes,
-                nioHTTPTypesHTTP1,
-                nioSSL, hummingbird, hummingbirdCore, logging, lifecycle,
-            ]),
-        library(
-            "ChatNode",
-            [
-                "Bytes", "Platform", "RaftCore", "ChatModel", "Secrets", "RecordLog",
-                "SortedTable", "BlobStore", "LSMTree", "Replication", "SearchIndex", "Presence",
-                "FanOut", "ShardStore", "ChatEngine", "ChatSearch", "Session", "MediaPrivacy",
-                "ChatMedia", "Archive", "Backup",
-            ]),
-        library(
-            "MagpieClient",
-            [
-                "Bytes", "Platform", "ChatModel", "WireProtocol", "WebSocketCodec", nioCore,
-                nioPosix, nioHTTP1, nioSSL,
-            ]),
-        // Rank 6
-        library(
-            "MagpieEncryption",
-            ["Bytes", "Platform", "ChatModel", "EncryptionCore", "WireProtocol", "MagpieClient"]),
-        library(
-            "Relay",
-            [
-                "Platform", "ChatModel", "WebSocketCodec", "WireProtocol", "RelayCache",
-                "RelayLink", "Gateway", "Outbound", asyncHTTPClient, httpTypes, hummingbirdCore,
-                logging, nioCore, nioHTTP1, nioPosix, nioSSL,
-            ]),
-        // Rank 7
-        library(
-            "MagpieServer",
-            [
-                "Bytes", "Platform", "ChatModel", "RecordLog", "LSMTree", "Replication",
-                "ShardStore", "ChatSearch", "ChatMedia", "ChatNode", "Session", "Secrets",
-                "Gateway", "WebPush", "SlackAPI", "Backup", "Relay", "RelayCache", "RelayLink",
-                "PeerLink", "ACME", "Outbound", "WebClient", "CZlib", asyncHTTPClient, yams,
-                logging, lifecycle, nioCore, nioHTTP1, nioPosix, nioSSL, signals,
-            ],
-            settings: unoptimized),
-        library(
-            "WebClient", path: "Sources/Clients/WebClient",
-            exclude: ["Web"], plugins: ["EmbedWebClient"], settings: unoptimized),
-        .plugin(name: "EmbedWebClient", capability: .buildTool(), path: "Tools/EmbedWebClient"),
-        // Rank 8
-        tool(
-            "magpie",
-            [
-                "Bytes", "Platform", "ChatModel", "ChatImport", "Backup", "ChatNode",
-                "ChatMedia", "Gateway", "WireProtocol", "MagpieServer", "Relay",
-                "Secrets", "Outbound", argumentParser, asyncHTTPClient, logging, nioHTTP1,
-            ],
-            path: "Sources/magpie", links: ["mimalloc"], settings: unoptimized),
-        tool(
-            "MagpieDump",
-            [
-                "Bytes", "Platform", "ChatModel", "ChatEngine", "RaftCore", "RecordLog",
-                "SortedTable", "BlobStore", "LSMTree", "Replication", "SearchIndex", "ShardStore",
-                argumentParser,
-            ], path: "Tools/MagpieDump", settings: unoptimizedInTests),
-        tool(
-            "MagpieLoad",
-            [
-                "Bytes", "Platform", "ChatModel", "WireProtocol", "MagpieClient",
-                "MagpieEncryption", histogram, nioCore, nioPosix, argumentParser,
-            ], path: "Tools/MagpieLoad"),
-        tool(
-            "MagpieSim", ["Bytes", "Platform", "Simulation", argumentParser],
-            path: "Tools/MagpieSim"),
-        tool(
-            "MagpieTorture",
-            [
-                "Bytes", "Platform", "ChatModel", "RaftCore", "RecordLog", "LSMTree",
-                "Replication", "ShardStore", argumentParser,
-            ], path: "Tools/MagpieTorture"),
-        tool("Tidy", [], path: "Tools/Tidy"),
-        tool(
-            "MagpieBench",
-            [
-                "Bytes", "Platform", "ChatModel", "ChatEngine", "RaftCore", "RecordLog",
-                "SortedTable", "LSMTree", "Replication", "SearchIndex", "ShardStore",
-                "WireProtocol", "WebSocketCodec", "MagpieClient", argumentParser, histogram,
-                nioCore, nioPosix, "Presence",
-            ] + peers.map { .byName(name: $0) }, path: "Benchmarks/MagpieBench",
-            settings: unoptimizedInTests),
-
-        // Tests
-        library(
-            "Simulation",
-            [
-                "Bytes", "Platform", "RaftCore", "ChatModel", "Secrets", "FanOut", "LSMTree",
-                "Replication", "ShardStore", "ChatEngine", "ChatSearch", "Session", "ChatNode",
-                "BlobStore", "ChatMedia", "Backup", "RecordLog", "RelayCache", "RelayLink",
-            ], path: "Tests/Simulation"),
-        library(
-            "Fuzz",
-            [
-                "Bytes", "Platform", "RaftCore", "ChatModel", "RecordLog", "SortedTable",
-                "LSMTree", "Replication", "SearchIndex", "ShardStore", "MediaPrivacy", "BlobStore",
-                "ChatMedia", "Archive", "ChatImport", "Backup", "ChatEngine", "EncryptionCore",
-                "FanOut", "Session", "RelayLink", "ChatText", "ChatSearch", "ChatNode",
-            ], path: "Tests/Fuzz"),
-        library("TestSupport", ["Bytes", "LSMTree", "Simulation"], path: "Tests/TestSupport"),
-        // These tests name MagpieSim and MagpieLoad only so that building the tests makes every
-        // program but `magpie`, whose mimalloc would meet the `malloc` of CAllocationCount.
-        tests(
-            "Simulation",
-            [
-                "Bytes", "Platform", "ChatModel", "Replication", "Session", "ChatNode",
-                "MagpieSim", "MagpieLoad",
-            ]),
-        .target(name: "CAllocationCount", path: "Tests/CAllocationCount"),
-        tests("Platform", ["Bytes", "Simulation", "TestSupport"]),
-        tests("RaftCore", ["Bytes", "TestSupport"], copies: ["Scenarios"]),
-        tests("ChatModel", ["Bytes", "Fuzz", "TestSupport"], copies: ["Golden"]),
-        tests("MediaPrivacy", ["Bytes", "Fuzz"]),
-        tests("Archive", ["Bytes", "Platform"]),
-        tests("Secrets", ["Bytes"]),
-        tests("Outbound", [asyncHTTPClient, nioCore]),
-        tests("RecordLog", ["Bytes", "Platform", "Simulation", "TestSupport"], copies: ["Golden"]),
-        tests("SortedTable", ["Bytes", "Platform", "TestSupport", "Fuzz"], copies: ["Golden"]),
-        tests("BlobStore", ["Bytes", "Platform", "Simulation", "TestSupport"], copies: ["Golden"]),
-        tests(
-            "LSMTree",
-            [
-                "Bytes", "Platform", "RecordLog", "SortedTable", "Simulation", "CAllocationCount",
-                "TestSupport",
-            ],
-            copies: ["Golden"]),
-        tests(
-            "Replication",
-            ["Bytes", "Platform", "RaftCore", "RecordLog", "Simulation", "TestSupport"],
-            copies: ["Golden"]),
-        tests(
-            "PeerLink",
-            ["Bytes", "Replication", "Secrets", "TestSupport", nioCore, nioPosix, nioSSL, logging],
-            copies: ["Golden"]),
-        tests(
-            "ACME",
-            [
-                "Bytes", "CCrypto", "Platform", "Secrets", nioCore, nioPosix, nioHTTP1, logging,
-            ]),
-        tests(
-            "SearchIndex", ["Bytes", "Platform", "Simulation", "TestSupport", "Fuzz"],
-            copies: ["Golden"]),
-        tests("Presence", ["Bytes", "ChatModel"]),
-        tests("ChatImport", ["Bytes", "Archive", "ChatText", "Fuzz"]),
-        tests("ChatText", ["Bytes", "Fuzz"]),
-        tests("FanOut", ["Bytes", "ChatModel"]),
-        tests("WireProtocol", ["Bytes", "ChatModel", "FanOut", "RelayLink", protobuf]),
-        tests("WebSocketCodec", ["Bytes", nioCore]),
-        tests(
-            "ShardStore",
-            [
-                "Bytes", "Platform", "ChatModel", "RaftCore", "RecordLog", "SortedTable",
-                "Replication", "LSMTree", "Simulation", "Fuzz", "TestSupport",
-            ],
-            copies: ["Golden"]),
-        tests(
-            "Backup",
-            [
-                "Bytes", "Platform", "ChatModel", "ChatEngine", "LSMTree", "Secrets", "Fuzz",
-                "Simulation", "TestSupport",
-            ], copies: ["Golden"]),
-        tests("ChatSearch", ["ChatModel", "Replication"]),
-        tests(
-            "ChatEngine",
-            [
-                "Bytes", "Platform", "ChatModel", "LSMTree", "Simulation", "CAllocationCount",
-                "TestSupport", "Fuzz",
-            ],
-            copies: ["Golden"]),
-        tests("Session", ["Bytes", "ChatModel", "FanOut"]),
-        tests("RelayLink", ["Bytes", "ChatModel", "FanOut", "Session"]),
-        tests("RelayCache", ["Bytes", "Platform", "ChatModel", "Simulation"]),
-        tests(
-            "ChatNode",
-            [
-                "Bytes", "Platform", "RaftCore", "ChatModel", "ChatEngine", "Secrets", "FanOut",
-                "ChatSearch", "LSMTree", "Replication", "SearchIndex", "Session", "ShardStore",
-                "BlobStore", "ChatMedia", "Fuzz", "Simulation", "TestSupport",
-            ], copies: ["Golden"]),
-        tests(
-            "Gateway",
-            [
-                "Bytes", "ChatModel", "FanOut", "Secrets", "Session", "WebSocketCodec",
-                "WireProtocol", logging, nioCore, nioPosix, nioHTTP1, nioSSL,
-            ]),
-        tests(
-            "MagpieDump",
-            [
-                "Bytes", "Platform", "ChatModel", "ChatEngine", "RaftCore", "RecordLog",
-                "SortedTable", "BlobStore", "LSMTree", "Replication", "SearchIndex", "ShardStore",
-                "Simulation", "TestSupport",
-            ]),
-        tests(
-            "MagpieClient",
-            [
-                "Bytes", "Platform", "ChatModel", "Secrets", "WireProtocol", "WebSocketCodec",
-                "Simulation", "TestSupport", nioCore, nioPosix, nioHTTP1, nioSSL,
-            ], copies: ["Golden"]),
-        tests(
-            "MagpieEncryption",
-            [
-                "Bytes", "Platform", "ChatModel", "Secrets", "EncryptionCore", "MagpieClient",
-                "Fuzz",
-            ],
-            copies: ["Vectors"]),
-        tests("MagpieTorture", ["Bytes", "LSMTree"]),
-        tests(
-            "MagpieBench",
-            ["Bytes", "ChatModel", "SearchIndex", "WireProtocol", nioCore, nioEmbedded]),
-        tests(
-            "MagpieServer",
-            [
-                "Bytes", "Platform", "ChatModel", "ChatNode", "Secrets", "Gateway",
-                "RecordLog", "LSMTree", "ShardStore", "ChatSearch", "ChatMedia", "Session",
-                "MagpieClient", "WireProtocol", logging, nioCore, nioPosix,
-            ]),
-        tests("Tidy", []),
-    ] + peers.map { .systemLibrary(name: $0, path: "Benchmarks/\($0)") }
+    ]
 )
+
+/// Adds targets whose own folders lie in `path`.
+@MainActor func folder(_ path: String, _ targets: Target...) {
+    for target in targets { target.path = "\(path)/\(target.name)" }
+    package.targets += targets
+}
+
+folder(
+    "Sources/Base",
+    .systemLibrary(name: "CLZ4"),
+    .systemLibrary(name: "CXXHash"),
+    .systemLibrary(name: "CCrypto"),
+    .systemLibrary(name: "CZlib"),
+    .systemLibrary(name: "CLinux"),
+    library("Bytes", ["CLZ4", "CXXHash"]),
+    library("Platform", ["CLinux", "Bytes"]),
+    library("Secrets", ["CCrypto"]),
+    library("Archive", ["CZlib", "Bytes", "Platform"]),
+    library("Outbound", ["Bytes", asyncHTTPClient, nioCore, nioHTTP1, nioPosix, nioSSL]))
+
+folder(
+    "Sources/Storage",
+    library("RecordLog", ["Bytes", "Platform"]),
+    library("SortedTable", ["Bytes", "Platform"]),
+    library("LSMTree", ["Bytes", "Platform", "RecordLog", "SortedTable"]),
+    library("SearchIndex", ["Bytes", "Platform"]),
+    library("Presence", ["Bytes", "ChatModel"]),
+    library("BlobStore", ["Bytes", "Platform"]))
+
+folder(
+    "Sources/Cluster",
+    library("RaftCore", ["Bytes"]),
+    library("Replication", ["Bytes", "Platform", "RecordLog", "RaftCore"]),
+    library("PeerLink", ["Bytes", "Platform", "Replication", logging, nioCore, nioPosix, nioSSL]),
+    library(
+        "ShardStore",
+        ["Bytes", "Platform", "RecordLog", "LSMTree", "RaftCore", "Replication", "ChatModel"]))
+
+folder(
+    "Sources/Chat",
+    library("ChatModel", ["Bytes"]),
+    library("ChatEngine", ["Bytes", "Secrets", "LSMTree", "ChatModel"]),
+    library(
+        "ChatSearch",
+        [
+            "Bytes", "Platform", "LSMTree", "SearchIndex", "RaftCore", "Replication", "ShardStore",
+            "ChatModel", "ChatEngine",
+        ]),
+    library(
+        "ChatMedia",
+        [
+            "Bytes", "Platform", "Secrets", "LSMTree", "BlobStore", "Replication", "ShardStore",
+            "ChatModel", "ChatEngine",
+        ]),
+    library("ChatText", ["Bytes"]),
+    library("ChatImport", ["Bytes", "Platform", "Archive", "ChatText"]),
+    library("MediaPrivacy"),
+    library("Backup", ["Bytes", "Platform", "Secrets", "LSMTree", "ChatModel", "ChatEngine"]),
+    library("FanOut", ["ChatModel"]),
+    library("Session", ["ChatModel", "FanOut"]))
+
+folder(
+    "Sources/FrontEnd",
+    library("WebSocketCodec", [nioCore]),
+    library("WireProtocol", ["Bytes", "ChatModel", protobuf], exclude: ["magpie.proto"]),
+    library("RelayLink", ["Bytes", "ChatModel", "FanOut", "Session", "WireProtocol"]),
+    library("RelayCache", ["Bytes", "Platform", "ChatModel"]),
+    library(
+        "SlackAPI",
+        [
+            "Bytes", "Platform", "Secrets", "Outbound", "ChatModel", "ChatText", "Session",
+            "WebSocketCodec", logging, nioCore, nioHTTP1,
+        ], settings: unoptimizedInTests),
+    library(
+        "Gateway",
+        [
+            "Bytes", "Platform", "ChatModel", "ChatText", "FanOut", "Session", "WebSocketCodec",
+            "WireProtocol", "RelayLink", "SlackAPI", httpTypes, hummingbird, hummingbirdCore,
+            lifecycle, logging, nioCore, nioHTTP1, nioHTTPTypes, nioHTTPTypesHTTP1, nioPosix,
+            nioSSL,
+        ]),
+    library(
+        "Relay",
+        [
+            "Platform", "Outbound", "ChatModel", "WebSocketCodec", "WireProtocol", "RelayLink",
+            "RelayCache", "Gateway", asyncHTTPClient, httpTypes, hummingbirdCore, logging, nioCore,
+            nioHTTP1, nioPosix, nioSSL,
+        ]),
+    library(
+        "WebPush",
+        [
+            "Bytes", "Platform", "Secrets", "Outbound", "ChatModel", "ChatText", "WireProtocol",
+            logging, nioCore, nioHTTP1, nioSSL,
+        ]),
+    library(
+        "ACME", ["Platform", "Secrets", "Outbound", asyncHTTPClient, logging, nioCore, nioHTTP1],
+        settings: unoptimized))
+
+folder(
+    "Sources/Clients",
+    library("WebClient", exclude: ["Web"], plugins: ["EmbedWebClient"], settings: unoptimized),
+    library(
+        "MagpieClient",
+        [
+            "Bytes", "Platform", "ChatModel", "WebSocketCodec", "WireProtocol", nioCore, nioHTTP1,
+            nioPosix, nioSSL,
+        ]),
+    library("EncryptionCore", ["Bytes", "Platform", "Secrets", "ChatModel"]),
+    library(
+        "MagpieEncryption",
+        ["Bytes", "Platform", "ChatModel", "WireProtocol", "MagpieClient", "EncryptionCore"]))
+
+folder(
+    "Sources/Server",
+    library(
+        "ChatNode",
+        [
+            "Bytes", "Platform", "Secrets", "Archive", "RecordLog", "SortedTable", "LSMTree",
+            "SearchIndex", "Presence", "BlobStore", "RaftCore", "Replication", "ShardStore",
+            "ChatModel", "ChatEngine", "ChatSearch", "ChatMedia", "MediaPrivacy", "Backup",
+            "FanOut", "Session",
+        ]),
+    library(
+        "MagpieServer",
+        [
+            "CZlib", "Bytes", "Platform", "Secrets", "Outbound", "RecordLog", "LSMTree", "PeerLink",
+            "ShardStore", "ChatModel", "ChatSearch", "ChatMedia", "Backup", "Session", "RelayLink",
+            "RelayCache", "SlackAPI", "Gateway", "Relay", "WebPush", "ACME", "WebClient",
+            "ChatNode", asyncHTTPClient, lifecycle, logging, nioCore, nioHTTP1, nioPosix, signals,
+            yams,
+        ], settings: unoptimized),
+    tool(
+        "magpie",
+        [
+            "Bytes", "Platform", "Secrets", "Outbound", "ChatModel", "ChatMedia", "ChatImport",
+            "Backup", "WireProtocol", "Gateway", "Relay", "ChatNode", "MagpieServer",
+            argumentParser, asyncHTTPClient, logging, nioCore, nioHTTP1, nioSSL,
+        ], links: ["mimalloc"], settings: unoptimized))
+
+folder(
+    "Tools",
+    tool(
+        "MagpieDump",
+        [
+            "Bytes", "Platform", "RecordLog", "SortedTable", "LSMTree", "SearchIndex", "BlobStore",
+            "RaftCore", "Replication", "ShardStore", "ChatModel", "ChatEngine", argumentParser,
+        ], settings: unoptimizedInTests),
+    tool(
+        "MagpieLoad",
+        [
+            "Bytes", "Platform", "ChatModel", "WireProtocol", "MagpieClient", "MagpieEncryption",
+            argumentParser, histogram, nioCore, nioPosix,
+        ]),
+    tool("MagpieSim", ["Bytes", "Platform", "Simulation", argumentParser]),
+    tool(
+        "MagpieTorture",
+        [
+            "Bytes", "Platform", "RecordLog", "LSMTree", "RaftCore", "Replication", "ShardStore",
+            "ChatModel", argumentParser,
+        ]),
+    tool("Tidy"),
+    .plugin(name: "EmbedWebClient", capability: .buildTool()))
+
+folder(
+    "Benchmarks",
+    tool(
+        "MagpieBench",
+        [
+            "Bytes", "Platform", "SortedTable", "LSMTree", "SearchIndex", "Presence", "RaftCore",
+            "ShardStore", "ChatModel", "ChatEngine", "WebSocketCodec", "WireProtocol",
+            "MagpieClient", argumentParser, histogram, nioCore, nioPosix,
+        ] + peers.map { .byName(name: $0) }, settings: unoptimizedInTests))
+for peer in peers { folder("Benchmarks", .systemLibrary(name: peer)) }
+
+folder(
+    "Tests/Base",
+    tests("Platform", ["Bytes", "TestSupport", "Simulation"]),
+    tests("Secrets", ["Bytes"]),
+    tests("Archive", ["Bytes", "Platform"]),
+    tests("Outbound", [asyncHTTPClient, nioCore]))
+
+folder(
+    "Tests/Storage",
+    tests("RecordLog", ["Bytes", "Platform", "TestSupport", "Simulation"], copies: ["Golden"]),
+    tests("SortedTable", ["Bytes", "Platform", "TestSupport", "Fuzz"], copies: ["Golden"]),
+    tests(
+        "LSMTree",
+        [
+            "Bytes", "Platform", "RecordLog", "SortedTable", "TestSupport", "Simulation",
+            "CAllocationCount",
+        ], copies: ["Golden"]),
+    tests(
+        "SearchIndex", ["Bytes", "Platform", "TestSupport", "Simulation", "Fuzz"],
+        copies: ["Golden"]),
+    tests("Presence", ["Bytes", "ChatModel"]),
+    tests("BlobStore", ["Bytes", "Platform", "TestSupport", "Simulation"], copies: ["Golden"]))
+
+folder(
+    "Tests/Cluster",
+    tests("RaftCore", ["Bytes", "TestSupport"], copies: ["Scenarios"]),
+    tests(
+        "Replication", ["Bytes", "Platform", "RecordLog", "RaftCore", "TestSupport", "Simulation"],
+        copies: ["Golden"]),
+    tests(
+        "PeerLink",
+        ["Bytes", "Secrets", "Replication", "TestSupport", logging, nioCore, nioPosix, nioSSL],
+        copies: ["Golden"]),
+    tests(
+        "ShardStore",
+        [
+            "Bytes", "Platform", "RecordLog", "LSMTree", "RaftCore", "Replication", "ChatModel",
+            "TestSupport", "Simulation", "Fuzz",
+        ], copies: ["Golden"]))
+
+folder(
+    "Tests/Chat",
+    tests("ChatModel", ["Bytes", "TestSupport", "Fuzz"], copies: ["Golden"]),
+    tests(
+        "ChatEngine",
+        [
+            "Bytes", "Platform", "LSMTree", "ChatModel", "TestSupport", "Simulation", "Fuzz",
+            "CAllocationCount",
+        ], copies: ["Golden"]),
+    tests("ChatSearch", ["Bytes", "Replication", "ChatModel"]),
+    tests("ChatText", ["Bytes", "Fuzz"]),
+    tests("ChatImport", ["Bytes", "Archive", "ChatText", "Fuzz"]),
+    tests("MediaPrivacy", ["Bytes", "Fuzz"]),
+    tests(
+        "Backup",
+        [
+            "Bytes", "Platform", "Secrets", "LSMTree", "ChatModel", "ChatEngine", "TestSupport",
+            "Simulation", "Fuzz",
+        ], copies: ["Golden"]),
+    tests("FanOut", ["Bytes", "ChatModel"]),
+    tests("Session", ["Bytes", "ChatModel", "FanOut"]))
+
+folder(
+    "Tests/FrontEnd",
+    tests("WebSocketCodec", ["Bytes", nioCore]),
+    tests("WireProtocol", ["Bytes", "ChatModel", "FanOut", "RelayLink", protobuf]),
+    tests("RelayLink", ["Bytes", "ChatModel", "FanOut", "Session"]),
+    tests("RelayCache", ["Bytes", "Platform", "ChatModel", "Simulation"]),
+    tests(
+        "Gateway",
+        [
+            "Bytes", "Secrets", "ChatModel", "FanOut", "Session", "WebSocketCodec", "WireProtocol",
+            logging, nioCore, nioHTTP1, nioPosix, nioSSL,
+        ]),
+    tests(
+        "ACME", ["CCrypto", "Bytes", "Platform", "Secrets", logging, nioCore, nioHTTP1, nioPosix]))
+
+folder(
+    "Tests/Clients",
+    tests(
+        "MagpieClient",
+        [
+            "Bytes", "Platform", "Secrets", "ChatModel", "WebSocketCodec", "WireProtocol",
+            "TestSupport", "Simulation", nioCore, nioHTTP1, nioPosix, nioSSL,
+        ], copies: ["Golden"]),
+    tests(
+        "MagpieEncryption",
+        ["Bytes", "Platform", "Secrets", "ChatModel", "MagpieClient", "EncryptionCore", "Fuzz"],
+        copies: ["Vectors"]))
+
+folder(
+    "Tests/Server",
+    tests(
+        "ChatNode",
+        [
+            "Bytes", "Platform", "Secrets", "LSMTree", "SearchIndex", "BlobStore", "RaftCore",
+            "Replication", "ShardStore", "ChatModel", "ChatEngine", "ChatSearch", "ChatMedia",
+            "FanOut", "Session", "TestSupport", "Simulation", "Fuzz",
+        ], copies: ["Golden"]),
+    tests(
+        "MagpieServer",
+        [
+            "Bytes", "Platform", "Secrets", "RecordLog", "LSMTree", "ShardStore", "ChatModel",
+            "ChatSearch", "ChatMedia", "Session", "WireProtocol", "Gateway", "MagpieClient",
+            "ChatNode", logging, nioCore, nioPosix,
+        ]),
+    tests(
+        "MagpieDump",
+        [
+            "Bytes", "Platform", "RecordLog", "SortedTable", "LSMTree", "SearchIndex", "BlobStore",
+            "RaftCore", "Replication", "ShardStore", "ChatModel", "ChatEngine", "TestSupport",
+            "Simulation", argumentParser,
+        ]))
+
+folder(
+    "Tests/Support",
+    .target(name: "CAllocationCount"),
+    library("TestSupport", ["Bytes", "LSMTree", "Simulation"]),
+    library(
+        "Simulation",
+        [
+            "Bytes", "Platform", "Secrets", "RecordLog", "LSMTree", "BlobStore", "RaftCore",
+            "Replication", "ShardStore", "ChatModel", "ChatEngine", "ChatSearch", "ChatMedia",
+            "Backup", "FanOut", "Session", "RelayLink", "RelayCache", "ChatNode",
+        ]),
+    library(
+        "Fuzz",
+        [
+            "Bytes", "Platform", "Archive", "RecordLog", "SortedTable", "LSMTree", "SearchIndex",
+            "BlobStore", "RaftCore", "Replication", "ShardStore", "ChatModel", "ChatEngine",
+            "ChatSearch", "ChatMedia", "ChatText", "ChatImport", "MediaPrivacy", "Backup", "FanOut",
+            "Session", "RelayLink", "EncryptionCore", "ChatNode",
+        ]),
+    // These tests name MagpieSim and MagpieLoad only so that building the tests makes every
+    // program but `magpie`, whose mimalloc would meet the `malloc` of CAllocationCount.
+    tests(
+        "Simulation", ["Bytes", "Platform", "Replication", "ChatModel", "MagpieLoad", "MagpieSim"]),
+    tests("MagpieTorture", ["Bytes", "LSMTree"]),
+    tests("Tidy", []),
+    tests(
+        "MagpieBench", ["Bytes", "SearchIndex", "ChatModel", "WireProtocol", nioCore, nioEmbedded]))
 
 if let rocksDB {
     // The program names RocksDB's C++ library itself. Otherwise Swift's runtime would load the

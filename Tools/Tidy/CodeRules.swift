@@ -144,7 +144,7 @@ enum CodeRules {
                 findings.append(
                     Finding(
                         path: file.path, line: index + 1,
-                        message: "print is for executables: return or throw, or log at rank 7"))
+                        message: "print is for executables: return or throw, or log"))
             }
             if debts.contains(where: { file.lines[index].hasBytes(of: "// " + $0) }) {
                 findings.append(

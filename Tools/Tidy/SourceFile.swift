@@ -15,18 +15,22 @@ struct SourceFile {
         code = Self.blank(lines)
     }
 
-    /// The target: the folder below Sources or Tools that the import table speaks of, or nil.
+    /// The file's folder in `Sources`, if it lies there.
+    var group: String? {
+        path.hasPrefix("Sources/") ? String(path.split(separator: "/")[1]) : nil
+    }
+
+    /// The file's target, if the import table must have a row for it.
     var target: String? {
-        let parts = path.split(separator: "/")
+        let parts = path.split(separator: "/").map(String.init)
         guard parts.count >= 3 else { return nil }
-        let name = String(parts[1])
-        return parts[0] == "Sources"
-            || (["Tools", "Benchmarks"].contains(parts[0]) && House.rooms[name] != nil)
-            ? name : nil
+        if group != nil { return parts[2] }
+        return ["Tools", "Benchmarks"].contains(parts[0]) && House.imports[parts[1]] != nil
+            ? parts[1] : nil
     }
 
     /// True for a program, which may print.
-    var isProgram: Bool { target.flatMap { House.rooms[$0]?.rank } == 8 }
+    var isProgram: Bool { group == nil || target == "magpie" }
 
     /// True for code that a program wrote.
     var isGenerated: Bool { path.hasSuffix(".pb.swift") }

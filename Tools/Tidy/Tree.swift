@@ -52,6 +52,7 @@ struct Tree {
         findings += TreeRules.topLevel(
             Set(paths.compactMap { $0.split(separator: "/").first.map(String.init) }))
         findings += TreeRules.formats(paths)
+        findings += TreeRules.layers(swiftFiles)
         findings += TreeRules.slack(swiftFiles)
         findings += TreeRules.subjects(subjects)
         let known = Set(paths)

@@ -19,7 +19,7 @@ enum TreeRules {
         paths.filter { $0.hasPrefix("Sources/") && $0.hasSuffix("Format.swift") }.flatMap { path in
             var findings: [Finding] = []
             let parts = path.split(separator: "/")
-            let target = String(parts[1])
+            let target = parts.dropFirst().prefix(2).joined(separator: "/")
             let stem = String(parts.last?.dropLast("Format.swift".count) ?? "")
             let pages = paths.filter { $0.hasPrefix("docs/formats/") }.map(key)
             if !pages.contains(where: { $0.contains(key(stem)) }) {
@@ -38,6 +38,31 @@ enum TreeRules {
         }
     }
 
+    /// Imports from a later group of `Sources`. No row of the import table can allow them.
+    static func layers(_ files: [SourceFile]) -> [Finding] {
+        var findings: [Finding] = []
+        var layers: [String: Int] = [:]
+        for file in files {
+            guard let group = file.group, let target = file.target else { continue }
+            layers[target] = House.groups.firstIndex(of: group)
+            if layers[target] == nil {
+                findings.append(
+                    Finding(path: file.path, line: 1, message: "lies in none of \(House.groups)"))
+            }
+        }
+        for file in files {
+            guard let target = file.target, let own = layers[target] else { continue }
+            for (index, line) in file.code.enumerated() where line.contains("import") {
+                guard let module = CodeRules.importedModule(line), let other = layers[module],
+                    other > own, House.upwardImports[target] != module
+                else { continue }
+                let message = "\(House.groups[own]) may not import \(module): pass in what it needs"
+                findings.append(Finding(path: file.path, line: index + 1, message: message))
+            }
+        }
+        return findings
+    }
+
     /// Modules that a row of the import table names and no file of its target imports: a table with
     /// slack holds nobody back.
     static func slack(_ files: [SourceFile]) -> [Finding] {
@@ -46,9 +71,11 @@ enum TreeRules {
             guard let target = file.target else { continue }
             imported[target, default: []].formUnion(file.code.compactMap(CodeRules.importedModule))
         }
-        return House.rooms.keys.sorted().flatMap { target -> [Finding] in
-            guard let room = House.rooms[target], let used = imported[target] else { return [] }
-            return room.house.union(room.outside).subtracting(used).sorted().map {
+        return House.imports.keys.sorted().flatMap { target -> [Finding] in
+            guard let allowed = House.imports[target], let used = imported[target] else {
+                return []
+            }
+            return allowed.subtracting(used).sorted().map {
                 Finding(
                     path: "Tools/Tidy/House.swift", line: 1,
                     message: "\(target)'s row names \($0), which none of its files imports")

@@ -1,7 +1,7 @@
 import Foundation
 
-/// Holds the lines that a machine can hold: see docs/HACKING.md. Exit 0 clean, 1 with findings,
-/// 2 on wrong usage.
+/// Holds the lines that a machine can hold: see docs/develop/hacking.md. Exit 0 clean, 1 with
+/// findings, 2 on wrong usage.
 func run() -> Int32 {
     let arguments = CommandLine.arguments.dropFirst()
     if arguments.contains("--help") || arguments.count > 1 {

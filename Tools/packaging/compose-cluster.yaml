@@ -1,4 +1,4 @@
-# Magpie on three nodes, at http://localhost:8081, 8082 and 8083. docs/CONTAINERS.md explains it.
+# Magpie on three nodes, at http://localhost:8081, 8082 and 8083. docs/operate/containers.md explains it.
 #
 #   docker load --input magpie-*.oci.tar
 #   docker compose -f compose-cluster.yaml up --wait

@@ -1,4 +1,4 @@
-# Magpie on one node, at http://localhost:8080. docs/CONTAINERS.md explains it.
+# Magpie on one node, at http://localhost:8080. docs/operate/containers.md explains it.
 #
 #   docker load --input magpie-*.oci.tar
 #   docker compose up --wait

@@ -1,4 +1,4 @@
-# These alerts expect the nodes of one cluster in a job named "magpie". See MONITORING.md.
+# These alerts expect the nodes of one cluster in a job named "magpie". See operate/monitoring.md.
 groups:
   - name: magpie
     rules:
@@ -28,7 +28,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has damaged tables."
-          description: "Its log names the files, and REPAIRS.md says what to do."
+          description: "Its log names the files, and operate/repairs.md says what to do."
       - alert: MagpieBackupFailed
         expr: magpie_backup_failed > 0
         labels: {severity: warning}

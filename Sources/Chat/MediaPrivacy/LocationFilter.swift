@@ -2,7 +2,7 @@
 ///
 /// It overwrites the coordinates and nothing else. The file keeps its length, so every offset in it
 /// stays right, and no pixel is decoded. The first bytes decide the format; other files pass as
-/// they are. docs/SECURITY.md lists what is found and what is not.
+/// they are. docs/operate/security.md lists what is found and what is not.
 package struct LocationFilter: Sendable {
     /// A format's metadata may reach this far beyond the byte that announces it.
     static let reach = 128 << 10

@@ -22,7 +22,7 @@
 /// - Comments above messages and fields become descriptions in /openapi.json.
 /// - Numbers and names once used, or planned for, are never given to anything else.
 ///
-/// After a change: Tools/generate-protobuf, then the golden lines of Tests/WireProtocolTests.
+/// After a change: Tools/generate-protobuf, then the golden lines of Tests/FrontEnd/WireProtocolTests.
 
 #if canImport(FoundationEssentials)
 internal import FoundationEssentials

@@ -13,7 +13,8 @@ struct RelayCommand: AsyncParsableCommand, SettingScope {
         discussion: """
             Clients use a relay as they do a node. It keeps no accounts and no messages, and gets \
             a group's message once for all its clients. It prints "ready URL" once a node has \
-            let it in. SIGHUP reads its token and its certificate again. See docs/GROWING.md.
+            let it in. SIGHUP reads its token and its certificate again. See \
+            docs/operate/growing.md.
 
             Examples:
               openssl rand -hex 32 > token

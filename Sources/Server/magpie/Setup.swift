@@ -328,7 +328,7 @@ private struct Launch {
             print(
                 """
                 The server waits for your proxy at \(access.url).
-                What to write into its configuration: /usr/share/doc/magpie/PROXIES.md
+                What to write into its configuration: /usr/share/doc/magpie/operate/proxies.md
 
                 """)
         }

@@ -98,7 +98,7 @@ private final class Pebble {
     /// Proofs are asked for on that port of this machine.
     init(port: Int) throws {
         let tests = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-            .deletingLastPathComponent()
+            .deletingLastPathComponent().deletingLastPathComponent()
         process.executableURL = tests.appendingPathComponent("Outside/pebble")
         process.arguments = ["\(port)"]
         let output = Pipe()

@@ -3,7 +3,9 @@ import Testing
 @testable import Tidy
 
 @Suite struct TidyTests {
-    private func findings(_ text: String, path: String = "Sources/RaftCore/A.swift") -> [String] {
+    private func findings(_ text: String, path: String = "Sources/Cluster/RaftCore/A.swift")
+        -> [String]
+    {
         CodeRules.check(SourceFile(path: path, text: text)).map(\.message)
     }
 
@@ -21,18 +23,19 @@ import Testing
     func allowedImport() {
         #expect(findings("import Bytes\nimport Synchronization\n// import LSMTree\n").isEmpty)
         #expect(findings("let a = \"import Foundation try! fatalError(\"\n").isEmpty)
-        #expect(findings("import Glibc\n", path: "Sources/Platform/A.swift").isEmpty)
-        #expect(findings("import LSMTree\n", path: "Tests/RaftCoreTests/A.swift").isEmpty)
+        #expect(findings("import Glibc\n", path: "Sources/Base/Platform/A.swift").isEmpty)
+        #expect(findings("import LSMTree\n", path: "Tests/Cluster/RaftCoreTests/A.swift").isEmpty)
     }
 
-    @Test("Rows only look down in rank")
-    func ranks() {
-        for (target, room) in House.rooms {
-            for other in room.house {
-                let rank = House.rooms[other]?.rank ?? -1
-                #expect(rank < room.rank, "\(target) looks up into \(other)")
-            }
-        }
+    @Test("The replicated store may not import the chat, whatever its row says")
+    func layers() {
+        let store = "Sources/Cluster/ShardStore/A.swift"
+        let files = [
+            SourceFile(path: store, text: "package import ChatModel\n"),
+            SourceFile(path: "Sources/Chat/ChatModel/A.swift", text: "import ShardStore\n"),
+        ]
+        #expect(TreeRules.layers(files).map(\.path) == [store])
+        #expect(TreeRules.layers([SourceFile(path: "Sources/New/A/A.swift", text: "")]).count == 1)
     }
 
     @Test(
@@ -74,10 +77,10 @@ import Testing
 
     @Test("A format needs its page and its golden file")
     func formats() {
-        let code = "Sources/RecordLog/RecordLogFormat.swift"
+        let code = "Sources/Storage/RecordLog/RecordLogFormat.swift"
         #expect(TreeRules.formats([code]).count == 2)
         let page = "docs/formats/record-log.md"
-        let golden = "Tests/RecordLogTests/Golden/one.log"
+        let golden = "Tests/Storage/RecordLogTests/Golden/one.log"
         #expect(TreeRules.formats([code, page, golden]).isEmpty)
     }
 
@@ -113,10 +116,10 @@ import Testing
 
     @Test("A row of the import table names nothing that its target does not import")
     func slack() {
-        let file = SourceFile(path: "Sources/FanOut/A.swift", text: "import Bytes\n")
+        let file = SourceFile(path: "Sources/Chat/FanOut/A.swift", text: "import Bytes\n")
         #expect(TreeRules.slack([file]).map(\.message).allSatisfy { $0.contains("ChatModel") })
         #expect(TreeRules.slack([file]).count == 1)
-        let better = SourceFile(path: "Sources/FanOut/A.swift", text: "import ChatModel\n")
+        let better = SourceFile(path: "Sources/Chat/FanOut/A.swift", text: "import ChatModel\n")
         #expect(TreeRules.slack([better]).isEmpty)
     }
 

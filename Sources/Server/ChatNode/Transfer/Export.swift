@@ -107,7 +107,7 @@ final class Export: ExportStream, @unchecked Sendable {
             throw ServiceError(
                 .internal,
                 "the server cannot read \(what): \(error) (incident \(shards.report(error))); "
-                    + "see docs/REPAIRS.md")
+                    + "see docs/operate/repairs.md")
         }
     }
 

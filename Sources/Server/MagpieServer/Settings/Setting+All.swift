@@ -232,5 +232,5 @@ extension Setting {
                 ["number": 3, "peer": "10.0.0.3:9080", "url": "https://chat3.example.org"],
             ],
         ],
-        "The cluster this node is a part of, as docs/CLUSTERS.md describes it.")
+        "The cluster this node is a part of, as docs/operate/clusters.md describes it.")
 }

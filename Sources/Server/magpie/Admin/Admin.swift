@@ -12,7 +12,7 @@ struct Admin: AsyncParsableCommand {
             Run it on the machine of a node, as root or as the user who runs the node: it finds \
             the server and the proof that you are its operator. From another machine give --url \
             and --token-file, a copy of the file operator-token in the node's data directory. \
-            docs/PEOPLE.md covers accounts and invitations, docs/CLUSTERS.md nodes.
+            docs/operate/people.md covers accounts and invitations, docs/operate/clusters.md nodes.
 
             Examples:
               magpie admin status

@@ -11,7 +11,7 @@ extension Admin {
             discussion: """
                 A bot that was written for Slack needs its tokens and this server's URL with /api/ \
                 at the end. People add it to groups like anybody else. "magpie admin user" \
-                disables and deletes it. docs/INTEGRATIONS.md has an example.
+                disables and deletes it. docs/use/integrations.md has an example.
 
                 Examples:
                   magpie admin bot add robin --command /deploy

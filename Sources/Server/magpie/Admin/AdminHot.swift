@@ -14,7 +14,7 @@ extension Admin {
                 sockets. A shard's "busy" is its share of that lane's time, on a node that has it.
 
                 Changes are messages, edits, reactions, read marks and the like. Deliveries count \
-                only the sockets of the node that answers. docs/MONITORING.md has more.
+                only the sockets of the node that answers. docs/operate/monitoring.md has more.
 
                 Examples:
                   magpie admin hot

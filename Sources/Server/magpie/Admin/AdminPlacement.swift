@@ -74,7 +74,7 @@ extension Admin {
             commandName: "set", abstract: "Change the placement; what you leave out stays.",
             discussion: """
                 A placement that the nodes cannot meet is refused, and so is any later change of \
-                nodes that would break it. docs/GROWING.md has more.
+                nodes that would break it. docs/operate/growing.md has more.
 
                 Examples:
                   magpie admin placement set --survive zone --leader-region eu --round-trip 80

@@ -10,7 +10,7 @@ extension Admin {
             abstract: "Create, list and revoke incoming webhooks.",
             discussion: """
                 A webhook is a secret URL that takes messages in Slack's format and posts them to \
-                one group. docs/INTEGRATIONS.md has recipes.
+                one group. docs/use/integrations.md has recipes.
 
                 Examples:
                   magpie admin webhook create --conversation ID --name Alerts

@@ -10,7 +10,7 @@ struct BackUp: AsyncParsableCommand {
         commandName: "backup", abstract: "Back up a running server, or verify or delete backups.",
         discussion: """
             The server also backs itself up every night; see its setting backups, and \
-            docs/BACKUPS.md.
+            docs/operate/backups.md.
 
             Examples:
               magpie backup --out /mnt/backup/magpie

@@ -12,7 +12,7 @@ struct Import: DestroyingCommand {
             It recognises the program by itself. Each author gets an account, and a link to take \
             it over; --as gives an author's messages to an account that exists. Running it \
             again adds only what is new. An import cannot be undone; --dry-run needs no server, \
-            and says who and what would come. docs/IMPORT.md says how to get each export.
+            and says who and what would come. docs/operate/import.md says how to get each export.
 
             Examples:
               magpie import "WhatsApp Chat with Family.zip" --time-zone Europe/Berlin --dry-run

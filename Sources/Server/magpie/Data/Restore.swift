@@ -15,7 +15,7 @@ struct Restore: DestroyingCommand {
             with empty directories, and they are filled from it. One lost disk of a cluster needs \
             no restore. What later backups found erased or closed stays so. If a part of the \
             backup is damaged, it restores the rest, says what is lost, and ends with 1. See \
-            docs/RESTORING.md.
+            docs/operate/restoring.md.
 
             Examples:
               magpie restore --from /mnt/backup/magpie --data /var/lib/magpie

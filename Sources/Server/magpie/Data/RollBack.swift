@@ -91,7 +91,7 @@ struct RollBack: DestroyingCommand {
                 "Delete \(path)/\(Rollback.keptFolder) once the cluster is ready: it holds the "
                     + "node's former data, also what people erase later.")
         }
-        print("Give the earlier release a new place for backups: see docs/UPGRADING.md.")
+        print("Give the earlier release a new place for backups: see docs/operate/upgrading.md.")
         print("Done. When all nodes are rolled back, install the earlier release and start them.")
     }
 }

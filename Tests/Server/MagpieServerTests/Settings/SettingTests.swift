@@ -15,7 +15,7 @@ import Testing
     @Test("The reference has a row for each setting")
     func reference() throws {
         let page = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-            .appendingPathComponent("../../../docs/CONFIGURATION.md")
+            .appendingPathComponent("../../../../docs/operate/configuration.md")
         let text = try String(contentsOf: page, encoding: .utf8)
         for setting in Setting.all {
             let names = (setting.flag.map { "`--\($0)` " } ?? "") + "| `\(setting.variable)`"
