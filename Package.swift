@@ -239,12 +239,38 @@ folder(
 folder(
     "Sources/Server",
     library(
+        "NodeCore",
+        [
+            "Bytes", "Platform", "Secrets", "RecordLog", "LSMTree", "BlobStore", "RaftCore",
+            "Replication", "ShardStore", "ChatModel", "ChatEngine", "ChatSearch", "ChatMedia",
+            "Session",
+        ]),
+    library(
+        "NodeDirectory",
+        [
+            "Bytes", "Platform", "SortedTable", "LSMTree", "BlobStore", "RaftCore", "Replication",
+            "ShardStore", "ChatModel", "ChatEngine", "ChatMedia", "Backup", "NodeCore",
+        ]),
+    library(
+        "NodeFeatures",
+        [
+            "Bytes", "Platform", "Secrets", "Archive", "SortedTable", "LSMTree", "SearchIndex",
+            "BlobStore", "RaftCore", "Replication", "ShardStore", "ChatModel", "ChatEngine",
+            "ChatSearch", "ChatMedia", "MediaPrivacy", "Backup", "Session", "NodeCore",
+            "NodeDirectory",
+        ]),
+    library(
+        "ClusterControl",
+        [
+            "Platform", "RecordLog", "LSMTree", "RaftCore", "Replication", "ShardStore",
+            "ChatModel", "ChatEngine", "ChatSearch", "ChatMedia", "NodeCore", "NodeDirectory",
+        ]),
+    library(
         "ChatNode",
         [
-            "Bytes", "Platform", "Secrets", "Archive", "RecordLog", "SortedTable", "LSMTree",
-            "SearchIndex", "Presence", "BlobStore", "RaftCore", "Replication", "ShardStore",
-            "ChatModel", "ChatEngine", "ChatSearch", "ChatMedia", "MediaPrivacy", "Backup",
-            "FanOut", "Session",
+            "Bytes", "Platform", "RecordLog", "LSMTree", "Presence", "BlobStore", "RaftCore",
+            "Replication", "ShardStore", "ChatModel", "ChatEngine", "ChatSearch", "ChatMedia",
+            "FanOut", "Session", "NodeCore", "NodeDirectory", "NodeFeatures", "ClusterControl",
         ]),
     library(
         "MagpieServer",
@@ -252,15 +278,15 @@ folder(
             "CZlib", "Bytes", "Platform", "Secrets", "Outbound", "RecordLog", "LSMTree", "PeerLink",
             "ShardStore", "ChatModel", "ChatSearch", "ChatMedia", "Backup", "Session", "RelayLink",
             "RelayCache", "SlackAPI", "Gateway", "Relay", "WebPush", "ACME", "WebClient",
-            "ChatNode", asyncHTTPClient, lifecycle, logging, nioCore, nioHTTP1, nioPosix, signals,
-            yams,
+            "NodeCore", "NodeDirectory", "NodeFeatures", "ClusterControl", "ChatNode",
+            asyncHTTPClient, lifecycle, logging, nioCore, nioHTTP1, nioPosix, signals, yams,
         ], settings: unoptimized),
     tool(
         "magpie",
         [
             "Bytes", "Platform", "Secrets", "Outbound", "ChatModel", "ChatMedia", "ChatImport",
-            "Backup", "WireProtocol", "Gateway", "Relay", "ChatNode", "MagpieServer",
-            argumentParser, asyncHTTPClient, logging, nioCore, nioHTTP1, nioSSL,
+            "Backup", "WireProtocol", "Gateway", "Relay", "NodeDirectory", "ClusterControl",
+            "MagpieServer", argumentParser, asyncHTTPClient, logging, nioCore, nioHTTP1, nioSSL,
         ], links: ["mimalloc"], settings: unoptimized))
 
 folder(
@@ -395,14 +421,15 @@ folder(
         [
             "Bytes", "Platform", "Secrets", "LSMTree", "SearchIndex", "BlobStore", "RaftCore",
             "Replication", "ShardStore", "ChatModel", "ChatEngine", "ChatSearch", "ChatMedia",
-            "FanOut", "Session", "TestSupport", "Simulation", "Fuzz",
+            "FanOut", "Session", "NodeCore", "NodeDirectory", "NodeFeatures", "ClusterControl",
+            "TestSupport", "Simulation", "Fuzz",
         ], copies: ["Golden"]),
     tests(
         "MagpieServer",
         [
             "Bytes", "Platform", "Secrets", "RecordLog", "LSMTree", "ShardStore", "ChatModel",
             "ChatSearch", "ChatMedia", "Session", "WireProtocol", "Gateway", "MagpieClient",
-            "ChatNode", logging, nioCore, nioPosix,
+            "NodeCore", "NodeFeatures", "ClusterControl", "ChatNode", logging, nioCore, nioPosix,
         ]),
     tests(
         "MagpieDump",
@@ -421,7 +448,8 @@ folder(
         [
             "Bytes", "Platform", "Secrets", "RecordLog", "LSMTree", "BlobStore", "RaftCore",
             "Replication", "ShardStore", "ChatModel", "ChatEngine", "ChatSearch", "ChatMedia",
-            "Backup", "FanOut", "Session", "RelayLink", "RelayCache", "ChatNode",
+            "Backup", "FanOut", "Session", "RelayLink", "RelayCache", "NodeCore", "NodeDirectory",
+            "ChatNode",
         ]),
     library(
         "Fuzz",
@@ -429,7 +457,7 @@ folder(
             "Bytes", "Platform", "Archive", "RecordLog", "SortedTable", "LSMTree", "SearchIndex",
             "BlobStore", "RaftCore", "Replication", "ShardStore", "ChatModel", "ChatEngine",
             "ChatSearch", "ChatMedia", "ChatText", "ChatImport", "MediaPrivacy", "Backup", "FanOut",
-            "Session", "RelayLink", "EncryptionCore", "ChatNode",
+            "Session", "RelayLink", "EncryptionCore", "NodeCore",
         ]),
     // These tests name MagpieSim and MagpieLoad only so that building the tests makes every
     // program but `magpie`, whose mimalloc would meet the `malloc` of CAllocationCount.

@@ -187,7 +187,7 @@ enum CodeRules {
         }
     }
 
-    /// Initializers are exempt: most only list the documented properties.
+    /// Initializers and `package` properties are exempt: their names usually say it all.
     static func documentation(_ file: SourceFile) -> [Finding] {
         guard file.target != nil else { return [] }
         var findings: [Finding] = []
@@ -215,10 +215,11 @@ enum CodeRules {
 
     private static func isDeclaration(_ text: String) -> Bool {
         let words = text.split(whereSeparator: { " (<".contains($0) }).map(String.init)
-        let keywords: Set<String> = [
-            "func", "subscript", "var", "let", "struct", "class", "enum", "protocol",
+        var keywords: Set<String> = [
+            "func", "subscript", "struct", "class", "enum", "protocol",
             "typealias", "actor", "case", "associatedtype",
         ]
+        if words.first == "public" { keywords.formUnion(["var", "let"]) }
         guard !words.contains("import"), !words.contains("extension") else { return false }
         return words.dropFirst().prefix(5).contains { keywords.contains($0) }
     }

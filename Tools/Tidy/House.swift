@@ -91,22 +91,41 @@ enum House {
             "Platform", "ChatModel", "WireProtocol", "MagpieClient", "EncryptionCore",
         ],
         // Server
+        "NodeCore": [
+            "Platform", "Secrets", "RecordLog", "LSMTree", "BlobStore", "RaftCore", "Replication",
+            "ShardStore", "ChatModel", "ChatEngine", "ChatSearch", "ChatMedia", "Session",
+        ],
+        "NodeDirectory": [
+            "Platform", "SortedTable", "LSMTree", "BlobStore", "RaftCore", "Replication",
+            "ShardStore", "ChatModel", "ChatEngine", "ChatMedia", "Backup", "NodeCore",
+        ],
+        "NodeFeatures": [
+            "Platform", "Secrets", "Archive", "SortedTable", "LSMTree", "SearchIndex", "BlobStore",
+            "RaftCore", "Replication", "ShardStore", "ChatModel", "ChatEngine", "ChatSearch",
+            "ChatMedia", "MediaPrivacy", "Backup", "Session", "NodeCore", "NodeDirectory",
+        ],
+        "ClusterControl": [
+            "Platform", "RecordLog", "LSMTree", "RaftCore", "Replication", "ShardStore",
+            "ChatModel", "ChatEngine", "ChatSearch", "ChatMedia", "NodeCore", "NodeDirectory",
+        ],
         "ChatNode": [
-            "Platform", "Secrets", "Archive", "RecordLog", "SortedTable", "LSMTree", "SearchIndex",
-            "Presence", "BlobStore", "RaftCore", "Replication", "ShardStore", "ChatModel",
-            "ChatEngine", "ChatSearch", "ChatMedia", "MediaPrivacy", "Backup", "FanOut", "Session",
+            "Platform", "RecordLog", "LSMTree", "Presence", "BlobStore", "RaftCore", "Replication",
+            "ShardStore", "ChatModel", "ChatEngine", "ChatSearch", "ChatMedia", "FanOut", "Session",
+            "NodeCore", "NodeDirectory", "NodeFeatures", "ClusterControl",
         ],
         "MagpieServer": [
             "Platform", "Secrets", "Outbound", "RecordLog", "LSMTree", "PeerLink", "ShardStore",
             "ChatModel", "ChatSearch", "ChatMedia", "Backup", "Session", "RelayLink", "RelayCache",
-            "SlackAPI", "Gateway", "Relay", "WebPush", "ACME", "WebClient", "ChatNode",
-            "AsyncHTTPClient", "CZlib", "Foundation", "Logging", "NIOCore", "NIOHTTP1", "NIOPosix",
-            "ServiceLifecycle", "UnixSignals", "Yams",
+            "SlackAPI", "Gateway", "Relay", "WebPush", "ACME", "WebClient", "NodeCore",
+            "NodeDirectory", "NodeFeatures", "ClusterControl", "ChatNode", "AsyncHTTPClient",
+            "CZlib", "Foundation", "Logging", "NIOCore", "NIOHTTP1", "NIOPosix", "ServiceLifecycle",
+            "UnixSignals", "Yams",
         ],
         "magpie": [
             "Platform", "Secrets", "Outbound", "ChatModel", "ChatMedia", "ChatImport", "Backup",
-            "WireProtocol", "Gateway", "Relay", "ChatNode", "MagpieServer", "ArgumentParser",
-            "AsyncHTTPClient", "Foundation", "Logging", "NIOCore", "NIOHTTP1", "NIOSSL",
+            "WireProtocol", "Gateway", "Relay", "NodeDirectory", "ClusterControl", "MagpieServer",
+            "ArgumentParser", "AsyncHTTPClient", "Foundation", "Logging", "NIOCore", "NIOHTTP1",
+            "NIOSSL",
         ],
         // Tools and Benchmarks
         "MagpieDump": [

@@ -3,6 +3,10 @@ package import ChatEngine
 package import ChatMedia
 import ChatModel
 import ChatSearch
+package import ClusterControl
+package import NodeCore
+import NodeDirectory
+package import NodeFeatures
 import Platform
 import Replication
 package import Session
@@ -62,7 +66,7 @@ package final class ChatNode: Sendable {
     let shards: Shards
     let storage: NodeStorage
     let names: Names
-    let signingKey: SigningKey
+    let signingKey: CurrentKey
     let flow: EventFlow
 
     private let hooks: NodeHooks

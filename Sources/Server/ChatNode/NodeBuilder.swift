@@ -1,6 +1,10 @@
 import ChatEngine
 import ChatMedia
 import ChatModel
+import ClusterControl
+import NodeCore
+import NodeDirectory
+import NodeFeatures
 import Platform
 import Session
 import ShardStore
@@ -41,7 +45,7 @@ final class NodeBuilder {
         work: quotas.work, disk: admission, lanes: lanes, meters: meters,
         notice: notice)
     lazy var names = Names(secret: storage.formation.names, key: storage.formation.key)
-    lazy var signingKey = SigningKey(storage.formation.key)
+    lazy var signingKey = CurrentKey(storage.formation.key)
     private lazy var signer = SignedLinks(key: signingKey, clock: seams.clock)
     private lazy var quotas = Quotas(configuration, clock: seams.clock)
     private lazy var tails = TailCache(bytesMax: configuration.memoryBudget / 16)

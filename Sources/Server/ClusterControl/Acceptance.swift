@@ -1,6 +1,7 @@
 import ChatModel
+package import NodeCore
 import Replication
-import ShardStore
+package import ShardStore
 import Synchronization
 
 /// Keeps a node from serving while its configured peers are a cluster without it.
@@ -8,7 +9,7 @@ import Synchronization
 /// A restored or recovered node is its own majority. If most of its peers still have the cluster
 /// that it came from, they are a majority too, and both sides would acknowledge messages. So a node
 /// that could serve alone first gives its peers time to answer.
-final class Acceptance: Sendable {
+package final class Acceptance: Sendable {
     /// Seconds; a peer that runs has answered by then, since a handshake may take three.
     private static let hearingTicks = 4
     private static let hearing = "asks its peers whether they have a cluster without it"
@@ -19,7 +20,7 @@ final class Acceptance: Sendable {
     private let notice: @Sendable (String) -> Void
     private let ticksLeft: Atomic<Int>
 
-    init(
+    package init(
         cluster: ClusterLinks, meters: NodeMeters, isSoleVoter: Bool, directory: String,
         notice: @escaping @Sendable (String) -> Void
     ) {

@@ -1,5 +1,6 @@
-import ChatMedia
+package import ChatMedia
 import ChatModel
+import NodeCore
 import Replication
 import ShardStore
 import Synchronization
@@ -10,7 +11,7 @@ import Synchronization
 ///                                  the group follows ◀──┴──▶ the source drops its copies
 ///
 /// The leader of the meta shard does it, and only the map says how far a move is.
-final class FileMoves: Sendable {
+package final class FileMoves: Sendable {
     /// Nodes that are added one after the other are planned for together.
     private static let settleMs: Milliseconds = 10_000
 
@@ -28,7 +29,7 @@ final class FileMoves: Sendable {
     private let watch = Mutex(Watch())
     private let loadPlanner = Mutex(LoadPlanner())
 
-    init(
+    package init(
         maps: MapChanges, splits: Splits, media: MediaKeeper, work: WorkReports,
         notice: @escaping @Sendable (String) -> Void
     ) {

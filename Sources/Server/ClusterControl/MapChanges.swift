@@ -1,14 +1,20 @@
 import ChatEngine
 import ChatModel
-import ShardStore
+package import NodeCore
+package import ShardStore
 
 /// Makes the cluster's next map from a change, with voters and leaders to match, and proposes it.
-struct MapChanges: Sendable {
+package struct MapChanges: Sendable {
     typealias Change = (inout ClusterMap) throws -> Void
 
     let shards: Shards
     let store: ShardStore
     private var cluster: ClusterLinks { store.cluster }
+
+    package init(shards: Shards, store: ShardStore) {
+        self.shards = shards
+        self.store = store
+    }
 
     /// The map after a change. Throws a ``ServiceError`` if its policy cannot be met.
     func preview(_ change: Change) throws -> ClusterMap {

@@ -1,4 +1,4 @@
-import ChatMedia
+package import ChatMedia
 package import ChatModel
 package import Replication
 
@@ -11,7 +11,7 @@ package final class Membership: Sendable {
     private let media: MediaKeeper
     private let moves: FileMoves
 
-    init(maps: MapChanges, media: MediaKeeper, moves: FileMoves) {
+    package init(maps: MapChanges, media: MediaKeeper, moves: FileMoves) {
         self.moves = moves
         self.maps = maps
         self.media = media
@@ -107,7 +107,7 @@ package final class Membership: Sendable {
     }
 
     /// Takes a leaving node off the map, once no group has a replica on it.
-    func finishLeaving(_ number: NodeNumber) {
+    package func finishLeaving(_ number: NodeNumber) {
         maps.propose({ _ in }) { map in
             guard !moves.needs(number, under: map) else {
                 throw ServiceError(.conflict, "node \(number) still keeps files")

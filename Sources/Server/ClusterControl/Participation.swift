@@ -1,6 +1,7 @@
 import ChatEngine
-import ChatModel
-import ShardStore
+package import ChatModel
+package import NodeCore
+package import ShardStore
 import Synchronization
 
 /// This node's own part in its cluster: it follows the cluster's map, tells its peers how it is,
@@ -12,7 +13,7 @@ import Synchronization
 ///     they are gone ────▶ it takes no requests any more, and tells the others
 ///     the others know ──▶ its replicas leave their groups (see `ConsensusLoop+Membership`)
 ///     no group has one ─▶ it is off the map
-final class Participation: Sendable {
+package final class Participation: Sendable {
     private let shards: Shards
     private let store: ShardStore
     private let meters: NodeMeters
@@ -22,7 +23,7 @@ final class Participation: Sendable {
     private let notice: @Sendable (String) -> Void
     private let secondsLeaving = Atomic(0)
 
-    init(
+    package init(
         shards: Shards, store: ShardStore, meters: NodeMeters, acceptance: Acceptance,
         voters: VoterWatch, loadMeter: LoadMeter, notice: @escaping @Sendable (String) -> Void
     ) {
@@ -38,7 +39,7 @@ final class Participation: Sendable {
     private var cluster: ClusterLinks { store.cluster }
 
     /// Adopts the map in the meta shard's rows, which replaces the configured one.
-    func readMap() {
+    package func readMap() {
         if case .success(let map?) = shards.attempt({ try $0.clusterMap() }) {
             adopt(map, isStored: true)
         }
@@ -49,7 +50,7 @@ final class Participation: Sendable {
     ///
     /// - Parameter isStored: it is from before the start. A node that has left never stores the map
     ///   that says so, since it has no replica by then.
-    func adopt(_ map: ClusterMap, isStored: Bool = false) {
+    package func adopt(_ map: ClusterMap, isStored: Bool = false) {
         guard cluster.take(map) else { return }
         let nodes = map.nodes.map { "\($0.number)" + ($0.isLeaving ? " (leaving)" : "") }
             .joined(separator: ", ")
@@ -71,7 +72,7 @@ final class Participation: Sendable {
     }
 
     /// Advances leaving and tells the peers how this node is. The node calls it each second.
-    func tick() {
+    package func tick() {
         cluster.ageRefusals()
         acceptance.tick()
         voters.tick()
@@ -100,7 +101,7 @@ final class Participation: Sendable {
     }
 
     /// Records whether this node reaches the leaders of all shards.
-    func note(isInTouch: Bool) {
+    package func note(isInTouch: Bool) {
         meters.isInTouch.store(isInTouch, ordering: .relaxed)
         notice(
             isInTouch
@@ -111,7 +112,7 @@ final class Participation: Sendable {
 
     /// Gives all leaderships away, as far as others can take them, and calls `done`. A graceful
     /// stop begins with this.
-    func handOver(done: @escaping @Sendable () -> Void) {
+    package func handOver(done: @escaping @Sendable () -> Void) {
         if cluster.isAlone { return shards.later(done) }
         // Others must not hand theirs to this one meanwhile.
         meters.isHandingOver.store(true, ordering: .relaxed)

@@ -1,8 +1,9 @@
 import ChatEngine
 import ChatMedia
 package import ChatModel
+package import NodeCore
 package import Replication
-import ShardStore
+package import ShardStore
 import Synchronization
 
 /// Keeps the layout in the cluster's map: as operators ask, and as ``Balancer`` advises.
@@ -19,7 +20,7 @@ package final class Placements: Sendable {
     /// This node's site by its configuration, until it has been compared with the map's.
     private let configuredSite: Mutex<Site?>
 
-    init(
+    package init(
         maps: MapChanges, splits: Splits, fileMoves: FileMoves, store: ShardStore,
         reports: NodeReports, work: WorkReports,
         configuration: NodeConfiguration,
@@ -105,7 +106,7 @@ package final class Placements: Sendable {
     package var relief: [String]? { cluster.map.hasLearners ? nil : fileMoves.loadSurvey.advice }
 
     /// Every node follows the load each second, so that a new leader of the meta shard can go on.
-    func tick() {
+    package func tick() {
         guard shards.isCaughtUp else { return }
         let map = cluster.map
         if let site = configuredSite.withLock({ $0.take() }), site != Site(),

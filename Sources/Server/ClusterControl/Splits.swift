@@ -1,8 +1,9 @@
 import ChatEngine
 package import ChatModel
 import LSMTree
+package import NodeCore
 import Platform
-import ShardStore
+package import ShardStore
 import Synchronization
 
 /// Divides shards: when an operator asks, and in a cluster when one grows above the policy's size.
@@ -23,7 +24,7 @@ package final class Splits: Sendable {
     private let isWorking = Atomic(false)
     private let ticks = Atomic(0)
 
-    init(
+    package init(
         shards: Shards, store: ShardStore, work: WorkReports,
         notice: @escaping @Sendable (String) -> Void
     ) {
@@ -162,7 +163,7 @@ package final class Splits: Sendable {
     // MARK: The leader of the meta shard
 
     /// The node calls it each second.
-    func tick() {
+    package func tick() {
         // The leader goes by the tables of other nodes for the shards that it lacks.
         if !store.cluster.map.hasLearners, !shards.leads(ShardMap.meta) { _ = beginSizeCheck() }
         guard shards.isCaughtUp, shards.level.splitsShards, shards.leads(ShardMap.meta),

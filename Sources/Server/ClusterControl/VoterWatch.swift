@@ -1,10 +1,12 @@
 import ChatModel
-import ShardStore
+package import NodeCore
+package import NodeDirectory
+package import ShardStore
 import Synchronization
 
 /// Follows who votes in the shards, for the two things on the disk that depend on it:
 /// ``SoleVoter`` and ``FormerData``.
-final class VoterWatch: Sendable {
+package final class VoterWatch: Sendable {
     private let shards: Shards
     private let store: ShardStore
     private let soleVoter: SoleVoter
@@ -13,7 +15,7 @@ final class VoterWatch: Sendable {
     private let notice: @Sendable (String) -> Void
     private let hasFormerData: Atomic<Bool>
 
-    init(
+    package init(
         shards: Shards, store: ShardStore, soleVoter: SoleVoter, formerData: FormerData,
         formation: Formation, notice: @escaping @Sendable (String) -> Void
     ) {

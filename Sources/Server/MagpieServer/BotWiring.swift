@@ -1,5 +1,6 @@
 import ChatNode
 import Logging
+import NodeCore
 import Outbound
 import Platform
 import SlackAPI

@@ -1,6 +1,6 @@
 import ChatModel
-package import ChatNode
 import Foundation
+import NodeCore
 import PeerLink
 
 /// The `cluster` object of a configuration file.

@@ -1,7 +1,7 @@
-import ChatNode
 import Gateway
 import Logging
 import NIOCore
+import NodeDirectory
 import ServiceLifecycle
 import UnixSignals
 

@@ -5,6 +5,7 @@ import Gateway
 package import Logging
 import NIOCore
 import NIOPosix
+import NodeCore
 import PeerLink
 import Platform
 import Session

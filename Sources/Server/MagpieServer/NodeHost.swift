@@ -1,6 +1,8 @@
 import ChatModel
 import ChatNode
+import ClusterControl
 import Gateway
+import NodeCore
 import Platform
 import Session
 

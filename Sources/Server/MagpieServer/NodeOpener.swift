@@ -1,6 +1,8 @@
 import ChatNode
 import Logging
 import NIOCore
+import NodeCore
+import NodeDirectory
 import PeerLink
 import Platform
 import ShardStore

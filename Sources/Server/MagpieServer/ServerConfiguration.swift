@@ -1,8 +1,8 @@
 import ChatMedia
 package import ChatModel
-import ChatNode
 package import Gateway
 package import Logging
+import NodeCore
 import Outbound
 import Secrets
 

@@ -23,7 +23,7 @@ package struct ClusterConfiguration: Equatable, Sendable {
     }
 
     /// What is wrong with ``isExposed``, and what to do.
-    var exposure: String {
+    package var exposure: String {
         "the nodes of cluster \(name) speak to each other without TLS, so whoever reaches a peer "
             + "port can act as one of them: make certificates with magpie certificates --cluster "
             + "\(name), or write \"tls\": false beside its nodes if their network is yours alone"

@@ -70,12 +70,12 @@ package struct NodeConfiguration: Sendable {
         min(OpenFileShares.most, allowed / 2)
     }
 
-    var openFiles: OpenFileShares { OpenFileShares(of: openFilesMax) }
+    package var openFiles: OpenFileShares { OpenFileShares(of: openFilesMax) }
 
     /// A memtable takes 4 GiB at most, and more than twice this before writes wait.
-    var memtableBytes: Int { min(memoryBudget / 8, 512 << 20) }
+    package var memtableBytes: Int { min(memoryBudget / 8, 512 << 20) }
 
-    var diskPolicy: DiskPolicy {
+    package var diskPolicy: DiskPolicy {
         DiskPolicy(
             memtableBytes: memtableBytes,
             logBytes: segmentBytes * Int(clamping: pinnedSegmentsMax / 4))
@@ -116,11 +116,11 @@ package struct NodeSeams: Sendable {
 
 /// Every limit of a node's own queues and tables, in one place. When one is full the caller is
 /// told `unavailable` with a time to come back.
-enum NodeLimits {
+package enum NodeLimits {
     /// A day.
-    static let dayMs: Milliseconds = 24 * 3_600_000
+    package static let dayMs: Milliseconds = 24 * 3_600_000
     /// Questions that wait for a read lane, and changes that wait behind another of their user.
-    static let questionsMax = 16_384
+    package static let questionsMax = 16_384
     /// Sign-ins and registrations that wait for a hash lane.
     static let hashesMax = 4_096
     /// Pieces of blobs that wait to be written.
@@ -130,23 +130,23 @@ enum NodeLimits {
     /// Users whose sending rate is watched.
     static let senderBucketsMax = 262_144
     /// Conversations whose rows apply keeps decoded.
-    static let hotConversationsMax = 16_384
+    package static let hotConversationsMax = 16_384
     /// Conversations that wait in memory to be listed; the rest wait in the `work` keyspace.
-    static let dirtyConversationsMax = 65_536
+    package static let dirtyConversationsMax = 65_536
     /// Touches of lists that are proposed and not yet applied.
-    static let touchesInFlightMax = 4_096
+    package static let touchesInFlightMax = 4_096
     /// Changed names that are looked at when a client comes back, shared evenly by the data shards.
-    static let profileScanMax = 8_000
+    package static let profileScanMax = 8_000
     /// Those of them that it hears of.
-    static let profilesMax = 200
+    package static let profilesMax = 200
     /// By so much clocks of nodes may differ there.
-    static let profileSlackMs: Milliseconds = 600_000
+    package static let profileSlackMs: Milliseconds = 600_000
     /// Seconds for which a node that leaves serves at least, so that balancers notice.
-    static let leavingSecondsMin = 5
+    package static let leavingSecondsMin = 5
     /// And at most, for clients that do not go.
-    static let leavingSecondsMax = 20
+    package static let leavingSecondsMax = 20
     /// Last seen times written in one go.
-    static let lastSeenRowsMax = 4_096
+    package static let lastSeenRowsMax = 4_096
     /// Users asked about in one presence question or watch.
-    static let presenceUsersMax = 512
+    package static let presenceUsersMax = 512
 }

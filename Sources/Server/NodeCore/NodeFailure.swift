@@ -19,5 +19,7 @@ package enum NodeFailure: Error, Sendable, CustomStringConvertible {
     }
 
     /// True when tables were found corrupt: what they hold must come from elsewhere.
-    var isCorrupt: Bool { if case .store(let failure) = self { failure.isCorrupt } else { false } }
+    package var isCorrupt: Bool {
+        if case .store(let failure) = self { failure.isCorrupt } else { false }
+    }
 }

@@ -1,28 +1,28 @@
 import ChatModel
 import ChatSearch
-import Platform
+package import Platform
 
 /// The lanes of a node, beside those of its store, its search index and its media workers.
-final class NodeLanes: Sendable {
-    let feeds: any Lane
+package final class NodeLanes: Sendable {
+    package let feeds: any Lane
     /// Runs periodic and delayed jobs, which must be short.
-    let timer: any Lane
+    package let timer: any Lane
     /// Delivers refusals, so that no answer comes inline.
-    let answers: any Lane
+    package let answers: any Lane
     /// Watches the free space. Writing the ballast takes too long for the timer's lane.
-    let disk: any Lane
+    package let disk: any Lane
     let readers: FairLanes
-    let hashers: FairLanes
+    package let hashers: FairLanes
     /// Writes uploads.
-    let blobs: LanePool
+    package let blobs: LanePool
     /// These sync uploads. A short file does not queue behind the megabytes of a long one.
-    let shortSyncs: LanePool
-    let longSyncs: LanePool
-    let searchers: FairLanes
+    package let shortSyncs: LanePool
+    package let longSyncs: LanePool
+    package let searchers: FairLanes
     /// Runs the long reads of retention and backups.
     let upkeep: LanePool
 
-    init(_ configuration: NodeConfiguration, _ scheduler: any Scheduler) {
+    package init(_ configuration: NodeConfiguration, _ scheduler: any Scheduler) {
         feeds = scheduler.lane("feeds")
         timer = scheduler.lane("timer")
         answers = scheduler.lane("answers")
@@ -46,7 +46,7 @@ final class NodeLanes: Sendable {
     }
 
     /// Refuses further requests, and returns when those that wait are done.
-    func stopPools() {
+    package func stopPools() {
         hashers.stop()
         readers.stop()
         searchers.stop()

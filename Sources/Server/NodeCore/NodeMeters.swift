@@ -11,30 +11,32 @@ package final class NodeMeters: Sendable {
     /// Errors that a client was told to look up in the log.
     package let incidents = Atomic<UInt64>(0)
     /// True once everything that the log held at the start is applied.
-    let isCaughtUp = Atomic<Bool>(false)
+    package let isCaughtUp = Atomic<Bool>(false)
     /// True while it reaches the leaders of all shards.
-    let isInTouch = Atomic<Bool>(true)
+    package let isInTouch = Atomic<Bool>(true)
     /// True while the cluster's map has this node, and not as one that leaves.
-    let isMember = Atomic<Bool>(true)
+    package let isMember = Atomic<Bool>(true)
     /// True once it takes no requests, since its replicas leave their groups or have no part in
     /// them.
-    let isOut = Atomic<Bool>(false)
+    package let isOut = Atomic<Bool>(false)
     /// True once the node gives its leaderships away, since it is about to stop.
-    let isHandingOver = Atomic<Bool>(false)
+    package let isHandingOver = Atomic<Bool>(false)
     /// True once the node stops or has failed.
     package let isStopping = Atomic<Bool>(false)
 
     private let isHeld = Atomic<Bool>(false)
     private let reason = Mutex<String?>(nil)
 
+    package init() {}
+
     /// True while ``Acceptance`` keeps the node from serving.
-    var isHeldBack: Bool { isHeld.load(ordering: .relaxed) }
+    package var isHeldBack: Bool { isHeld.load(ordering: .relaxed) }
 
     /// Why it does, as what follows "this node".
-    var holdReason: String? { reason.withLock { $0 } }
+    package var holdReason: String? { reason.withLock { $0 } }
 
     /// Keeps the node from serving; nil lets it.
-    func hold(_ why: String?) {
+    package func hold(_ why: String?) {
         reason.withLock { $0 = why }
         isHeld.store(why != nil, ordering: .relaxed)
     }

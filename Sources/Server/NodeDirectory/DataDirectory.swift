@@ -1,6 +1,7 @@
 import Backup
-import Platform
-import Replication
+package import NodeCore
+package import Platform
+package import Replication
 import Synchronization
 
 /// Why a node cannot start: one message for the person at the terminal.
@@ -23,14 +24,17 @@ package struct StartFailure: Error, Sendable, CustomStringConvertible {
 /// DIR/ballast      room to give up when the disk is full
 /// DIR/backups/     nightly backups, unless they go elsewhere
 /// ```
-final class DataDirectory: Sendable {
-    let path: String
+package final class DataDirectory: Sendable {
+    /// This file tells the next start that the tables are corrupt, and must come from the peers.
+    package static let rebuildMark: String = "REBUILD"
+
+    package let path: String
     private let block: Mutex<Superblock>
     private let files: any FileSystem
     private let lock: any DirectoryLock
 
     /// Takes the directory, making it for node `number` when it is missing.
-    init(_ path: String, number: NodeNumber, seams: NodeSeams) throws {
+    package init(_ path: String, number: NodeNumber, seams: NodeSeams) throws {
         let files = seams.fileSystem
         self.path = path
         lock = try Self.lock(path, files)
@@ -60,22 +64,22 @@ final class DataDirectory: Sendable {
         }
     }
 
-    var superblock: Superblock { block.withLock { $0 } }
+    package var superblock: Superblock { block.withLock { $0 } }
 
     /// Writes who the node is from now on, durably.
-    func rewrite(_ superblock: Superblock) throws {
+    package func rewrite(_ superblock: Superblock) throws {
         try superblock.write(in: path, files)
         block.withLock { $0 = superblock }
     }
 
-    var blobPath: String { path + "/blobs" }
-    var searchPath: String { path + "/search" }
+    package var blobPath: String { path + "/blobs" }
+    package var searchPath: String { path + "/search" }
 
     /// Takes the rights of other users to what the node keeps: hashes of passwords, messages, the
     /// cluster's key. New files never give any; those of older versions do.
     ///
     /// A directory that holds other things too, perhaps somebody's home, stays open as it is.
-    func takeRightsOfOthers() throws(DiskError) {
+    package func takeRightsOfOthers() throws(DiskError) {
         let names = try files.list(path)
         let own = names.filter(Self.isOwn)
         for name in own { try files.takeRightsOfOthers("\(path)/\(name)", isDeep: true) }
@@ -88,14 +92,15 @@ final class DataDirectory: Sendable {
     /// Whether the server made a file, this module or the front end.
     private static func isOwn(_ name: String) -> Bool {
         let names = [
-            "LOCK", "SUPERBLOCK", "log", "tree", "blobs", "search", NodeOpening.rebuildMark,
+            "LOCK", "SUPERBLOCK", "log", "tree", "blobs", "search", rebuildMark,
             "certificates", "operator-token", "backups", UpgradeCheckpoint.releaseFile,
             UpgradeCheckpoint.folder, Rollback.keptFolder, SoleVoter.file, PlaceLedger.file,
         ]
         return names.contains(name) || name.hasPrefix("damaged-") || name.hasPrefix("ballast")
     }
 
-    func release() { lock.release() }
+    /// Unlocks the directory.
+    package func release() { lock.release() }
 
     private static func explain(_ error: DiskError, path: String) -> StartFailure {
         switch error.reason {

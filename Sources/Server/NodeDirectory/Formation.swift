@@ -1,39 +1,44 @@
 import ChatModel
-import Platform
-import Replication
+package import Platform
+package import Replication
 import ShardStore
 
 /// What the nodes of a cluster agreed on when it began.
-struct Formation: Equatable, Sendable {
+package struct Formation: Equatable, Sendable {
     /// A node that was there.
-    struct Founder: Equatable, Sendable {
-        let number: NodeNumber
-        let incarnation: UInt64
+    package struct Founder: Equatable, Sendable {
+        package let number: NodeNumber
+        package let incarnation: UInt64
+
+        package init(number: NodeNumber, incarnation: UInt64) {
+            self.number = number
+            self.incarnation = incarnation
+        }
     }
 
     /// 16 random bytes.
-    let cluster: [UInt8]
+    package let cluster: [UInt8]
     /// What clients see; changes after a restore.
-    var epoch: UInt64
-    /// What it signed with in the beginning, see ``SigningKey``; the same on all nodes.
-    let key: [UInt8]
+    package var epoch: UInt64
+    /// What it signed with in the beginning, see ``CurrentKey``; the same on all nodes.
+    package let key: [UInt8]
     /// The secret of ``Names``, 32 bytes; nil in clusters of the first releases.
-    let names: [UInt8]?
+    package let names: [UInt8]?
     /// The first members of every group, ascending by number.
-    let founders: [Founder]
-    let dataShards: UInt32
+    package let founders: [Founder]
+    package let dataShards: UInt32
 
     /// Clusters of the first releases have so many, and do not say so.
-    static let firstDataShards: UInt32 = 16
+    package static let firstDataShards: UInt32 = 16
 
     /// A cluster that begins now.
-    init(founders: [Founder], dataShards: UInt32, random: any RandomSource) {
+    package init(founders: [Founder], dataShards: UInt32, random: any RandomSource) {
         self.init(
             cluster: random.bytes(16), epoch: 1, key: random.bytes(32), names: random.bytes(32),
             founders: founders.sorted { $0.number < $1.number }, dataShards: dataShards)
     }
 
-    init(
+    package init(
         cluster: [UInt8], epoch: UInt64, key: [UInt8], names: [UInt8]? = nil, founders: [Founder],
         dataShards: UInt32 = firstDataShards
     ) {
@@ -46,10 +51,10 @@ struct Formation: Equatable, Sendable {
     }
 
     /// The number of data shards as files and frames have it.
-    var storedShards: UInt16 { dataShards == Self.firstDataShards ? 0 : UInt16(dataShards) }
+    package var storedShards: UInt16 { dataShards == Self.firstDataShards ? 0 : UInt16(dataShards) }
 
     /// Nil when there cannot be so many.
-    static func dataShards(stored: UInt16) -> UInt32? {
+    package static func dataShards(stored: UInt16) -> UInt32? {
         stored == 0 ? firstDataShards : stored <= 255 ? UInt32(stored) : nil
     }
 }

@@ -1,4 +1,4 @@
-import Platform
+package import Platform
 import Synchronization
 
 /// Whether some shard has no voter but this node, as after a restore or a recovery until the other
@@ -6,7 +6,7 @@ import Synchronization
 ///
 /// The answer is needed when tables and log cannot be read. So it follows from the founders in the
 /// superblock, and a file holds it once it has changed.
-final class SoleVoter: Sendable {
+package final class SoleVoter: Sendable {
     static let file = "VOTERS"
     private static let alone = Array("alone\n".utf8)
     private static let shared = Array("shared\n".utf8)
@@ -15,7 +15,7 @@ final class SoleVoter: Sendable {
     private let files: any FileSystem
     private let state: Atomic<Bool>
 
-    init(_ directory: DataDirectory, _ files: any FileSystem) {
+    package init(_ directory: DataDirectory, _ files: any FileSystem) {
         (self.directory, self.files) = (directory.path, files)
         let block = directory.superblock
         let own = Formation.Founder(number: block.number, incarnation: block.incarnation)
@@ -23,10 +23,10 @@ final class SoleVoter: Sendable {
         state = Atomic(noted.map { $0 != Self.shared } ?? (block.formation?.founders == [own]))
     }
 
-    var isTrue: Bool { state.load(ordering: .relaxed) }
+    package var isTrue: Bool { state.load(ordering: .relaxed) }
 
     /// Notes how the shards stand now. Blocks if that is news.
-    func note(_ isSole: Bool) throws(DiskError) {
+    package func note(_ isSole: Bool) throws(DiskError) {
         guard isSole != isTrue else { return }
         try files.replace("\(directory)/\(Self.file)", with: isSole ? Self.alone : Self.shared)
         try files.syncDirectory(directory)

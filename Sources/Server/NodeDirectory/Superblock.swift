@@ -1,7 +1,8 @@
 import Bytes
 import ChatModel
-import Platform
-import Replication
+import NodeCore
+package import Platform
+package import Replication
 import ShardStore
 
 /// The identity of a node. It is written when the data directory is made, when the node founds or
@@ -11,7 +12,7 @@ import ShardStore
 /// The file has two equal copies, so that the node survives one torn or corrupt copy.
 ///
 /// Layout: docs/formats/superblock.md.
-struct Superblock: Equatable, Sendable {
+package struct Superblock: Equatable, Sendable {
     static let copyBytes = 4096
     private static let magic = Array("MAGPIESB".utf8)
     /// Bytes before the secret of names.
@@ -20,11 +21,11 @@ struct Superblock: Equatable, Sendable {
     private static let version: UInt32 = 3
     private static let versionWithoutNames: UInt32 = 2
 
-    var number: NodeNumber
-    var node: [UInt8]
-    var incarnation: UInt64
+    package var number: NodeNumber
+    package var node: [UInt8]
+    package var incarnation: UInt64
     /// Nil until the cluster is formed.
-    var formation: Formation?
+    package var formation: Formation?
 
     func encode() -> [UInt8] {
         var writer = ByteWriter(capacity: Self.copyBytes)
@@ -133,7 +134,7 @@ struct Superblock: Equatable, Sendable {
     }
 
     /// Written under another name and renamed, so a crash leaves either the old or the new one.
-    func write(in directory: String, _ files: any FileSystem) throws {
+    package func write(in directory: String, _ files: any FileSystem) throws {
         let path = directory + "/SUPERBLOCK"
         let temporary = path + ".new"
         if try files.exists(temporary) { try files.unlink(temporary) }

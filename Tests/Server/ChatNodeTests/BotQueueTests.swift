@@ -1,7 +1,7 @@
 import ChatModel
 import Testing
 
-@testable import ChatNode
+@testable import NodeFeatures
 
 @Suite struct BotQueueTests {
     private let one = ConversationID(high: 1, low: 1)

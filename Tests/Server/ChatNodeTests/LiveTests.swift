@@ -6,7 +6,7 @@ import Simulation
 import Synchronization
 import Testing
 
-@testable import ChatNode
+@testable import NodeFeatures
 
 /// Live sessions on a whole node: what sockets hear, presence, feeds.
 @Suite struct LiveTests {

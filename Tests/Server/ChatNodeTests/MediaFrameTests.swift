@@ -6,7 +6,7 @@ import Session
 import TestSupport
 import Testing
 
-@testable import ChatNode
+@testable import NodeFeatures
 
 /// The bytes of frames about files, and of a resumable upload's terms.
 @Suite struct MediaFrameTests {

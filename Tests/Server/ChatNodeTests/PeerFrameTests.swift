@@ -6,6 +6,7 @@ import TestSupport
 import Testing
 
 @testable import ChatNode
+@testable import NodeDirectory
 @testable import ShardStore
 
 /// A frame between nodes: of their stores, or of what they do beside.

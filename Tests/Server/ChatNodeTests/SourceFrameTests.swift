@@ -3,7 +3,7 @@ import ChatModel
 import Testing
 
 @testable import ChatEngine
-@testable import ChatNode
+@testable import NodeCore
 @testable import ShardStore
 
 @Suite struct SourceFrameTests {

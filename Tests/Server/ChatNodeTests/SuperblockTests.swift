@@ -4,7 +4,7 @@ import Simulation
 import TestSupport
 import Testing
 
-@testable import ChatNode
+@testable import NodeDirectory
 
 /// Who a node is, on its disk.
 @Suite("Superblock")

@@ -5,11 +5,13 @@ import Session
 import Testing
 
 @testable import ChatMedia
-@testable import ChatNode
 @testable import ChatSearch
+@testable import ClusterControl
 @testable import Gateway
 @testable import LSMTree
 @testable import MagpieServer
+@testable import NodeCore
+@testable import NodeFeatures
 @testable import RecordLog
 @testable import ShardStore
 

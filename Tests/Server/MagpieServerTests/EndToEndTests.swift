@@ -13,6 +13,7 @@ import WireProtocol
 @testable import ChatNode
 @testable import MagpieClient
 @testable import MagpieServer
+@testable import NodeCore
 
 /// The whole server on a real disk and real sockets, spoken to by our own client.
 @Suite final class EndToEndTests {

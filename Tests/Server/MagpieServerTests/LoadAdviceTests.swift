@@ -1,7 +1,7 @@
 import ChatModel
 import Testing
 
-@testable import ChatNode
+@testable import ClusterControl
 @testable import MagpieServer
 
 @Suite struct LoadAdviceTests {

@@ -1,8 +1,9 @@
 import ChatModel
 import Testing
 
-@testable import ChatNode
+@testable import ClusterControl
 @testable import MagpieServer
+@testable import NodeCore
 
 @Suite("The overview for operators")
 struct ServerOverviewTests {

@@ -1,9 +1,10 @@
 import ChatModel
 
+@testable import NodeCore
+
 #if Testable || DEBUG
     import SearchIndex
 
-    @testable import ChatNode
     @testable import ChatSearch
 #endif
 

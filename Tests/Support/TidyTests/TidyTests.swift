@@ -61,6 +61,8 @@ import Testing
         #expect(findings("/// Says.\n@inline(__always)\npackage func a() {}\n").isEmpty)
         #expect(findings("package import Bytes\nfunc b() {}\n").isEmpty)
         #expect(findings("package extension Int {}\n").isEmpty)
+        #expect(findings("package let a: Int\n").isEmpty)
+        #expect(findings("public let a: Int\n").count == 1)
         #expect(findings("package init(a: Int) {}\n").isEmpty)
     }
 

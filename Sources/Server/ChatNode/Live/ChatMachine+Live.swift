@@ -3,6 +3,8 @@ import ChatMedia
 import ChatModel
 import FanOut
 import LSMTree
+import NodeCore
+import NodeFeatures
 import Presence
 import Replication
 import Session

@@ -1,6 +1,9 @@
 import ChatMedia
 import ChatModel
+import ClusterControl
 import FanOut
+import NodeCore
+import NodeFeatures
 import Session
 import Synchronization
 

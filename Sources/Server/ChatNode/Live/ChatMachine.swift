@@ -2,8 +2,11 @@ import ChatEngine
 import ChatMedia
 import ChatModel
 import ChatSearch
+import ClusterControl
 import FanOut
 import LSMTree
+import NodeCore
+import NodeFeatures
 import Platform
 import Presence
 import RaftCore
@@ -30,7 +33,7 @@ final class ChatMachine: StateMachine, PresenceAudience, EventAudience, @uncheck
     let workers: Workers
     private let store: ShardStore
     private let rows: Shards
-    private let signingKey: SigningKey
+    private let signingKey: CurrentKey
     let tree: Tree
     let clock: any Clock
     let meters: NodeMeters
@@ -60,7 +63,7 @@ final class ChatMachine: StateMachine, PresenceAudience, EventAudience, @uncheck
 
     init(
         store: ShardStore, rows: Shards, tails: TailCache, touches: SearchTouches,
-        innerTimes: InnerTimes, leases: AccountLeases, signingKey: SigningKey, workers: Workers,
+        innerTimes: InnerTimes, leases: AccountLeases, signingKey: CurrentKey, workers: Workers,
         configuration: NodeConfiguration, meters: NodeMeters, shares: WorkShares
     ) {
         let (limits, shards, clock) = (configuration.limits, rows.map, rows.clock)

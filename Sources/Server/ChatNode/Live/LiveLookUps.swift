@@ -1,6 +1,7 @@
 import ChatEngine
 import ChatModel
 import ChatSearch
+import NodeCore
 import Platform
 import ShardStore
 

@@ -1,6 +1,7 @@
 import ChatEngine
 import ChatModel
 import FanOut
+import NodeCore
 import Replication
 import Session
 import ShardStore

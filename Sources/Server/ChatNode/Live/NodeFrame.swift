@@ -1,5 +1,6 @@
 import Bytes
 import ChatModel
+import NodeDirectory
 import Replication
 import ShardStore
 

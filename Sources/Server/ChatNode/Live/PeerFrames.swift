@@ -1,4 +1,7 @@
 import ChatModel
+import ClusterControl
+import NodeCore
+import NodeDirectory
 import Replication
 import ShardStore
 

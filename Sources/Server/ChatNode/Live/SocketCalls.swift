@@ -1,5 +1,7 @@
 import ChatModel
 import FanOut
+import NodeCore
+import NodeFeatures
 import Session
 
 /// Hands each question and notice of a socket to the feature that answers it.

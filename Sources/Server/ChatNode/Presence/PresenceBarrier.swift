@@ -1,4 +1,5 @@
 import ChatModel
+import NodeCore
 import ShardStore
 
 /// Holds changes of presence back until this node's rows are as new as they are.

@@ -1,5 +1,6 @@
 import Bytes
 import ChatModel
+import NodeCore
 import Replication
 import ShardStore
 

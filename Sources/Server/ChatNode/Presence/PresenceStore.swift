@@ -1,6 +1,7 @@
 import Bytes
 import ChatModel
 import FanOut
+import NodeCore
 import Platform
 import Presence
 import Replication

@@ -1,5 +1,6 @@
 import ChatEngine
 import ChatModel
+import NodeCore
 
 /// What the rows say about a user's presence; the presence table has the rest.
 struct VisiblePresence: Sendable {

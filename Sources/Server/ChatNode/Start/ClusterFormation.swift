@@ -1,4 +1,7 @@
 import ChatModel
+import ClusterControl
+package import NodeCore
+package import NodeDirectory
 import Platform
 import Replication
 import ShardStore

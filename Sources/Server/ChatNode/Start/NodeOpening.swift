@@ -5,6 +5,8 @@ import ChatMedia
 import ChatModel
 import ChatSearch
 import LSMTree
+import NodeCore
+import NodeDirectory
 import Platform
 import RaftCore
 import RecordLog
@@ -28,13 +30,10 @@ struct NodeOpening {
     let hooks: NodeHooks
     let fail: @Sendable (NodeFailure) -> Void
 
-    /// The file that says: the tables were found corrupt, begin anew.
-    static let rebuildMark = "REBUILD"
-
     /// Has the next start begin anew, from the peers. When that can't be written down, the next
     /// start finds the corruption again.
     static func markForRebuild(_ directory: DataDirectory, _ seams: NodeSeams) {
-        let path = directory.path + "/" + rebuildMark
+        let path = directory.path + "/" + DataDirectory.rebuildMark
         do {
             if try seams.fileSystem.exists(path) { return }
             let file = try seams.fileSystem.open(path, .create)
@@ -80,7 +79,7 @@ struct NodeOpening {
                     + "lower memory")
         }
         try DiskWatch.makeRoom(files, directory.path, policy: policy)
-        let mark = directory.path + "/" + Self.rebuildMark
+        let mark = directory.path + "/" + DataDirectory.rebuildMark
         guard hasPeers, try files.exists(mark) else { return }
         if canBeRebuilt {
             try setAside(isTreeSound: false, "its tables were found damaged")
@@ -347,7 +346,7 @@ struct NodeOpening {
             try files.syncDirectory("\(target)/\(name)")
             try files.syncDirectory(source)
         }
-        let mark = directory.path + "/" + Self.rebuildMark
+        let mark = directory.path + "/" + DataDirectory.rebuildMark
         if try files.exists(mark) {
             try files.unlink(mark)
             try files.syncDirectory(directory.path)

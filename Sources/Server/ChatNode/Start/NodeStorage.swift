@@ -2,6 +2,8 @@ import BlobStore
 import ChatEngine
 import ChatModel
 import ChatSearch
+import NodeCore
+import NodeDirectory
 import ShardStore
 import Synchronization
 

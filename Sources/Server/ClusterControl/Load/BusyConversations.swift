@@ -1,11 +1,12 @@
-import ChatModel
+package import ChatModel
+import NodeCore
 
 /// Finds the conversations that cause the most work, in bounded memory.
 ///
 /// This is Space-Saving (Metwally, Agrawal and El Abbadi, 2005): a conversation without a counter
 /// takes over the lightest one, with its weight. So each conversation with more than a 32nd of the
 /// work has a counter in the end. Its counts start at the takeover, and are never too high.
-struct BusyConversations {
+package struct BusyConversations {
     static let countersMax = 32
     private static let slotsMax = 1 << 20
 
@@ -24,7 +25,7 @@ struct BusyConversations {
     }
 
     /// What was counted in one period. That includes the events of remote shards.
-    struct Counts {
+    package struct Counts {
         var conversations: [Count] = []
         /// The slot of each change. Only nodes without learners pay for adding them up.
         var slots: [Slot] = []
@@ -33,8 +34,10 @@ struct BusyConversations {
     private var slots: [Slot] = []
     private var counters: [(count: Count, weight: Int)] = []
 
+    package init() {}
+
     /// Counts one entry or read mark, and the sockets that heard of it.
-    mutating func note(_ conversation: ConversationID, deliveries: Int) {
+    package mutating func note(_ conversation: ConversationID, deliveries: Int) {
         if slots.count < Self.slotsMax { slots.append(conversation.slot) }
         let new = Count(conversation: conversation, changes: 1, deliveries: deliveries)
         var lightest = (place: 0, weight: Int.max)
@@ -55,7 +58,7 @@ struct BusyConversations {
     }
 
     /// Returns the counts, and starts again from nothing.
-    mutating func take() -> Counts {
+    package mutating func take() -> Counts {
         defer {
             counters.removeAll(keepingCapacity: true)
             slots = []

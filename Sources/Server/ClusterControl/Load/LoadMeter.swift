@@ -1,11 +1,12 @@
 import ChatEngine
 import ChatModel
-import Platform
-import ShardStore
+package import NodeCore
+package import Platform
+package import ShardStore
 import Synchronization
 
 /// Measures how busy this node is, and with what. Its figures never enter rows.
-final class LoadMeter: Sendable {
+package final class LoadMeter: Sendable {
     /// A node with this many sockets counts as full, even if they are idle.
     private static let socketsMax = 50_000.0
 
@@ -15,7 +16,7 @@ final class LoadMeter: Sendable {
     private let cores: Double
     private let window: Mutex<LoadWindow>
 
-    init(store: ShardStore, meters: NodeMeters, clock: any Clock, cores: Int) {
+    package init(store: ShardStore, meters: NodeMeters, clock: any Clock, cores: Int) {
         self.store = store
         self.meters = meters
         self.clock = clock
@@ -35,7 +36,7 @@ final class LoadMeter: Sendable {
     }
 
     /// Reads the counters. The apply lane calls this each second, with what it counted meanwhile.
-    func sample(_ counts: BusyConversations.Counts) {
+    package func sample(_ counts: BusyConversations.Counts) {
         var sample = Self.read(store.meters, clock)
         sample.conversations = counts.conversations
         if !store.cluster.map.hasLearners {

@@ -1,13 +1,13 @@
 import ChatEngine
 import ChatModel
 import LSMTree
-import Replication
-import ShardStore
+package import Replication
+package import ShardStore
 import Synchronization
 
 /// Exchanges ``NodeWork`` with the other nodes, so that each can plan for shards that it lacks.
 /// Nothing is sent while every node has everything.
-final class WorkReports: Sendable {
+package final class WorkReports: Sendable {
     /// A report counts for so many seconds.
     private static let lifeTicks = 5
 
@@ -22,7 +22,7 @@ final class WorkReports: Sendable {
     private let meter: LoadMeter
     private let state = Mutex(State())
 
-    init(store: ShardStore, meter: LoadMeter) {
+    package init(store: ShardStore, meter: LoadMeter) {
         self.store = store
         self.meter = meter
     }
@@ -32,7 +32,8 @@ final class WorkReports: Sendable {
         ClusterWork(state.withLock { $0.reports.mapValues(\.work) }, shards: store.owners.map)
     }
 
-    func take(_ work: NodeWork, from node: NodeNumber) {
+    /// Keeps the newest report of a node.
+    package func take(_ work: NodeWork, from node: NodeNumber) {
         state.withLock { state in
             let tick = state.ticks
             state.reports[node] = (work, tick)
@@ -40,7 +41,7 @@ final class WorkReports: Sendable {
     }
 
     /// The node calls it each second.
-    func tick() {
+    package func tick() {
         let ticks = state.withLock { state in
             let ticks = state.ticks + 1
             state.ticks = ticks

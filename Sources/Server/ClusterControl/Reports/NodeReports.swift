@@ -1,8 +1,9 @@
-import ChatEngine
+package import ChatEngine
 package import ChatMedia
 package import ChatModel
 package import ChatSearch
 import LSMTree
+package import NodeCore
 import RaftCore
 import RecordLog
 package import Replication
@@ -23,7 +24,7 @@ package final class NodeReports: Sendable {
     private let searchFigures: SearchFigures
     private let publicURL: String?
 
-    init(
+    package init(
         store: ShardStore, media: MediaKeeper, disk: DiskWatch, meters: NodeMeters, quotas: Quotas,
         loadMeter: LoadMeter, work: WorkReports, tails: TailCache, searchFigures: SearchFigures,
         publicURL: String?
@@ -200,7 +201,7 @@ package final class NodeReports: Sendable {
     }
 
     /// "waits for node 3 at 10.0.0.3:9080 and node 4 at …".
-    static func wait(for nodes: [ClusterMap.Node]) -> String {
+    package static func wait(for nodes: [ClusterMap.Node]) -> String {
         let names = nodes.map { "node \($0.number) at \($0.peerAddress)" }
         return "waits for " + names.joined(separator: " and ")
     }

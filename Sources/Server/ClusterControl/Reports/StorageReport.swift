@@ -1,4 +1,5 @@
 package import LSMTree
+package import NodeCore
 package import RecordLog
 
 /// How the storage of a node stands, for `/status` and `/metrics`.

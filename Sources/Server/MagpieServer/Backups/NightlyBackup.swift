@@ -1,9 +1,10 @@
 import Backup
 import Bytes
 import ChatModel
-import ChatNode
 import Foundation
 import Logging
+import NodeCore
+import NodeFeatures
 import Platform
 import Synchronization
 

@@ -1,6 +1,6 @@
 import Backup
 import ChatModel
-import ChatNode
+import NodeCore
 import Platform
 import Synchronization
 

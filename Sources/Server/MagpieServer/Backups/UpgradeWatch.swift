@@ -1,6 +1,7 @@
 import Bytes
-import ChatNode
 import Logging
+import NodeCore
+import NodeDirectory
 import Platform
 
 /// Takes the checkpoint before an upgrade, and removes it a day later.

@@ -1,8 +1,8 @@
 import ACME
-import ChatNode
 import Gateway
 import Logging
 import NIOCore
+import NodeCore
 import Platform
 import Synchronization
 

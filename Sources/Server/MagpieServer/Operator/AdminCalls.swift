@@ -1,7 +1,9 @@
 import ChatMedia
 import ChatModel
-import ChatNode
+import ClusterControl
 import Gateway
+import NodeCore
+import NodeFeatures
 import Platform
 import Session
 import ShardStore

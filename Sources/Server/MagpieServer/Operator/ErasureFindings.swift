@@ -1,5 +1,5 @@
 import ChatModel
-import ChatNode
+import NodeFeatures
 
 /// `POST /admin/erasure/search`: where a node's raw files hold a text.
 package struct ErasureFindings: Codable, Sendable {

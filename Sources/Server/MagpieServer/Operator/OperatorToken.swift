@@ -1,6 +1,6 @@
 import ChatModel
-import ChatNode
 import Logging
+import NodeCore
 import Platform
 import Secrets
 

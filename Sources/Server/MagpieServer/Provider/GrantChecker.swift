@@ -1,7 +1,7 @@
 import ChatModel
-import ChatNode
 import Logging
 import NIOCore
+import NodeFeatures
 import Outbound
 import Platform
 

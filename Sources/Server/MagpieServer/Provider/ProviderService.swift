@@ -1,8 +1,9 @@
 import AsyncHTTPClient
-import ChatNode
 import Foundation
 import Logging
 import NIOCore
+import NodeCore
+import NodeFeatures
 import Outbound
 import Synchronization
 

@@ -1,8 +1,9 @@
 import ChatModel
-import ChatNode
 import Foundation
 import Gateway
 import NIOCore
+import NodeCore
+import NodeFeatures
 import Platform
 import Secrets
 

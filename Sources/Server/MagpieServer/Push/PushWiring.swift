@@ -1,7 +1,7 @@
 import ChatModel
-import ChatNode
 import Gateway
 import Logging
+import NodeFeatures
 import Platform
 import Session
 import Synchronization

@@ -1,6 +1,6 @@
 import ChatModel
-import ChatNode
 import Gateway
+import NodeCore
 import Platform
 import RelayCache
 import RelayLink

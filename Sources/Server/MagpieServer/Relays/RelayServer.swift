@@ -1,8 +1,8 @@
-import ChatNode
 import Gateway
 package import Logging
 import NIOCore
 import NIOPosix
+import NodeCore
 import Platform
 package import Relay
 import RelayCache

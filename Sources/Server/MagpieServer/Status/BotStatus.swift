@@ -1,4 +1,4 @@
-import ChatNode
+import NodeFeatures
 
 /// The figures of webhooks and bots in `/metrics`.
 struct BotStatus {

@@ -1,5 +1,5 @@
 import ChatModel
-import ChatNode
+import ClusterControl
 import ShardStore
 
 /// `GET /admin/hot`: the load, the conversations that cause most of it, and what would help.

@@ -1,5 +1,5 @@
 import ChatModel
-import ChatNode
+import ClusterControl
 
 /// Tells operators what stands out in the load, and what would help.
 ///

@@ -1,4 +1,4 @@
-import ChatNode
+import ClusterControl
 import ShardStore
 
 /// `GET /admin/load`: how busy nodes and shards were in the last 30 seconds.

@@ -1,5 +1,5 @@
 package import ChatMedia
-import ChatNode
+import ClusterControl
 
 /// `GET /admin/media`.
 package struct MediaList: Codable, Sendable {

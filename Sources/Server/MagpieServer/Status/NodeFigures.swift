@@ -1,8 +1,9 @@
 import ChatMedia
 import ChatModel
-import ChatNode
 import ChatSearch
+import ClusterControl
 import Gateway
+import NodeFeatures
 import Session
 import ShardStore
 

@@ -1,5 +1,5 @@
 import ChatModel
-import ChatNode
+import ClusterControl
 
 /// `GET /admin/nodes`.
 package struct NodeList: Codable, Sendable {

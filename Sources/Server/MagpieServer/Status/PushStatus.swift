@@ -1,4 +1,4 @@
-import ChatNode
+import NodeFeatures
 
 /// The figures of Web Push in `/metrics`.
 enum PushStatus {

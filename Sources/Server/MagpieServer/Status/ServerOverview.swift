@@ -1,8 +1,10 @@
 import ChatMedia
 import ChatModel
-import ChatNode
+import ClusterControl
 import Foundation
 import NIOPosix
+import NodeCore
+import NodeFeatures
 import ShardStore
 
 /// The facts behind ``ServerSummary``, and the warnings that follow from them. Disk, certificate

@@ -1,5 +1,6 @@
-import ChatNode
+import ClusterControl
 import LSMTree
+import NodeCore
 import RecordLog
 
 /// Disk, scrub, quarantine and garbage in the words of `/status` and `/metrics`.

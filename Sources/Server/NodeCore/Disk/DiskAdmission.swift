@@ -1,18 +1,18 @@
 import ChatEngine
-import ChatModel
-import LSMTree
-import Platform
+package import ChatModel
+package import LSMTree
+package import Platform
 
 /// Decides what a node refuses because of its disk: for lack of room or of file descriptors, or
 /// because a table is corrupt. Any thread may ask.
-struct DiskAdmission: Sendable {
+package struct DiskAdmission: Sendable {
     private static let fullRetryMs: Milliseconds = 60_000
     private static let filesRetryMs: Milliseconds = 2_000
 
     private let disk: DiskWatch
     private let tree: Tree
 
-    init(disk: DiskWatch, tree: Tree) {
+    package init(disk: DiskWatch, tree: Tree) {
         self.disk = disk
         self.tree = tree
     }
@@ -36,7 +36,7 @@ struct DiskAdmission: Sendable {
     }
 
     /// Why users can't add anything now; nil when they can.
-    var additionRefusal: ServiceError? {
+    package var additionRefusal: ServiceError? {
         if disk.takesAll { return nil }
         let report = disk.report
         if report.room != .ample { return .diskIsFull }
@@ -44,11 +44,11 @@ struct DiskAdmission: Sendable {
     }
 
     /// Whether the disk takes so many more bytes of an upload.
-    func admits(upload bytes: UInt64) -> Bool { disk.admits(upload: bytes) }
+    package func admits(upload bytes: UInt64) -> Bool { disk.admits(upload: bytes) }
 
     /// What a client is told when the disk could not do something for want of room or descriptors;
     /// nil when something is broken.
-    static func refusal(for error: DiskError) -> ServiceError? {
+    package static func refusal(for error: DiskError) -> ServiceError? {
         switch error.reason {
         case .noSpace: .diskIsFull
         case .tooManyFiles: tooManyFiles

@@ -20,7 +20,7 @@ package enum DiskRoom: String, Sendable {
 /// *Room* is what is free without the ballast's share, whether the ballast lies there or not: so
 /// giving it up and writing it changes nothing about what is refused, and neither can flap. What is
 /// below is counted in what is really free.
-struct DiskPolicy: Equatable, Sendable {
+package struct DiskPolicy: Equatable, Sendable {
     /// What is seen of the disk.
     struct Reading: Equatable, Sendable {
         /// Bytes that the node may still take: of the volume, and of its budget.
@@ -37,9 +37,9 @@ struct DiskPolicy: Equatable, Sendable {
     }
 
     /// Below this room new messages are refused.
-    let softBytes: UInt64
+    package let softBytes: UInt64
     /// Bytes of the whole ballast.
-    let ballastBytes: UInt64
+    package let ballastBytes: UInt64
     private(set) var room = DiskRoom.ample
 
     /// Sized so that everything that was admitted finds its place: the memtables and the log behind
@@ -52,7 +52,7 @@ struct DiskPolicy: Equatable, Sendable {
 
     /// The least budget in which messages are ever taken, with as much for themselves as is kept
     /// for what they need.
-    var budgetMin: UInt64 { ballastBytes + 2 * softBytes }
+    package var budgetMin: UInt64 { ballastBytes + 2 * softBytes }
 
     /// Bytes that files may still take. They stop early, so that they never cost people their chat.
     func roomForFiles(_ reading: Reading) -> UInt64 {

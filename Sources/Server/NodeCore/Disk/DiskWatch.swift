@@ -1,10 +1,10 @@
-import BlobStore
-import ChatSearch
+package import BlobStore
+package import ChatSearch
 import LSMTree
-import Platform
+package import Platform
 import RecordLog
 import Replication
-import ShardStore
+package import ShardStore
 import Synchronization
 
 /// How a node's disk stands, for `/status` and `/metrics`.
@@ -35,7 +35,7 @@ package struct DiskReport: Equatable, Sendable {
 /// The disk lane owns it; ``room`` and ``report`` are for anyone.
 // `policy`, `ballast` and `pausedTurns` are confined to the disk lane; the rest is immutable or
 // locked.
-final class DiskWatch: @unchecked Sendable {
+package final class DiskWatch: @unchecked Sendable {
     /// Bytes of ballast written per second.
     private static let ballastBytesPerSecond: UInt64 = 8 << 20
 
@@ -58,7 +58,7 @@ final class DiskWatch: @unchecked Sendable {
     private static let ballastPause = 60
     private var pausedTurns = 0
 
-    init(
+    package init(
         _ files: any FileSystem, _ directory: String, budget: UInt64?, policy: DiskPolicy,
         store: ShardStore, blobs: BlobStore, search: SearchFigures,
         notice: @escaping @Sendable (String) -> Void
@@ -76,7 +76,7 @@ final class DiskWatch: @unchecked Sendable {
     }
 
     /// Gives the ballast up before a start that would find too little room for its own files.
-    static func makeRoom(
+    package static func makeRoom(
         _ files: any FileSystem, _ directory: String, policy: DiskPolicy
     ) throws(DiskError) {
         if try files.freeBytes(directory) >= policy.softBytes / 4 { return }
@@ -84,18 +84,18 @@ final class DiskWatch: @unchecked Sendable {
     }
 
     /// How much room there is. Any thread; cheap.
-    var room: DiskRoom { takesAll ? .ample : report.room }
+    package var room: DiskRoom { takesAll ? .ample : report.room }
 
     /// True while nothing is refused because of the disk. Any thread; cheap.
-    var takesAll: Bool { !isShort.load(ordering: .relaxed) }
+    package var takesAll: Bool { !isShort.load(ordering: .relaxed) }
 
     /// Whether there is room for so many more bytes of files. Any thread.
-    @Sendable func hasRoom(forFile bytes: UInt64) -> Bool {
+    @Sendable package func hasRoom(forFile bytes: UInt64) -> Bool {
         blobs.diskBytes + bytes < blobBytesMax.load(ordering: .relaxed)
     }
 
     /// What the files may take in all. Any thread.
-    @Sendable func fileCapacityBytes() -> UInt64 { blobBytesMax.load(ordering: .relaxed) }
+    @Sendable package func fileCapacityBytes() -> UInt64 { blobBytesMax.load(ordering: .relaxed) }
 
     /// As ``hasRoom(forFile:)``, and the operator hears of a refusal. Any thread.
     func admits(upload bytes: UInt64) -> Bool {
@@ -105,7 +105,7 @@ final class DiskWatch: @unchecked Sendable {
     }
 
     /// As it was a second ago at most. Any thread.
-    var report: DiskReport { latest.withLock { $0 } }
+    package var report: DiskReport { latest.withLock { $0 } }
 
     /// Takes a reading and does what follows. A disk that cannot be asked changes nothing.
     func tick() {

@@ -1,6 +1,6 @@
 /// How the files that storage may hold open are divided among its parts. A process that may open
 /// few gets fewer, larger tables and a shorter log; it never runs out by design.
-struct OpenFileShares: Equatable, Sendable {
+package struct OpenFileShares: Equatable, Sendable {
     /// What all parts together can make use of.
     static let most = 2_400
     /// Lock, manifests, ballast, directories being synced, files of the search index on their way
@@ -9,13 +9,13 @@ struct OpenFileShares: Equatable, Sendable {
     private static let tablesMin = 16
 
     /// Segments of the log.
-    let log: Int
+    package let log: Int
     /// Media volumes kept open for reading.
-    let volumes: Int
+    package let volumes: Int
     /// Uploads under way: a long one has a file of its own.
     let uploads: Int
     /// Tables; see ``TreeOptions/tablesMax``.
-    let tables: Int
+    package let tables: Int
 
     /// Shares of `total` files.
     init(of total: Int) {
@@ -27,5 +27,5 @@ struct OpenFileShares: Equatable, Sendable {
     }
 
     /// Half of the log's files hold entries that no table has yet, half what peers may still need.
-    var unflushedSegments: Int { log / 2 }
+    package var unflushedSegments: Int { log / 2 }
 }

@@ -1,14 +1,14 @@
-import BlobStore
+package import BlobStore
 import ChatEngine
 import ChatMedia
 import ChatModel
 import LSMTree
 import Platform
-import ShardStore
+package import ShardStore
 
 /// The periodic care of a node's storage: free space, the scrub, the time of idle shards, and the
 /// durable end of the media volumes.
-final class StorageUpkeep: Sendable {
+package final class StorageUpkeep: Sendable {
     private let shards: Shards
     private let store: ShardStore
     private let blobs: BlobStore
@@ -17,7 +17,7 @@ final class StorageUpkeep: Sendable {
     private let configuration: NodeConfiguration
     private let fail: @Sendable (NodeFailure) -> Void
 
-    init(
+    package init(
         shards: Shards, store: ShardStore, blobs: BlobStore, disk: DiskWatch, lanes: NodeLanes,
         configuration: NodeConfiguration, fail: @escaping @Sendable (NodeFailure) -> Void
     ) {
@@ -31,7 +31,7 @@ final class StorageUpkeep: Sendable {
     }
 
     /// Checks the disk a second from now, and again a second after each check has ended.
-    func watchDisk() {
+    package func watchDisk() {
         lanes.disk.submit(after: .seconds(1)) { [self] in
             if shards.isStopping { return }
             disk.tick()
@@ -54,7 +54,7 @@ final class StorageUpkeep: Sendable {
     /// Gives an empty batch to each shard that is led here and whose time is not the clock's. An
     /// idle shard's time then moves on, so that expired files can go and delays end, and a shard
     /// that is ahead of the clock stops showing wrong times.
-    func followClock() {
+    package func followClock() {
         let nowMs = shards.wallMs
         let queries = ChatQueries(store.tree.snapshot())
         for shard in shards.map.all where shards.leads(shard) {
@@ -69,7 +69,7 @@ final class StorageUpkeep: Sendable {
 
     /// Writes down how far the media volumes are durable, so that corruption is told from a torn
     /// tail.
-    func markBlobs() {
+    package func markBlobs() {
         _ = lanes.blobs.run { [blobs, fail] in
             do throws(BlobError) {
                 try blobs.mark()

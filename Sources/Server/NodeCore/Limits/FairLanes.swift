@@ -4,8 +4,9 @@ import Synchronization
 
 /// Lanes for work that may take long, as cold reads and password hashing do, where those who ask
 /// take turns: a flood of one delays everybody else by a job at most.
-final class FairLanes: Sendable {
-    typealias Job = @Sendable () -> Void
+package final class FairLanes: Sendable {
+    /// A job runs on one of the lanes.
+    package typealias Job = @Sendable () -> Void
 
     private struct State {
         var queue = FairQueue<Asker, (asker: Asker, job: Job)>()
@@ -32,7 +33,7 @@ final class FairLanes: Sendable {
     }
 
     /// Runs `job` when it is its asker's turn; false when too many wait, and then it never runs.
-    func run(for asker: Asker, _ job: @escaping Job) -> Bool {
+    package func run(for asker: Asker, _ job: @escaping Job) -> Bool {
         let (isTaken, lane) = state.withLock { state -> (Bool, Int?) in
             guard !state.isClosed, state.queue.count < limit,
                 state.queue.count(of: asker) < limit / 2

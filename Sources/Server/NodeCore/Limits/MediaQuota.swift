@@ -1,12 +1,12 @@
-import ChatModel
+package import ChatModel
 import Synchronization
 
 /// How many bytes of files a user may have. The rows count what is stored; this adds what uploads
 /// on this node have reserved.
-final class MediaQuota: Sendable {
+package final class MediaQuota: Sendable {
     /// Bytes that an upload under way may take.
-    final class Reservation: Sendable {
-        let user: UserID
+    package final class Reservation: Sendable {
+        package let user: UserID
         private let quota: MediaQuota
         /// What the user had stored when the upload began.
         private let storedBytes: UInt64
@@ -14,7 +14,7 @@ final class MediaQuota: Sendable {
         private let bytes = Mutex<UInt64?>(0)
 
         /// One of no bytes yet.
-        init(_ quota: MediaQuota, for user: UserID, storedBytes: UInt64) {
+        package init(_ quota: MediaQuota, for user: UserID, storedBytes: UInt64) {
             self.quota = quota
             self.user = user
             self.storedBytes = storedBytes
@@ -23,7 +23,7 @@ final class MediaQuota: Sendable {
         deinit { release() }
 
         /// Reserves up to `total` bytes in all, or throws.
-        func grow(to total: UInt64) throws(ServiceError) {
+        package func grow(to total: UInt64) throws(ServiceError) {
             try bytes.withLock { (bytes) throws(ServiceError) in
                 guard let before = bytes, total > before else { return }
                 try quota.reserved.withLock { (reserved) throws(ServiceError) in
@@ -35,7 +35,8 @@ final class MediaQuota: Sendable {
             }
         }
 
-        func release() {
+        /// Gives the reserved bytes back. Further calls do nothing.
+        package func release() {
             guard let count = bytes.withLock({ $0.take() }), count > 0 else { return }
             quota.reserved.withLock { reserved in
                 let left = reserved[user, default: count] - count
@@ -45,13 +46,13 @@ final class MediaQuota: Sendable {
     }
 
     /// Nil: there is none.
-    let limit: UInt64?
+    package let limit: UInt64?
     private let reserved = Mutex<[UserID: UInt64]>([:])
 
     init(limit: UInt64?) { self.limit = limit }
 
     /// Throws unless a file fits beside what its user has.
-    func check(_ bytes: UInt64, beside taken: UInt64) throws(ServiceError) {
+    package func check(_ bytes: UInt64, beside taken: UInt64) throws(ServiceError) {
         guard let limit, taken + bytes > limit else { return }
         throw ServiceError(
             .quotaExceeded,

@@ -1,11 +1,11 @@
-import ChatModel
+package import ChatModel
 import Synchronization
 
 /// Changes that must be looked up before they can be proposed, in order for each user: while one is
 /// under way the user's later changes wait behind it.
-final class PerUserQueue: Sendable {
+package final class PerUserQueue: Sendable {
     /// A change; it calls what it is given when the next one may begin.
-    typealias Job = @Sendable (_ done: @escaping @Sendable () -> Void) -> Void
+    package typealias Job = @Sendable (_ done: @escaping @Sendable () -> Void) -> Void
 
     private struct State {
         /// Users with a change under way, and what waits behind it.
@@ -17,12 +17,13 @@ final class PerUserQueue: Sendable {
     private let limit: Int
 
     /// A queue that lets `limit` changes wait.
-    init(limit: Int) { self.limit = limit }
+    package init(limit: Int) { self.limit = limit }
 
-    func isUnderWay(_ user: UserID) -> Bool { state.withLock { $0.queues[user] != nil } }
+    /// Whether one of the user's jobs is running.
+    package func isUnderWay(_ user: UserID) -> Bool { state.withLock { $0.queues[user] != nil } }
 
     /// Runs `job` now, or behind the user's earlier ones; false when too many wait.
-    func run(_ user: UserID, _ job: @escaping Job) -> Bool {
+    package func run(_ user: UserID, _ job: @escaping Job) -> Bool {
         let mustStart = state.withLock { state -> Bool? in
             guard state.queues[user] != nil else {
                 state.queues[user] = []

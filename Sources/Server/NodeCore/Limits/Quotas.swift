@@ -1,10 +1,10 @@
 import ChatMedia
-import ChatModel
-import Platform
+package import ChatModel
+package import Platform
 import Session
 
 /// All that users and strangers may have too much of, each with its limit.
-final class Quotas: Sendable {
+package final class Quotas: Sendable {
     /// Messages, and what else becomes an entry.
     private let messages: RateLimiter<UserID>
     /// How often a user is shown typing.
@@ -16,14 +16,14 @@ final class Quotas: Sendable {
     private let newWebhooks: RateLimiter<UserID>
     /// Two processes of one bot would replace each other's sockets as fast as they can.
     private let botSockets: RateLimiter<UserID>
-    let work: WorkShares
-    let uploads: UploadSeats
-    let media: MediaQuota
-    let signIns: SignInLimits
+    package let work: WorkShares
+    package let uploads: UploadSeats
+    package let media: MediaQuota
+    package let signIns: SignInLimits
     private let isRateLimited: Bool
     private let clock: any Clock
 
-    init(_ configuration: NodeConfiguration, clock: any Clock) {
+    package init(_ configuration: NodeConfiguration, clock: any Clock) {
         let limits = configuration.limits
         func limiter(_ burst: Int) -> RateLimiter<UserID> {
             RateLimiter(
@@ -55,37 +55,37 @@ final class Quotas: Sendable {
     }
 
     /// Counts a message of a user, or returns the refusal if they have sent too many.
-    func messageRefusal(_ user: UserID) -> ServiceError? {
+    package func messageRefusal(_ user: UserID) -> ServiceError? {
         refusal(messages, user, "too many messages; slow down")
     }
 
     /// Counts a report to the operators, or returns the refusal.
-    func reportRefusal(_ user: UserID) -> ServiceError? {
+    package func reportRefusal(_ user: UserID) -> ServiceError? {
         refusal(reports, user, "too many reports; wait a little")
     }
 
     /// Counts a test push, or returns the refusal.
-    func testPushRefusal(_ user: UserID) -> ServiceError? {
+    package func testPushRefusal(_ user: UserID) -> ServiceError? {
         refusal(testPushes, user, "too many test pushes; wait a little")
     }
 
     /// Counts a request to a webhook, or returns the refusal.
-    func webhookRefusal(_ webhook: UserID) -> ServiceError? {
+    package func webhookRefusal(_ webhook: UserID) -> ServiceError? {
         refusal(webhooks, webhook, "too many messages; slow down")
     }
 
     /// Counts a webhook that a user makes, or returns the refusal.
-    func newWebhookRefusal(_ user: UserID) -> ServiceError? {
+    package func newWebhookRefusal(_ user: UserID) -> ServiceError? {
         refusal(newWebhooks, user, "too many new webhooks; wait, or ask an operator")
     }
 
     /// Counts a bot's new socket, or returns the refusal.
-    func socketRefusal(_ bot: UserID) -> ServiceError? {
+    package func socketRefusal(_ bot: UserID) -> ServiceError? {
         refusal(botSockets, bot, "too many new sockets; run one process for each bot")
     }
 
     /// Counts a notice of typing; false if the user has sent too many.
-    func admitsTyping(_ user: UserID) -> Bool { waitMs(typing, user) == nil }
+    package func admitsTyping(_ user: UserID) -> Bool { waitMs(typing, user) == nil }
 
     private func refusal(
         _ limiter: RateLimiter<UserID>, _ user: UserID, _ detail: String
@@ -98,7 +98,7 @@ final class Quotas: Sendable {
     }
 
     /// How many requests were refused since the start, by what there was too much of.
-    var refusals: [(limit: String, count: UInt64)] {
+    package var refusals: [(limit: String, count: UInt64)] {
         [
             ("messages", messages.refusals), ("typing", typing.refusals), ("work", work.refusals),
             ("uploads", uploads.refusals), ("accounts", signIns.accountRefusals),

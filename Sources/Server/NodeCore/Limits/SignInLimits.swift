@@ -1,10 +1,10 @@
-import ChatModel
+package import ChatModel
 import Session
 
 /// How often strangers may try: wrong passwords for one user, wrong passwords for anybody, and
 /// sign-ups, also those whose name is taken. Those who come from one network count together, see
 /// ``SignInRequest/network``.
-struct SignInLimits: Sendable {
+package struct SignInLimits: Sendable {
     private let isOn: Bool
     private let users: RateLimiter<String>
     private let networks: RateLimiter<String>
@@ -28,27 +28,27 @@ struct SignInLimits: Sendable {
     var passwordRefusals: UInt64 { users.refusals + networks.refusals }
 
     /// Whether a password may still be tried, without counting it.
-    func mayTry(_ user: UserID, from network: String, nowMs: Milliseconds) -> Bool {
+    package func mayTry(_ user: UserID, from network: String, nowMs: Milliseconds) -> Bool {
         !isOn
             || users.take(key(user, network), 0, nowMs: nowMs) == nil
                 && (network.isEmpty || networks.take(network, 0, nowMs: nowMs) == nil)
     }
 
     /// Counts a try; false when there were too many.
-    func countTry(_ user: UserID, from network: String, nowMs: Milliseconds) -> Bool {
+    package func countTry(_ user: UserID, from network: String, nowMs: Milliseconds) -> Bool {
         !isOn
             || users.take(key(user, network), nowMs: nowMs) == nil
                 && (network.isEmpty || networks.take(network, nowMs: nowMs) == nil)
     }
 
     /// The password was right: the try counts for nothing.
-    func forgive(_ user: UserID, from network: String) {
+    package func forgive(_ user: UserID, from network: String) {
         users.giveBack(key(user, network))
         networks.giveBack(network)
     }
 
     /// Counts a sign-up; otherwise how long to wait.
-    func countAccount(from network: String, nowMs: Milliseconds) -> Milliseconds? {
+    package func countAccount(from network: String, nowMs: Milliseconds) -> Milliseconds? {
         isOn && !network.isEmpty ? accounts.take(network, nowMs: nowMs) : nil
     }
 

@@ -1,12 +1,12 @@
-import ChatModel
+package import ChatModel
 import ShardStore
 import Synchronization
 
 /// Places for uploads under way, since each may hold a file open: so many in all, and an eighth of
 /// them for one user.
-final class UploadSeats: Sendable {
+package final class UploadSeats: Sendable {
     /// One place. It is given back at its end, if not before.
-    final class Seat: Sendable {
+    package final class Seat: Sendable {
         private let seats: UploadSeats
         private let user: UserID
         private let isTaken = Atomic(true)
@@ -18,7 +18,8 @@ final class UploadSeats: Sendable {
 
         deinit { giveBack() }
 
-        func giveBack() {
+        /// Frees the seat. Further calls do nothing.
+        package func giveBack() {
             guard isTaken.exchange(false, ordering: .relaxed) else { return }
             seats.taken.withLock { taken in
                 let left = (taken[user] ?? 1) - 1
@@ -41,7 +42,7 @@ final class UploadSeats: Sendable {
     var refusals: UInt64 { refusalCount.load(ordering: .relaxed) }
 
     /// Takes a place, or throws why there is none.
-    func take(by user: UserID) throws(ServiceError) -> Seat {
+    package func take(by user: UserID) throws(ServiceError) -> Seat {
         let refusal = taken.withLock { taken -> ServiceError? in
             let own = taken[user] ?? 0
             guard own < countOfUser else {

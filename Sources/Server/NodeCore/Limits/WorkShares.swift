@@ -1,9 +1,9 @@
-import ChatModel
+package import ChatModel
 import Platform
 import Session
 
 /// For whom a node works: those who ask take turns, and each has a share of the node.
-enum Asker: Hashable, Sendable {
+package enum Asker: Hashable, Sendable {
     case user(UserID)
     /// One device of a user, for what throws a thief out of an account: it must not wait until the
     /// thief's own device leaves something of the user's share.
@@ -16,13 +16,13 @@ enum Asker: Hashable, Sendable {
 
 /// How much each asker may have a node do: ``Limits/workMs`` at once, and as much again in
 /// ``Limits/workWindowMs``. Work is time on the node's lanes, whatever was asked and by which way.
-final class WorkShares: Sendable {
+package final class WorkShares: Sendable {
     /// Reading a request and writing its answer, in microseconds.
-    static let question = 300
+    package static let question = 300
     /// A change on its way through the log.
-    static let change = 300
+    package static let change = 300
     /// Telling one socket or one list.
-    static let telling = 5
+    package static let telling = 5
 
     private let shares: RateLimiter<Asker>?
     private let clock: any Clock
@@ -40,7 +40,7 @@ final class WorkShares: Sendable {
     var refusals: UInt64 { shares?.refusals ?? 0 }
 
     /// Why nothing is done for an asker now, or nil; `microseconds` are taken then.
-    func refusal(of asker: Asker, taking microseconds: Int = 0) -> ServiceError? {
+    package func refusal(of asker: Asker, taking microseconds: Int = 0) -> ServiceError? {
         guard let shares, Self.isLimited(asker) else { return nil }
         return shares.take(asker, microseconds, nowMs: clock.wallMilliseconds()).map {
             ServiceError(
@@ -51,13 +51,13 @@ final class WorkShares: Sendable {
 
     /// Takes what an asker's work came to; when nothing is left, how long until something is.
     @discardableResult
-    func charge(_ asker: Asker, _ microseconds: Int) -> Milliseconds? {
+    package func charge(_ asker: Asker, _ microseconds: Int) -> Milliseconds? {
         guard let shares, Self.isLimited(asker) else { return nil }
         return shares.charge(asker, microseconds, nowMs: clock.wallMilliseconds())
     }
 
     /// Does an asker's work and takes what it came to.
-    func measure<Value>(_ asker: Asker, _ work: () -> Value) -> Value {
+    package func measure<Value>(_ asker: Asker, _ work: () -> Value) -> Value {
         let start = clock.monotonicNanoseconds()
         defer {
             let spent = (clock.monotonicNanoseconds() &- start) / 1_000

@@ -1,16 +1,19 @@
-import ChatModel
-import ShardStore
+package import ChatModel
+package import ShardStore
 import Synchronization
 
 /// The inner time of each shard at the last entry that this node has heard of since its start, or
 /// 0. The apply lane writes it, and any thread may read it.
-final class InnerTimes: Sendable {
+package final class InnerTimes: Sendable {
     private let times = Mutex<[Milliseconds]>([])
 
-    /// The times by the numbers of their shards.
-    var all: [Milliseconds] { times.withLock { $0 } }
+    package init() {}
 
-    func note(_ ms: Milliseconds, of shard: ShardID) {
+    /// The times by the numbers of their shards.
+    package var all: [Milliseconds] { times.withLock { $0 } }
+
+    /// Raises a shard's time. An earlier time is ignored.
+    package func note(_ ms: Milliseconds, of shard: ShardID) {
         times.withLock { times in
             while times.count <= shard { times.append(0) }
             times[Int(shard)] = max(times[Int(shard)], ms)

@@ -1,5 +1,5 @@
 import ChatEngine
-import ChatModel
+package import ChatModel
 import ShardStore
 
 /// Runs a query until it has all its rows. On a node that has all shards, that is once.
@@ -7,9 +7,9 @@ import ShardStore
 ///     run ── lacks rows ──▶ sources ──▶ run again ── … ──▶ answer
 ///      ▲                       │ a shard has moved, or was split
 ///      └── new snapshots ◀─────┘
-struct QueryRun<Value>: Sendable {
+package struct QueryRun<Value>: Sendable {
     /// Queues a job on the query's lane; false if too many wait.
-    typealias Lane = @Sendable (@escaping @Sendable () -> Void) -> Bool
+    package typealias Lane = @Sendable (@escaping @Sendable () -> Void) -> Bool
 
     private static var pause: Duration { .milliseconds(50) }
 
@@ -21,10 +21,22 @@ struct QueryRun<Value>: Sendable {
     /// When it first had to begin again.
     var restartedMs: Milliseconds?
     /// False if the query must stay with the snapshots that it was given.
-    var mayRestart = true
+    let mayRestart: Bool
+
+    package init(
+        shards: Shards, asker: Asker, lane: @escaping Lane, answer: @escaping Answer<Value>,
+        query: @escaping @Sendable (Read) throws -> Value, mayRestart: Bool = true
+    ) {
+        self.shards = shards
+        self.asker = asker
+        self.lane = lane
+        self.answer = answer
+        self.query = query
+        self.mayRestart = mayRestart
+    }
 
     /// Call it on the query's lane.
-    func step(_ begun: Read? = nil, taking replies: [Read.Reply] = []) {
+    package func step(_ begun: Read? = nil, taking replies: [Read.Reply] = []) {
         if mayRestart, replies.contains(where: { $0.result == .failure(.slotMoved) }) {
             return restart()
         }

@@ -1,16 +1,16 @@
-import ChatEngine
-import ChatModel
+package import ChatEngine
+package import ChatModel
 import ShardStore
 import Synchronization
 
 /// The rows of one read. Its sources keep their snapshots for as long as it lives.
-final class Read: Sendable {
+package final class Read: Sendable {
     /// A part of a request, and what its source has said.
-    typealias Reply = (request: SourceRequest, result: Result<[UInt8], ServiceError>)
+    package typealias Reply = (request: SourceRequest, result: Result<[UInt8], ServiceError>)
 
     /// What all reads of a node share.
-    final class Registry: Sendable {
-        let sources: Sources
+    package final class Registry: Sendable {
+        package let sources: Sources
         fileprivate let store: ShardStore
         fileprivate let lastNumber = Atomic<UInt64>(0)
         fileprivate let count = Atomic(0)
@@ -18,7 +18,7 @@ final class Read: Sendable {
         init(sources: Sources, store: ShardStore) { (self.sources, self.store) = (sources, store) }
     }
 
-    let rows: ClusterRows
+    package let rows: ClusterRows
     private let ownMap: ShardMap
     private let registry: Registry
     /// It is 0 until the read asks another node.
@@ -39,7 +39,7 @@ final class Read: Sendable {
     }
 
     /// Whether it has asked another node.
-    var isBegun: Bool { number.load(ordering: .relaxed) > 0 }
+    package var isBegun: Bool { number.load(ordering: .relaxed) > 0 }
 
     var map: ShardMap { rows.remote?.map ?? ownMap }
 

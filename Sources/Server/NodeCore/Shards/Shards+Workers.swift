@@ -1,10 +1,10 @@
-import ChatModel
-import Platform
+package import ChatModel
+package import Platform
 
 extension Shards {
     /// Reads for a worker, who calls this on its `lane` and is answered there. The answer comes
     /// inline unless rows of other nodes are needed.
-    func read<Value>(
+    package func read<Value>(
         on lane: any Lane, _ body: @escaping @Sendable (Queries) throws -> Value,
         then answer: @escaping Answer<Value>
     ) {

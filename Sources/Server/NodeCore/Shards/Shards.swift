@@ -1,14 +1,14 @@
-import ChatEngine
-import ChatModel
+package import ChatEngine
+package import ChatModel
 import LSMTree
-import Platform
-import Replication
-import Session
-import ShardStore
+package import Platform
+package import Replication
+package import Session
+package import ShardStore
 import Synchronization
 
 /// Questions about the rows of the cluster.
-typealias Queries = ChatQueries<ClusterRows>
+package typealias Queries = ChatQueries<ClusterRows>
 
 /// The replicated rows as a feature of the node sees them: it reads them and proposes commands.
 ///
@@ -19,11 +19,11 @@ typealias Queries = ChatQueries<ClusterRows>
 ///
 /// A `body` that needs rows of another node runs several times (``QueryRun``), so it must have no
 /// effects before its last read.
-final class Shards: Sendable {
-    let clock: any Clock
+package final class Shards: Sendable {
+    package let clock: any Clock
     /// Users' lists in memory. Apply tells it of each batch.
-    let lists: ListCache
-    let reads: Read.Registry
+    package let lists: ListCache
+    package let reads: Read.Registry
     private let store: ShardStore
     private let limits: Limits
     private let tails: TailCache
@@ -33,7 +33,7 @@ final class Shards: Sendable {
     private let meters: NodeMeters
     private let notice: @Sendable (String) -> Void
 
-    init(
+    package init(
         store: ShardStore, clock: any Clock, limits: Limits, tails: TailCache,
         lists: ListCache, sources: Sources, work: WorkShares, disk: DiskAdmission, lanes: NodeLanes,
         meters: NodeMeters, notice: @escaping @Sendable (String) -> Void
@@ -52,48 +52,51 @@ final class Shards: Sendable {
     }
 
     /// Which shard holds which slots now.
-    var map: ShardMap { store.owners.map }
+    package var map: ShardMap { store.owners.map }
 
     /// The data shard of a slot.
-    func shard(of slot: Slot) -> ShardID { store.owners.shard(of: slot) }
+    package func shard(of slot: Slot) -> ShardID { store.owners.shard(of: slot) }
 
     /// Calls `begin` once for each data shard: now, and within seconds of a split.
-    func forEachDataShard(but known: [ShardID] = [], _ begin: @escaping @Sendable (ShardID) -> Void)
-    {
+    package func forEachDataShard(
+        but known: [ShardID] = [], _ begin: @escaping @Sendable (ShardID) -> Void
+    ) {
         let present = map.dataShards
         for shard in present where !known.contains(shard) { begin(shard) }
         later(after: .seconds(5)) { [weak self] in self?.forEachDataShard(but: present, begin) }
     }
 
     /// Whether a shard is read from this node's own rows.
-    func isLocal(_ shard: ShardID) -> Bool { !store.owners.remote.contains(shard) }
+    package func isLocal(_ shard: ShardID) -> Bool { !store.owners.remote.contains(shard) }
 
     /// The rules that all nodes of the cluster know.
-    var level: ShardLevel { store.cluster.level }
+    package var level: ShardLevel { store.cluster.level }
 
     /// True when this node has no cluster.
-    var isAlone: Bool { store.cluster.isAlone }
+    package var isAlone: Bool { store.cluster.isAlone }
 
     /// True once the rows hold everything that was acknowledged before the node started.
-    var isCaughtUp: Bool { meters.isCaughtUp.load(ordering: .acquiring) }
+    package var isCaughtUp: Bool { meters.isCaughtUp.load(ordering: .acquiring) }
 
     /// True once the node stops or has failed.
-    var isStopping: Bool { meters.isStopping.load(ordering: .relaxed) }
+    package var isStopping: Bool { meters.isStopping.load(ordering: .relaxed) }
 
     /// Whether this node leads a shard.
-    func leads(_ shard: GroupID) -> Bool { store.leadership.leads(shard) }
+    package func leads(_ shard: GroupID) -> Bool { store.leadership.leads(shard) }
 
     // MARK: Freshness
 
     /// The shard of an identifier, for ``Freshness/of(_:)``.
-    func fresh<Kind>(_ ids: Identifier<Kind>...) -> Freshness { fresh(ids) }
+    package func fresh<Kind>(_ ids: Identifier<Kind>...) -> Freshness { fresh(ids) }
 
     /// The shards of identifiers.
-    func fresh<Kind>(_ ids: [Identifier<Kind>]) -> Freshness { fresh(.slots(ids.map(\.slot))) }
+    package func fresh<Kind>(_ ids: [Identifier<Kind>]) -> Freshness {
+        fresh(.slots(ids.map(\.slot)))
+    }
 
     /// The shards of a scope, less those that the request of `identity` has confirmed already. A
     /// socket has confirmed nothing, not even that its account is still open.
-    func fresh(_ scope: ReadScope, for identity: Identity? = nil) -> Freshness {
+    package func fresh(_ scope: ReadScope, for identity: Identity? = nil) -> Freshness {
         if isAlone { return .any }
         if case .all = identity?.confirmed { return .any }
         guard case .slots(var wanted) = scope else { return .all }
@@ -108,12 +111,14 @@ final class Shards: Sendable {
     }
 
     /// The shard of one identifier, unless the request of `identity` has confirmed it.
-    func fresh<Kind>(_ id: Identifier<Kind>, for identity: Identity?) -> Freshness {
+    package func fresh<Kind>(_ id: Identifier<Kind>, for identity: Identity?) -> Freshness {
         fresh(.slots([id.slot]), for: identity)
     }
 
     /// Calls `next` once the rows here are as new as asked for, or with why that can't be had.
-    func confirm(_ freshness: Freshness, _ next: @escaping @Sendable (ServiceError?) -> Void) {
+    package func confirm(
+        _ freshness: Freshness, _ next: @escaping @Sendable (ServiceError?) -> Void
+    ) {
         let wanted: [Slot]?
         switch freshness {
         case .any: return next(nil)
@@ -127,7 +132,7 @@ final class Shards: Sendable {
     }
 
     /// The same for all shards that are not down, with the events of remote ones told, too.
-    func confirmEvents(_ next: @escaping @Sendable (ServiceError?) -> Void) {
+    package func confirmEvents(_ next: @escaping @Sendable (ServiceError?) -> Void) {
         let remote = store.owners.remote
         confirm(.all) { [self] error in
             if error != nil || remote.isEmpty && store.owners.remote.isEmpty { return next(error) }
@@ -145,7 +150,7 @@ final class Shards: Sendable {
 
     /// Answers with what `body` finds in rows that are new enough. It runs on a read lane when it
     /// is the asker's turn, and is refused for a closed account.
-    func read<Value>(
+    package func read<Value>(
         _ freshness: Freshness, for asker: Asker, _ answer: @escaping Answer<Value>,
         _ body: @escaping @Sendable (Queries) throws -> Value
     ) {
@@ -158,7 +163,7 @@ final class Shards: Sendable {
     }
 
     /// Reads for a call that goes on: a refusal goes to `answer`, what was found to `next`.
-    func read<Found, Value>(
+    package func read<Found, Value>(
         _ freshness: Freshness, for asker: Asker, orRefuse answer: @escaping Answer<Value>,
         _ body: @escaping @Sendable (Queries) throws -> Found,
         then next: @escaping @Sendable (Found) -> Void
@@ -167,7 +172,7 @@ final class Shards: Sendable {
     }
 
     /// Reads for a signed-in user, from rows that are up to date within `scope`.
-    func read<Value>(
+    package func read<Value>(
         _ scope: ReadScope, by identity: Identity, _ answer: @escaping Answer<Value>,
         _ body: @escaping @Sendable (Queries) throws -> Value
     ) {
@@ -175,7 +180,7 @@ final class Shards: Sendable {
     }
 
     /// The same for a call that goes on.
-    func read<Found, Value>(
+    package func read<Found, Value>(
         _ scope: ReadScope, by identity: Identity, orRefuse answer: @escaping Answer<Value>,
         _ body: @escaping @Sendable (Queries) throws -> Found,
         then next: @escaping @Sendable (Found) -> Void
@@ -187,7 +192,7 @@ final class Shards: Sendable {
     /// refused neither for it nor for a closed account.
     ///
     /// - Parameter ifUnread: the refusal to give, instead of the cause, if `body` cannot run.
-    func readAdmitted<Value>(
+    package func readAdmitted<Value>(
         _ freshness: Freshness, for asker: Asker, ifUnread: ServiceError? = nil,
         _ answer: @escaping Answer<Value>, _ body: @escaping @Sendable (Queries) throws -> Value
     ) {
@@ -198,7 +203,7 @@ final class Shards: Sendable {
     }
 
     /// Runs one of the node's own long reads, which must not hold up a read lane.
-    func onUpkeepLane<Value>(
+    package func onUpkeepLane<Value>(
         _ freshness: Freshness, _ answer: @escaping Answer<Value>,
         _ body: @escaping @Sendable (Queries) throws -> Value
     ) {
@@ -206,15 +211,15 @@ final class Shards: Sendable {
     }
 
     /// The lane of those reads.
-    var upkeepLane: QueryRun<Void>.Lane { { [lanes] in lanes.upkeep.run($0) } }
+    package var upkeepLane: QueryRun<Void>.Lane { { [lanes] in lanes.upkeep.run($0) } }
 
     /// The lanes on which askers take turns.
-    func readLane(for asker: Asker) -> QueryRun<Void>.Lane {
+    package func readLane(for asker: Asker) -> QueryRun<Void>.Lane {
         { [lanes] in lanes.readers.run(for: asker, $0) }
     }
 
     /// Runs a query on a lane of the caller's choice. A success is answered on that lane.
-    func run<Value>(
+    package func run<Value>(
         _ freshness: Freshness, for asker: Asker = .node, on lane: @escaping QueryRun<Value>.Lane,
         _ answer: @escaping Answer<Value>, _ query: @escaping @Sendable (Read) throws -> Value
     ) {
@@ -226,7 +231,7 @@ final class Shards: Sendable {
     }
 
     /// Questions about the rows of a read. A closed account is refused.
-    func queries(_ read: Read, for asker: Asker = .node) throws -> Queries {
+    package func queries(_ read: Read, for asker: Asker = .node) throws -> Queries {
         let queries = Queries(
             read.rows, limits: limits, tails: tails, lists: lists, shards: read.map)
         if case .user(let user) = asker, try !queries.isActive(user) {
@@ -237,9 +242,11 @@ final class Shards: Sendable {
 
     /// Runs `body` once over this node's own rows as they are now, on the caller's lane. A closed
     /// account is refused, and so is a read of a shard that the node lacks.
-    func attempt<Value>(for asker: Asker = .node, _ body: (Queries) throws -> Value) -> Result<
-        Value, ServiceError
-    > {
+    package func attempt<Value>(for asker: Asker = .node, _ body: (Queries) throws -> Value)
+        -> Result<
+            Value, ServiceError
+        >
+    {
         Result { try body(queries(Read(reads, isHere: true), for: asker)) }.mapError(refusal)
     }
 
@@ -257,7 +264,7 @@ final class Shards: Sendable {
 
     /// Proposes a command; the answer comes on the apply lane once it is applied, or from another
     /// lane when it could not be proposed.
-    func propose(_ command: Command, answer: @escaping Answer<CommandResult>) {
+    package func propose(_ command: Command, answer: @escaping Answer<CommandResult>) {
         switch command {
         case .people, .push, .retention, .imported:
             if !level.hasPeopleCommands { return refuse(answer, .olderNodes) }
@@ -278,7 +285,7 @@ final class Shards: Sendable {
     }
 
     /// Proposes a command; a refusal goes to `answer`, anything else to `next`, on the apply lane.
-    func propose<Value>(
+    package func propose<Value>(
         _ command: Command, orRefuse answer: @escaping Answer<Value>,
         _ next: @escaping @Sendable (CommandResult) -> Void
     ) {
@@ -291,7 +298,7 @@ final class Shards: Sendable {
     }
 
     /// Proposes commands one after the other, up to the first refusal.
-    func propose<Value>(
+    package func propose<Value>(
         inTurn commands: [Command], orRefuse answer: @escaping Answer<Value>,
         _ next: @escaping @Sendable () -> Void
     ) {
@@ -302,7 +309,7 @@ final class Shards: Sendable {
     }
 
     /// Proposes commands side by side; `next` learns whether any was applied.
-    func propose(
+    package func propose(
         together commands: [Command], orRefuse answer: @escaping Answer<Void>,
         _ next: @escaping @Sendable (_ hasChanged: Bool) -> Void
     ) {
@@ -341,34 +348,34 @@ final class Shards: Sendable {
     }
 
     /// Answers a refusal from another thread than the caller's.
-    func refuse<Value>(_ answer: @escaping Answer<Value>, _ error: ServiceError) {
+    package func refuse<Value>(_ answer: @escaping Answer<Value>, _ error: ServiceError) {
         later { answer(.failure(error)) }
     }
 
     /// Logs an error that is no client's fault, and returns the number under which it is logged.
-    func report(_ error: any Error) -> UInt64 {
+    package func report(_ error: any Error) -> UInt64 {
         let number = meters.incidents.add(1, ordering: .relaxed).newValue
         notice("incident \(number): \(error)")
         return number
     }
 
     /// Runs a short `job` off the caller's thread.
-    func later(_ job: @escaping @Sendable () -> Void) { lanes.answers.submit(job) }
+    package func later(_ job: @escaping @Sendable () -> Void) { lanes.answers.submit(job) }
 
     /// Runs a short `job` after a delay, unless the node stops first.
-    func later(after delay: Duration, _ job: @escaping @Sendable () -> Void) {
+    package func later(after delay: Duration, _ job: @escaping @Sendable () -> Void) {
         lanes.timer.submit(after: delay, job)
     }
 
     /// Milliseconds since 1970.
-    var wallMs: Milliseconds { clock.wallMilliseconds() }
+    package var wallMs: Milliseconds { clock.wallMilliseconds() }
 
     /// Milliseconds on a clock that is never set.
-    var monotonicMs: Milliseconds { clock.monotonicNanoseconds() / 1_000_000 }
+    package var monotonicMs: Milliseconds { clock.monotonicNanoseconds() / 1_000_000 }
 }
 
 /// Makes the answer for one step of a call: a refusal ends the call, anything else goes to `next`.
-func unlessRefused<Step, Value>(
+package func unlessRefused<Step, Value>(
     _ answer: @escaping Answer<Value>, _ next: @escaping @Sendable (Step) -> Void
 ) -> Answer<Step> {
     { result in

@@ -1,15 +1,26 @@
-import Bytes
-import ChatModel
-import RaftCore
-import ShardStore
+package import Bytes
+package import ChatModel
+package import RaftCore
+package import ShardStore
 
 /// What an entry of a shard's log has made known, and where the shard stands behind it.
-struct AppliedEntry: Portable {
-    let shard: ShardID
-    var index: LogIndex = 0
-    var turn: Turn = 0
-    var innerMs: Milliseconds = 0
-    var events: [Event] = []
+package struct AppliedEntry: Portable {
+    package let shard: ShardID
+    package var index: LogIndex = 0
+    package var turn: Turn = 0
+    package var innerMs: Milliseconds = 0
+    package var events: [Event] = []
+
+    package init(
+        shard: ShardID, index: LogIndex = 0, turn: Turn = 0, innerMs: Milliseconds = 0,
+        events: [Event] = []
+    ) {
+        self.shard = shard
+        self.index = index
+        self.turn = turn
+        self.innerMs = innerMs
+        self.events = events
+    }
 
     /// The same place in the log with other events.
     func with(_ events: [Event]) -> AppliedEntry {
@@ -18,7 +29,7 @@ struct AppliedEntry: Portable {
 }
 
 extension AppliedEntry {
-    init(from reader: inout ByteReader) throws {
+    package init(from reader: inout ByteReader) throws {
         self.init(
             shard: try reader.readShard(), index: try reader.readCounter(),
             turn: try reader.readCounter(), innerMs: try reader.readCounter())
@@ -28,7 +39,7 @@ extension AppliedEntry {
     }
 
     /// - Precondition: the events come from ``Event/narrowed(to:smallGroupMembers:)``.
-    func write(to writer: inout ByteWriter) {
+    package func write(to writer: inout ByteWriter) {
         for number in [UInt64(shard), index, turn, innerMs, UInt64(events.count)] {
             writer.write(varint: number)
         }

@@ -1,14 +1,14 @@
-import ChatModel
-import RaftCore
-import Replication
-import ShardStore
+package import ChatModel
+package import RaftCore
+package import Replication
+package import ShardStore
 
 #if PlantedBugs
     import Bytes
 #endif
 
 /// Whoever tells this node's sockets.
-protocol EventAudience: AnyObject {
+package protocol EventAudience: AnyObject {
     func onlineUsers() -> [UserID]
     func publish(_ events: [Event])
     func note(turn: Turn, of shard: ShardID)
@@ -24,7 +24,7 @@ protocol EventAudience: AnyObject {
 /// behind the last index that it has told, and the new source's backlog has it. While a replica
 /// arrives or leaves, entries come both ways, and the first to come is told.
 // Confined to the apply lane.
-final class EventFlow: @unchecked Sendable {
+package final class EventFlow: @unchecked Sendable {
     private struct Line {
         var backlog: EventBacklog
         var toldIndex: LogIndex
@@ -36,9 +36,9 @@ final class EventFlow: @unchecked Sendable {
         }
     }
 
-    weak var audience: (any EventAudience)?
-    let sources: Sources
-    let subscribers: Subscribers
+    package weak var audience: (any EventAudience)?
+    package let sources: Sources
+    package let subscribers: Subscribers
     private let store: ShardStore
     private let innerTimes: InnerTimes
     /// By the numbers of their shards.
@@ -48,7 +48,9 @@ final class EventFlow: @unchecked Sendable {
     private var second = 0
     private var hasMissed = false
 
-    init(sources: Sources, subscribers: Subscribers, store: ShardStore, innerTimes: InnerTimes) {
+    package init(
+        sources: Sources, subscribers: Subscribers, store: ShardStore, innerTimes: InnerTimes
+    ) {
         self.sources = sources
         self.subscribers = subscribers
         self.store = store
@@ -72,7 +74,8 @@ final class EventFlow: @unchecked Sendable {
         return lines[place]
     }
 
-    func toldIndex(of shard: ShardID) -> LogIndex { line(of: shard).toldIndex }
+    /// The index of the last entry whose events this node has published.
+    package func toldIndex(of shard: ShardID) -> LogIndex { line(of: shard).toldIndex }
 
     func newestEntry(of shard: ShardID) -> AppliedEntry { line(of: shard).backlog.newest }
 
@@ -85,13 +88,14 @@ final class EventFlow: @unchecked Sendable {
     // MARK: This node's replicas
 
     /// Says where a shard stands at the start.
-    func begin(behind entry: AppliedEntry) {
+    package func begin(behind entry: AppliedEntry) {
         let place = place(of: entry.shard)
         lines[place] = Line(behind: entry)
         audience?.note(turn: entry.turn, of: entry.shard)
     }
 
-    func take(local entry: AppliedEntry, commandBytes: Int, isSplit: Bool) {
+    /// Publishes an entry that was applied here, and keeps it for nodes that lack its shard.
+    package func take(local entry: AppliedEntry, commandBytes: Int, isSplit: Bool) {
         guard keepsBacklog else {
             audience?.publish(entry.events)
             return begin(behind: entry)
@@ -110,7 +114,7 @@ final class EventFlow: @unchecked Sendable {
     }
 
     /// A snapshot has replaced a shard's rows, or they are gone.
-    func noteReplaced(upTo entry: AppliedEntry) {
+    package func noteReplaced(upTo entry: AppliedEntry) {
         let place = place(of: entry.shard)
         lines[place].backlog = EventBacklog(behind: entry)
         subscribers.dismiss(entry.shard)
@@ -169,7 +173,7 @@ final class EventFlow: @unchecked Sendable {
     }
 
     /// Follows which shards are remote.
-    func steer() {
+    package func steer() {
         let remote = store.owners.remote
         if !remote.isEmpty || !store.cluster.map.hasLearners { keepsBacklog = true }
         guard keepsBacklog else { return }
@@ -179,7 +183,7 @@ final class EventFlow: @unchecked Sendable {
     }
 
     /// The channel to a node has opened or closed.
-    func noteChannel(to node: NodeNumber) {
+    package func noteChannel(to node: NodeNumber) {
         subscribers.close(node)
         sources.close(node)
     }
@@ -187,7 +191,7 @@ final class EventFlow: @unchecked Sendable {
     // MARK: Time
 
     /// The machine calls it each second.
-    func tick() {
+    package func tick() {
         steer()
         subscribers.tick()
         guard keepsBacklog else { return }
@@ -205,13 +209,14 @@ final class EventFlow: @unchecked Sendable {
     }
 
     /// Sends what this turn has to say to other nodes.
-    func flush() {
+    package func flush() {
         announceMissed()
         sources.flush()
         subscribers.flush()
     }
 
-    func stop() {
+    /// Closes the links to sources and subscribers.
+    package func stop() {
         sources.stop()
         subscribers.close(nil)
     }

@@ -1,14 +1,14 @@
-import Bytes
-import ChatEngine
-import ChatModel
-import RaftCore
-import ShardStore
+package import Bytes
+package import ChatEngine
+package import ChatModel
+package import RaftCore
+package import ShardStore
 
 /// What one end of a link between a node and its source has said in one turn. Frames are numbered,
 /// and a gap ends the link.
 ///
 /// Layout: docs/formats/source-link.md.
-struct SourceFrame<Note: SourceNote>: Portable {
+package struct SourceFrame<Note: SourceNote>: Portable {
     let link: UInt64
     let number: UInt64
     var notes: [Note] = []
@@ -17,7 +17,7 @@ struct SourceFrame<Note: SourceNote>: Portable {
         (self.link, self.number, self.notes) = (link, number, notes)
     }
 
-    init(from reader: inout ByteReader) throws {
+    package init(from reader: inout ByteReader) throws {
         guard try reader.readByte() == Note.frameKind else {
             throw DecodeError.invalid(offset: 0, what: "kind of a source's frame")
         }
@@ -25,7 +25,8 @@ struct SourceFrame<Note: SourceNote>: Portable {
         while reader.remaining > 0 { notes.append(try Note(from: &reader)) }
     }
 
-    func write(to writer: inout ByteWriter) {
+    /// Appends the whole frame, beginning with its kind.
+    package func write(to writer: inout ByteWriter) {
         writer.write(Note.frameKind)
         writer.write(fixed: link)
         writer.write(varint: number)
@@ -34,13 +35,13 @@ struct SourceFrame<Note: SourceNote>: Portable {
 }
 
 /// The notes of one direction.
-protocol SourceNote: Portable {
+package protocol SourceNote: Portable {
     static var frameKind: UInt8 { get }
 }
 
 /// What a node says to a source.
-enum NoteToSource: SourceNote {
-    static let frameKind: UInt8 = 21
+package enum NoteToSource: SourceNote {
+    package static let frameKind: UInt8 = 21
 
     /// Asks for a shard's events behind an entry.
     case subscribe(ShardID, after: LogIndex)
@@ -52,7 +53,7 @@ enum NoteToSource: SourceNote {
     /// A read is over, and its snapshots may go.
     case release(read: UInt64)
 
-    init(from reader: inout ByteReader) throws {
+    package init(from reader: inout ByteReader) throws {
         switch try reader.readByte() {
         case 1: self = .subscribe(try reader.readShard(), after: try reader.readCounter())
         case 2: self = .unsubscribe(try reader.readShard())
@@ -71,7 +72,8 @@ enum NoteToSource: SourceNote {
         }
     }
 
-    func write(to writer: inout ByteWriter) {
+    /// Appends the note's kind, then its fields.
+    package func write(to writer: inout ByteWriter) {
         switch self {
         case .subscribe(let shard, let index): writer.write(1, UInt64(shard), index)
         case .unsubscribe(let shard): writer.write(2, UInt64(shard))
@@ -92,8 +94,8 @@ enum NoteToSource: SourceNote {
 }
 
 /// What a source says.
-enum NoteFromSource: SourceNote {
-    static let frameKind: UInt8 = 22
+package enum NoteFromSource: SourceNote {
+    package static let frameKind: UInt8 = 22
 
     /// The shard's events follow. With `hasGap`, some of those that were asked for do not.
     case subscribed(ShardID, hasGap: Bool)
@@ -104,7 +106,7 @@ enum NoteFromSource: SourceNote {
     case result(number: UInt64, Result<CommandResult, ServiceError>)
     case reply(number: UInt64, Result<[UInt8], ServiceError>)
 
-    init(from reader: inout ByteReader) throws {
+    package init(from reader: inout ByteReader) throws {
         switch try reader.readByte() {
         case 1: self = .subscribed(try reader.readShard(), hasGap: try reader.readFlag())
         case 2: self = .unsubscribed(try reader.readShard())
@@ -122,7 +124,8 @@ enum NoteFromSource: SourceNote {
         }
     }
 
-    func write(to writer: inout ByteWriter) {
+    /// Appends the note's kind, then its fields.
+    package func write(to writer: inout ByteWriter) {
         switch self {
         case .subscribed(let shard, let hasGap): writer.write(1, UInt64(shard), hasGap ? 1 : 0)
         case .unsubscribed(let shard): writer.write(2, UInt64(shard))

@@ -1,14 +1,14 @@
 import ChatEngine
-import ChatModel
-import Platform
-import Replication
-import ShardStore
+package import ChatModel
+package import Platform
+package import Replication
+package import ShardStore
 
 /// Gives each remote shard a *source*: a near node that has it. The shard's commands and reads go
 /// there, and their answers come back in one stream with its events. So a socket hears the same
 /// order as if the shard were applied here.
 // Confined to the apply lane.
-final class Sources: @unchecked Sendable {
+package final class Sources: @unchecked Sendable {
     private struct Choice {
         var node: NodeNumber?
         var isSubscribed = false
@@ -34,7 +34,7 @@ final class Sources: @unchecked Sendable {
     private var isRetryDue = false
     private var isStopped = false
 
-    init(store: ShardStore, clock: any Clock, random: any RandomSource) {
+    package init(store: ShardStore, clock: any Clock, random: any RandomSource) {
         self.store = store
         self.clock = clock
         self.random = random
@@ -119,13 +119,14 @@ final class Sources: @unchecked Sendable {
 
     // MARK: Asking
 
-    func note(_ user: UserID, isOnline: Bool) {
+    /// Tells all sources whether a user is online here.
+    package func note(_ user: UserID, isOnline: Bool) {
         if links.isEmpty { return }
         for link in orderedLinks { link.end.say(.users([user], areOnline: isOnline)) }
     }
 
     /// A command waits while an earlier one of its slot waits, or is on its way to another source.
-    func send(_ command: RemoteCommand, sinceMs: Milliseconds? = nil) {
+    package func send(_ command: RemoteCommand, sinceMs: Milliseconds? = nil) {
         let (slot, nowMs) = (command.slot, nowMs)
         let shard = store.owners.shard(of: slot)
         if let link = link(for: shard), !waitingSlots.contains(slot),
@@ -176,7 +177,8 @@ final class Sources: @unchecked Sendable {
 
     // MARK: Hearing
 
-    func take(_ frame: SourceFrame<NoteFromSource>, from node: NodeNumber) {
+    /// Handles a source's frame, unless it belongs to an earlier link.
+    package func take(_ frame: SourceFrame<NoteFromSource>, from node: NodeNumber) {
         guard let link = links[node], link.end.id == frame.link, link.end.accepts(frame.number)
         else { return }
         // A command that came too late is tried again within its answer, by the shard's new time.

@@ -1,14 +1,14 @@
-import ChatEngine
-import ChatModel
+package import ChatEngine
+package import ChatModel
 import RaftCore
-import Replication
-import ShardStore
+package import Replication
+package import ShardStore
 
 /// Serves the nodes that have this one as a source; see ``Sources``.
 // Confined to the apply lane.
-final class Subscribers: @unchecked Sendable {
+package final class Subscribers: @unchecked Sendable {
     /// Answers a question of the search for some shards.
-    typealias Search =
+    package typealias Search =
         @Sendable (QuestionKind, [UInt8], [ShardVersion], Asker, @escaping Answer<[UInt8]>) -> Void
 
     // Confined to the apply lane.
@@ -26,19 +26,20 @@ final class Subscribers: @unchecked Sendable {
 
     weak var flow: EventFlow?
     /// Set once, before anything runs.
-    var search: Search?
+    package var search: Search?
     private let shards: Shards
     private let store: ShardStore
     private let smallGroupMembers: Int
     private var subscribers: [Subscriber] = []
 
-    init(shards: Shards, store: ShardStore, smallGroupMembers: Int) {
+    package init(shards: Shards, store: ShardStore, smallGroupMembers: Int) {
         self.shards = shards
         self.store = store
         self.smallGroupMembers = smallGroupMembers
     }
 
-    func take(_ frame: SourceFrame<NoteToSource>, from node: NodeNumber) {
+    /// Handles a subscriber's frame, which may begin a new link.
+    package func take(_ frame: SourceFrame<NoteToSource>, from node: NodeNumber) {
         if !subscribers.contains(where: { $0.end.node == node && $0.end.id == frame.link }) {
             let end = SourceLinkEnd<NoteFromSource>(id: frame.link, to: node, over: store.cluster)
             guard frame.number == 0, !shards.isStopping else { return end.close() }
@@ -110,7 +111,8 @@ final class Subscribers: @unchecked Sendable {
         subscriber.end.say(.applied(entry.with(events)))
     }
 
-    func type(_ conversation: ConversationID, _ user: UserID, _ audience: Audience?) {
+    /// Tells the subscribers of a conversation's shard that a user is typing.
+    package func type(_ conversation: ConversationID, _ user: UserID, _ audience: Audience?) {
         for subscriber in subscribers
         where subscriber.shards[shards.shard(of: conversation.slot)] != nil {
             let present = audience?.removing(user).narrowed(to: subscriber.online)

@@ -1,15 +1,15 @@
 import ChatEngine
 package import ChatModel
-import Platform
+package import Platform
 import Secrets
 
-/// Secrets that all nodes of a cluster derive from its ``SigningKey``, and the change of that key.
+/// Secrets that all nodes of a cluster derive from its ``CurrentKey``, and the change of that key.
 package final class ClusterSecrets: Sendable {
     private let shards: Shards
-    private let signingKey: SigningKey
+    private let signingKey: CurrentKey
     private let random: any RandomSource
 
-    init(shards: Shards, signingKey: SigningKey, random: any RandomSource) {
+    package init(shards: Shards, signingKey: CurrentKey, random: any RandomSource) {
         self.shards = shards
         self.signingKey = signingKey
         self.random = random

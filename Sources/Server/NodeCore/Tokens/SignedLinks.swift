@@ -1,8 +1,8 @@
 import Bytes
-import ChatModel
-import Platform
+package import ChatModel
+package import Platform
 import Secrets
-import Session
+package import Session
 
 /// Media URLs as capabilities: `/media/{blob}?c=CONVERSATION&n=SEQ&e=EXPIRY&s=SIGNATURE`. That of
 /// somebody's picture has `u=USER` instead of `c` and `n`, and a group's `g=CONVERSATION`; that of
@@ -11,11 +11,17 @@ import Session
 /// A URL names what shows the file, never the reader: so all hear the same frames, and any node
 /// decides with one look at that. The expiry is rounded up to the hour, so that the same file has
 /// the same URL for a while and caches get hits: a URL is good for one to two hours.
-struct SignedLinks: MediaLinks {
-    let key: SigningKey
+package struct SignedLinks: MediaLinks {
+    let key: CurrentKey
     let clock: any Clock
 
-    func url(for blob: BlobID, in place: MediaPlace) -> String {
+    package init(key: CurrentKey, clock: any Clock) {
+        self.key = key
+        self.clock = clock
+    }
+
+    /// A link that is valid until the end of the next hour.
+    package func url(for blob: BlobID, in place: MediaPlace) -> String {
         url(for: blob, in: .some(place))
     }
 
@@ -34,14 +40,14 @@ struct SignedLinks: MediaLinks {
     }
 
     /// A file as clients see it, with its uploader's link.
-    func view(of record: BlobRecord) -> BlobView {
+    package func view(of record: BlobRecord) -> BlobView {
         BlobView(
             blob: record.blob, url: url(for: record.blob, in: nil), size: record.size,
             type: record.type, contentHash: record.contentHash)
     }
 
     /// True when `signature` was made here for this link.
-    func isGenuine(_ link: MediaLink, signature text: String) -> Bool {
+    package func isGenuine(_ link: MediaLink, signature text: String) -> Bool {
         HMAC.isEqual(Array(text.utf8), Array(signature(link).utf8))
     }
 

@@ -1,11 +1,11 @@
 import Bytes
-import ChatModel
+package import ChatModel
 import Secrets
-import Session
+package import Session
 import Synchronization
 
 /// Single-use tickets: a ticket is valid until it is used or its minute has passed.
-final class Tickets: Sendable {
+package final class Tickets: Sendable {
     private struct Entry {
         let identity: Identity
         let endsMs: Milliseconds
@@ -20,12 +20,14 @@ final class Tickets: Sendable {
 
     private let state = Mutex(State())
 
+    package init() {}
+
     /// Issues a ticket; nil when too many are out.
     ///
     /// - Parameters:
     ///   - nowMs: a clock that never goes back, by which the ticket ends.
     ///   - wallMs: the wall clock, by which its end is told.
-    func issue(
+    package func issue(
         _ identity: Identity, random: [UInt8], nowMs: Milliseconds, wallMs: Milliseconds,
         lifeMs: Milliseconds
     ) -> Ticket? {
@@ -40,7 +42,7 @@ final class Tickets: Sendable {
     }
 
     /// Redeems a ticket; nil when it is unknown, used or too old.
-    func use(_ ticket: String, nowMs: Milliseconds) -> Identity? {
+    package func use(_ ticket: String, nowMs: Milliseconds) -> Identity? {
         state.withLock { state in
             guard let entry = state.entries.removeValue(forKey: ticket),
                 entry.endsMs > nowMs

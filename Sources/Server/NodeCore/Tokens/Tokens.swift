@@ -1,10 +1,10 @@
 import Bytes
-import ChatModel
+package import ChatModel
 import Secrets
-import Session
+package import Session
 
 /// What the node's own tokens are for; a token of one purpose is no token of another.
-enum TokenPurpose: UInt8 {
+package enum TokenPurpose: UInt8 {
     case session = 1
     case ticket = 2
     case media = 3
@@ -14,15 +14,21 @@ enum TokenPurpose: UInt8 {
 }
 
 /// Makes and checks session tokens: `{user 16, device 16, expiry u64}` under the node's key.
-struct Tokens: Sendable {
-    let key: SigningKey
+package struct Tokens: Sendable {
+    let key: CurrentKey
 
-    func token(for identity: Identity) -> String {
+    package init(key: CurrentKey) {
+        self.key = key
+    }
+
+    /// A session token, signed with the current key.
+    package func token(for identity: Identity) -> String {
         SealedToken.seal(
             purpose: TokenPurpose.session.rawValue, payload: Self.encode(identity), key: key.bytes)
     }
 
-    func identity(of token: String, nowMs: Milliseconds) -> Identity? {
+    /// Whose token this is, or nil if it is forged, expired or signed with an earlier key.
+    package func identity(of token: String, nowMs: Milliseconds) -> Identity? {
         // First the number: with a key that comes meanwhile the token is refused.
         let number = key.number
         guard

@@ -1,21 +1,21 @@
-import Platform
+package import Platform
 
 /// The data directory that a node had before a ``Rollback`` or a ``Recovery`` emptied it. It stays
 /// until the node has been filled, because the source may turn out to have nothing.
-struct FormerData: Sendable {
+package struct FormerData: Sendable {
     private let directory: String
     private let files: any FileSystem
 
-    init(in directory: String, _ files: any FileSystem) {
+    package init(in directory: String, _ files: any FileSystem) {
         (self.directory, self.files) = (directory, files)
     }
 
     private var path: String { "\(directory)/\(Rollback.keptFolder)" }
 
-    var exists: Bool { (try? files.exists(path)) == true }
+    package var exists: Bool { (try? files.exists(path)) == true }
 
     /// Throws if there is some: a node that waits for a source must not begin an empty cluster.
-    func requireNone() throws {
+    package func requireNone() throws {
         guard exists else { return }
         guard try files.exists("\(path)/\(UpgradeCheckpoint.folder)") else {
             throw StartFailure(
@@ -30,7 +30,7 @@ struct FormerData: Sendable {
 
     /// Deletes it, unless the node was filled from a server that has nothing to do with it. False
     /// if it stays.
-    func remove(filledFrom formation: Formation) throws -> Bool {
+    package func remove(filledFrom formation: Formation) throws -> Bool {
         for folder in [path, "\(path)/\(UpgradeCheckpoint.folder)"]
         where try files.exists(folder + "/SUPERBLOCK") {
             let former = try Superblock.read(folder + "/SUPERBLOCK", files).formation

@@ -2,6 +2,7 @@ import BlobStore
 import ChatEngine
 import ChatMedia
 package import ChatModel
+package import NodeCore
 import Platform
 
 /// The directory of a stopped node whose cluster is gone. The node stays what it was unless

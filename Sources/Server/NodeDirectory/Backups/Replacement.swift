@@ -17,7 +17,7 @@ final class Replacement {
         /// What it replaces, in the order in which that leaves.
         fileprivate var names: [String] {
             let rows = [
-                "SUPERBLOCK", "log", "tree", "search", NodeOpening.rebuildMark, SoleVoter.file,
+                "SUPERBLOCK", "log", "tree", "search", DataDirectory.rebuildMark, SoleVoter.file,
                 Restoration.mark,
             ]
             let rest = ["blobs", UpgradeCheckpoint.releaseFile, UpgradeCheckpoint.folder]

@@ -4,6 +4,7 @@ package import ChatEngine
 import ChatMedia
 package import ChatModel
 import LSMTree
+package import NodeCore
 import Platform
 import Replication
 
@@ -123,7 +124,7 @@ package struct Restoration {
 
     private func prepare(_ directory: String, _ files: any FileSystem) throws {
         func clear() throws {
-            for name in Self.names + [NodeOpening.rebuildMark, SoleVoter.file] {
+            for name in Self.names + [DataDirectory.rebuildMark, SoleVoter.file] {
                 try files.removeAll("\(directory)/\(name)")
             }
         }

@@ -1,5 +1,6 @@
 package import ChatEngine
 package import ChatModel
+package import NodeCore
 import Platform
 import Replication
 

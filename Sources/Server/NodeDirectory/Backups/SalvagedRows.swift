@@ -1,11 +1,11 @@
 import ChatEngine
-import LSMTree
+package import LSMTree
 
 /// What is left of damaged rows, for the questions that a backup asks. A lost row counts as absent.
-struct SalvagedRows: RowView {
+package struct SalvagedRows: RowView {
     private let salvage: Salvage
 
-    init(_ salvage: Salvage) { self.salvage = salvage }
+    package init(_ salvage: Salvage) { self.salvage = salvage }
 
     func get(_ keyspace: Keyspace, _ key: [UInt8]) throws -> [UInt8]? {
         var found: [UInt8]?

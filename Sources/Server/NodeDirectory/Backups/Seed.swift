@@ -1,6 +1,7 @@
 import ChatEngine
 import ChatModel
 import LSMTree
+import NodeCore
 import Platform
 import RaftCore
 import Replication

@@ -1,5 +1,6 @@
 import Bytes
 package import ChatModel
+package import NodeCore
 package import Platform
 
 /// A data directory as the earlier release left it, kept in `before-upgrade` inside it for a day.

@@ -1,7 +1,8 @@
 import Bytes
 import ChatEngine
 import ChatModel
-import ChatSearch
+package import ChatSearch
+package import NodeCore
 import Platform
 import Replication
 import ShardStore
@@ -11,12 +12,12 @@ import ShardStore
 ///
 /// The call that made a change does its chores before it answers. The account's row also keeps a
 /// due time, at which the leader of its shard looks again, so a crash in between loses nothing.
-final class AccountChanges: Sendable {
+package final class AccountChanges: Sendable {
     private let shards: Shards
     private let touches: SearchTouches
     private let work: WorkShares
 
-    init(shards: Shards, touches: SearchTouches, work: WorkShares) {
+    package init(shards: Shards, touches: SearchTouches, work: WorkShares) {
         self.shards = shards
         self.touches = touches
         self.work = work
@@ -73,7 +74,7 @@ final class AccountChanges: Sendable {
     // MARK: Chores that are due
 
     /// Begins to look for due chores, in each data shard while this node leads it.
-    func start() {
+    package func start() {
         shards.forEachDataShard { [self] in lookAfterAccounts(of: $0) }
     }
 

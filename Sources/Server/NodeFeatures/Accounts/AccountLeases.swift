@@ -1,4 +1,4 @@
-import ChatModel
+package import ChatModel
 import Replication
 import Synchronization
 
@@ -8,7 +8,7 @@ import Synchronization
 /// for each send would double its latency. Instead, one barrier on a shard vouches for all of its
 /// accounts for ``lengthMs``, and whoever closes an account in a cluster waits longer than that
 /// before answering. By then each node has either applied the change or has no lease.
-final class AccountLeases: Sendable {
+package final class AccountLeases: Sendable {
     static let lengthMs: Milliseconds = 2_000
     /// With room for clocks that run at different speeds.
     static let wait = Duration.milliseconds(lengthMs + lengthMs / 10)
@@ -27,6 +27,8 @@ final class AccountLeases: Sendable {
 
     private let state = Mutex(State())
 
+    package init() {}
+
     /// Whether a shard's lease holds, and whether the caller is to renew it. Times are monotonic.
     func check(_ shard: GroupID, nowMs: Milliseconds) -> (holds: Bool, isRenewalDue: Bool) {
         state.withLock { state in
@@ -44,12 +46,13 @@ final class AccountLeases: Sendable {
 
     func wasClosed(_ user: UserID) -> Bool { state.withLock { $0.closed[user] != nil } }
 
-    func noteClosed(_ user: UserID, nowMs: Milliseconds) {
+    /// Makes the user's sends check the rows, because one of their sockets may have to close.
+    package func noteClosed(_ user: UserID, nowMs: Milliseconds) {
         state.withLock { $0.closed[user] = nowMs }
     }
 
     /// Those who were noted within the last minute; the others are forgotten.
-    func recentlyClosed(nowMs: Milliseconds) -> [UserID] {
+    package func recentlyClosed(nowMs: Milliseconds) -> [UserID] {
         state.withLock { state in
             state.closed = state.closed.filter { nowMs < $0.value + 60_000 }
             return state.closed.keys.sorted()

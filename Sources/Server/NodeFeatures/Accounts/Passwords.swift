@@ -1,12 +1,13 @@
 import ChatEngine
 import ChatModel
-import Platform
-import Secrets
+package import NodeCore
+package import Platform
+package import Secrets
 import Session
 import ShardStore
 
 /// Hashes and checks passwords. A hash takes long, so it runs on lanes of its own.
-final class Passwords: Sendable {
+package final class Passwords: Sendable {
     private let shards: Shards
     private let lanes: FairLanes
     private let cost: PasswordHash.Cost
@@ -14,7 +15,7 @@ final class Passwords: Sendable {
     private let random: any RandomSource
     private let dummyCredential: [UInt8]
 
-    init(
+    package init(
         shards: Shards, lanes: FairLanes, cost: PasswordHash.Cost, tries: SignInLimits,
         random: any RandomSource
     ) {

@@ -1,9 +1,10 @@
-import ChatEngine
-import ChatModel
+package import ChatEngine
+package import ChatModel
+package import NodeCore
 import Session
 
 /// Shows users' profiles, and lets people change or delete their own accounts.
-final class Profiles: ProfilePort {
+package final class Profiles: ProfilePort {
     private let shards: Shards
     private let names: Names
     private let passwords: Passwords
@@ -12,7 +13,7 @@ final class Profiles: ProfilePort {
     private let quotas: Quotas
     private let limits: Limits
 
-    init(
+    package init(
         shards: Shards, names: Names, passwords: Passwords, accounts: AccountChanges,
         attachments: Attachments, quotas: Quotas, limits: Limits
     ) {

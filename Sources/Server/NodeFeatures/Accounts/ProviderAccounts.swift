@@ -1,7 +1,8 @@
 import Bytes
-import ChatEngine
+package import ChatEngine
 package import ChatModel
-import Platform
+package import NodeCore
+package import Platform
 import ShardStore
 
 /// Accounts for which the organisation's OpenID Connect provider vouches. They are found by subject
@@ -14,7 +15,7 @@ package final class ProviderAccounts: Sendable {
     private let limits: Limits
     private let random: any RandomSource
 
-    init(
+    package init(
         shards: Shards, names: Names, signIns: SignIns, accounts: AccountChanges, limits: Limits,
         random: any RandomSource
     ) {

@@ -1,5 +1,6 @@
 import ChatEngine
 import ChatModel
+import NodeCore
 
 /// Questions about accounts that several features ask.
 extension Queries {

@@ -1,11 +1,12 @@
 import Bytes
-import ChatEngine
-import ChatModel
-import Platform
+package import ChatEngine
+package import ChatModel
+package import NodeCore
+package import Platform
 import Session
 
 /// Makes new accounts and guests, and checks the invitations that let them in.
-final class Registrations: RegistrationPort {
+package final class Registrations: RegistrationPort {
     private static let notInvited = ServiceError(
         .permissionDenied, ServiceError.invitationOver.detail)
 
@@ -18,7 +19,7 @@ final class Registrations: RegistrationPort {
     private let limits: Limits
     private let random: any RandomSource
 
-    init(
+    package init(
         shards: Shards, names: Names, passwords: Passwords, signIns: SignIns,
         accounts: AccountChanges, tries: SignInLimits, limits: Limits, random: any RandomSource
     ) {

@@ -1,11 +1,12 @@
-import ChatEngine
-import ChatModel
-import Platform
-import Session
+package import ChatEngine
+package import ChatModel
+package import NodeCore
+package import Platform
+package import Session
 import ShardStore
 
 /// Signs devices in and out, and checks their tokens and tickets.
-final class SignIns: SignInPort {
+package final class SignIns: SignInPort {
     private static let noMatch = ServiceError(
         .unauthenticated, "user name and password do not match")
 
@@ -13,15 +14,15 @@ final class SignIns: SignInPort {
     private let names: Names
     private let passwords: Passwords
     private let tries: SignInLimits
-    private let signingKey: SigningKey
+    private let signingKey: CurrentKey
     private let limits: Limits
     private let random: any RandomSource
     private let tokens: Tokens
     private let tickets = Tickets()
 
-    init(
+    package init(
         shards: Shards, names: Names, passwords: Passwords, tries: SignInLimits,
-        signingKey: SigningKey, limits: Limits, random: any RandomSource
+        signingKey: CurrentKey, limits: Limits, random: any RandomSource
     ) {
         self.shards = shards
         self.names = names
@@ -34,7 +35,7 @@ final class SignIns: SignInPort {
     }
 
     /// Checks a password and signs a new device in.
-    func signIn(_ request: SignInRequest, answer: @escaping Answer<SignedIn>) {
+    package func signIn(_ request: SignInRequest, answer: @escaping Answer<SignedIn>) {
         let known = names.users(request.username)
         let name = names.newUser(request.username)
         let network = request.network
@@ -81,13 +82,13 @@ final class SignIns: SignInPort {
     }
 
     /// A new token for the same device.
-    func refresh(_ identity: Identity, answer: @escaping Answer<SignedIn>) {
+    package func refresh(_ identity: Identity, answer: @escaping Answer<SignedIn>) {
         if identity.isProgram { return shards.refuse(answer, .onlyPeople) }
         issueToken(identity.user, identity.device, answer: answer)
     }
 
     /// Signs a device of the asker out for good; answers once its token is refused.
-    func signOut(
+    package func signOut(
         _ identity: Identity, device: DeviceID, answer: @escaping Answer<Void>
     ) {
         if identity.isProgram { return shards.refuse(answer, .onlyPeople) }
@@ -96,7 +97,7 @@ final class SignIns: SignInPort {
     }
 
     /// The asker's signed-in devices.
-    func devices(_ identity: Identity, answer: @escaping Answer<[DeviceView]>) {
+    package func devices(_ identity: Identity, answer: @escaping Answer<[DeviceView]>) {
         if identity.isProgram { return shards.refuse(answer, .onlyPeople) }
         shards.read(
             shards.fresh(identity.user, for: identity), for: .device(identity.device), answer
@@ -107,7 +108,7 @@ final class SignIns: SignInPort {
     }
 
     /// A ticket for one socket within a minute.
-    func issueTicket(_ identity: Identity, answer: @escaping Answer<Ticket>) {
+    package func issueTicket(_ identity: Identity, answer: @escaping Answer<Ticket>) {
         let ticket = tickets.issue(
             identity, random: random.bytes(18), nowMs: shards.monotonicMs,
             wallMs: shards.wallMs, lifeMs: limits.ticketMs)
@@ -116,7 +117,7 @@ final class SignIns: SignInPort {
     }
 
     /// Whose token or ticket it is, when it is good and its device was not signed out.
-    func authenticate(
+    package func authenticate(
         _ proof: AuthProof, reading scope: ReadScope?, answer: @escaping Answer<Identity>
     ) {
         let nowMs = shards.wallMs

@@ -1,12 +1,13 @@
-import ChatEngine
-import ChatModel
-import Platform
+package import ChatEngine
+package import ChatModel
+import NodeCore
+package import Platform
 
 /// Turns a user's change into a command.
 ///
 /// Apply reads only the rows of the command's own conversation. What else the command depends on,
 /// such as who exists and what a file is, is looked up here before it is proposed.
-final class ChangeLookUp: Sendable {
+package final class ChangeLookUp: Sendable {
     /// What was looked up for a change.
     struct Found: Sendable {
         var media: [MediaReference] = []
@@ -31,7 +32,7 @@ final class ChangeLookUp: Sendable {
     private let limits: Limits
     private let random: any RandomSource
 
-    init(names: Names, attachments: Attachments, limits: Limits, random: any RandomSource) {
+    package init(names: Names, attachments: Attachments, limits: Limits, random: any RandomSource) {
         self.names = names
         self.attachments = attachments
         self.limits = limits

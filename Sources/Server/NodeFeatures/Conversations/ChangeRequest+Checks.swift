@@ -1,4 +1,5 @@
 import ChatModel
+import NodeCore
 
 /// What a node knows about a change without reading rows.
 extension ChangeRequest {

@@ -1,13 +1,14 @@
-import ChatEngine
-import ChatModel
-import Session
+package import ChatEngine
+package import ChatModel
+package import NodeCore
+package import Session
 import ShardStore
 
 /// Takes users' changes to conversations to the log, in the order in which each user made them.
 ///
 /// Most changes need nothing but their own conversation, and are proposed at once. The others wait
 /// for a ``ChangeLookUp`` on a read lane, and their user's later changes queue behind them.
-final class Changes: ChangePort {
+package final class Changes: ChangePort {
     private typealias Found = ChangeLookUp.Found
 
     private let shards: Shards
@@ -18,7 +19,7 @@ final class Changes: ChangePort {
     private let names: Names
     private let queues = PerUserQueue(limit: NodeLimits.questionsMax)
 
-    init(
+    package init(
         shards: Shards, quotas: Quotas, leases: AccountLeases, lookUp: ChangeLookUp,
         attachments: Attachments, names: Names
     ) {
@@ -31,7 +32,7 @@ final class Changes: ChangePort {
     }
 
     /// Proposes a change on the asker's behalf.
-    func submit(
+    package func submit(
         _ request: ChangeRequest, by identity: Identity, answer: @escaping Answer<CommandResult>
     ) {
         let user = identity.user

@@ -1,18 +1,19 @@
 import ChatEngine
-import ChatModel
-import Session
+package import ChatModel
+package import NodeCore
+package import Session
 
 /// Answers a user's questions about their conversations. A conversation that the asker may not see
 /// is not found.
-final class Conversations: ConversationPort {
+package final class Conversations: ConversationPort {
     private let shards: Shards
 
-    init(shards: Shards) {
+    package init(shards: Shards) {
         self.shards = shards
     }
 
     /// One conversation of the asker.
-    func conversation(
+    package func conversation(
         _ id: ConversationID, for identity: Identity, answer: @escaping Answer<ConversationView>
     ) {
         shards.read(.slots([id.slot]), by: identity, answer) { queries in
@@ -25,7 +26,7 @@ final class Conversations: ConversationPort {
 
     /// The asker's conversations, or the groups that they left; the one with the newest message
     /// first.
-    func conversations(
+    package func conversations(
         for identity: Identity, haveLeft: Bool, cursor: String?, limit: Int,
         answer: @escaping Answer<ListView<ConversationView>>
     ) {
@@ -36,7 +37,7 @@ final class Conversations: ConversationPort {
     }
 
     /// Members of a conversation of the asker.
-    func members(
+    package func members(
         of id: ConversationID, for identity: Identity, cursor: String?, limit: Int,
         answer: @escaping Answer<ListView<MemberView>>
     ) {
@@ -49,7 +50,7 @@ final class Conversations: ConversationPort {
     }
 
     /// Marks in a conversation of the asker.
-    func marks(
+    package func marks(
         of id: ConversationID, for identity: Identity, cursor: String?, limit: Int,
         answer: @escaping Answer<ListView<MarkView>>
     ) {
@@ -62,7 +63,7 @@ final class Conversations: ConversationPort {
     }
 
     /// Entries of a conversation of the asker.
-    func page(
+    package func page(
         _ id: ConversationID, _ anchor: PageAnchor, limit: Int, for identity: Identity,
         answer: @escaping Answer<PageView>
     ) {
@@ -75,7 +76,7 @@ final class Conversations: ConversationPort {
     }
 
     /// Those who have reacted to a message that the asker may read.
-    func reactors(
+    package func reactors(
         to seq: EntrySequence, in id: ConversationID, for identity: Identity, cursor: String?,
         limit: Int, answer: @escaping Answer<ListView<ReactorView>>
     ) {
@@ -88,7 +89,7 @@ final class Conversations: ConversationPort {
     }
 
     /// Messages of a conversation that name or answer the asker.
-    func mentions(
+    package func mentions(
         in id: ConversationID, _ anchor: PageAnchor?, limit: Int, for identity: Identity,
         answer: @escaping Answer<PageView>
     ) {

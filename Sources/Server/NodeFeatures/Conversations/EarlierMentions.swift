@@ -1,17 +1,19 @@
 import ChatEngine
 import ChatModel
+package import NodeCore
 import Replication
 import ShardStore
 
 /// Indexes the unread mentions that earlier releases have stored. The leader of each shard goes
 /// through it once, step by step. The shard's rows say how far, so a restart or another leader goes
 /// on from there.
-final class EarlierMentions: Sendable {
+package final class EarlierMentions: Sendable {
     private let shards: Shards
 
-    init(shards: Shards) { self.shards = shards }
+    package init(shards: Shards) { self.shards = shards }
 
-    func start() {
+    /// Begins the search in each data shard after a second.
+    package func start() {
         shards.forEachDataShard { [self] in step($0, after: .seconds(1)) }
     }
 

@@ -1,9 +1,10 @@
-import ChatEngine
-import ChatModel
-import ChatSearch
+package import ChatEngine
+package import ChatModel
+package import ChatSearch
+package import NodeCore
 import Replication
 import SearchIndex
-import Session
+package import Session
 import ShardStore
 
 /// Searches the indexes of this node and its sources for messages that the asker may read now.
@@ -13,7 +14,7 @@ import ShardStore
 ///
 /// The rows that rights and entries come from are newer than the index that is searched. So nothing
 /// is shown that may not be read any more, and nothing counted.
-final class Searches: SearchPort {
+package final class Searches: SearchPort {
     /// A search begins again at most so often because an index was thrown away under it.
     private static let repeatsMax = 3
 
@@ -26,7 +27,7 @@ final class Searches: SearchPort {
     private let work: WorkShares
     private let lanes: FairLanes
 
-    init(
+    package init(
         shards: Shards, indexer: SearchIndexer, touches: SearchTouches, names: Names,
         work: WorkShares, lanes: FairLanes
     ) {
@@ -40,7 +41,7 @@ final class Searches: SearchPort {
     }
 
     /// Messages that the asker may read now and that are as asked.
-    func search(
+    package func search(
         _ query: SearchQuery, for identity: Identity, answer: @escaping Answer<SearchView>
     ) {
         let asker = Asker.user(identity.user)
@@ -67,7 +68,7 @@ final class Searches: SearchPort {
     }
 
     /// Answers the question of a node that lacks some shards. That node has admitted the asker.
-    func answer(
+    package func answer(
         _ kind: QuestionKind, _ bytes: [UInt8], for versions: [ShardVersion], by asker: Asker,
         _ answer: @escaping Answer<[UInt8]>
     ) {

@@ -1,15 +1,16 @@
 import ChatEngine
-import ChatModel
+package import ChatModel
+package import NodeCore
 import Secrets
 import Session
 
 /// Takes and gives people's identities and key backups.
-final class Identities: IdentityPort {
+package final class Identities: IdentityPort {
     let isOffered: Bool
     private let shards: Shards
     private let limits: Limits
 
-    init(shards: Shards, limits: Limits, isOffered: Bool) {
+    package init(shards: Shards, limits: Limits, isOffered: Bool) {
         self.shards = shards
         self.limits = limits
         self.isOffered = isOffered

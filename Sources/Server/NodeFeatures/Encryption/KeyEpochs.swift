@@ -1,5 +1,6 @@
 import ChatEngine
 import ChatModel
+package import NodeCore
 import Secrets
 import Session
 
@@ -7,12 +8,12 @@ import Session
 ///
 /// Points and signatures are checked on a read lane, at the asker's expense, so that the apply lane
 /// does no cryptography.
-final class KeyEpochs: KeyEpochPort {
+package final class KeyEpochs: KeyEpochPort {
     private let shards: Shards
     private let quotas: Quotas
     private let isOffered: Bool
 
-    init(shards: Shards, quotas: Quotas, isOffered: Bool) {
+    package init(shards: Shards, quotas: Quotas, isOffered: Bool) {
         self.shards = shards
         self.quotas = quotas
         self.isOffered = isOffered

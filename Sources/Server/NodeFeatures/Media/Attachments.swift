@@ -1,11 +1,12 @@
 import ChatEngine
-import ChatModel
+package import ChatModel
+package import NodeCore
 
 /// Puts files into messages and profiles.
 ///
 /// A file may be condemned between its look-up and the command that shows it. So such a command
 /// carries a deadline, which ends before the file can be deleted.
-final class Attachments: Sendable {
+package final class Attachments: Sendable {
     /// The inner times of all shards when a look-up began.
     struct LookUpStart: Sendable {
         fileprivate let times: [Milliseconds]
@@ -24,7 +25,7 @@ final class Attachments: Sendable {
     private let holdMs: Milliseconds
     private let limits: Limits
 
-    init(shards: Shards, innerTimes: InnerTimes, holdMs: Milliseconds, limits: Limits) {
+    package init(shards: Shards, innerTimes: InnerTimes, holdMs: Milliseconds, limits: Limits) {
         self.shards = shards
         self.innerTimes = innerTimes
         self.holdMs = holdMs

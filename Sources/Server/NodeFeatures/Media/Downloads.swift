@@ -1,18 +1,19 @@
 import ChatEngine
-import ChatMedia
+package import ChatMedia
 import ChatModel
+package import NodeCore
 import Session
 import ShardStore
 
 /// Opens files for those who may read them.
-final class Downloads: DownloadPort {
+package final class Downloads: DownloadPort {
     typealias Opened = (port: any BlobPort, firstBytes: [UInt8])
 
     private let shards: Shards
     private let media: MediaKeeper
     private let signer: SignedLinks
 
-    init(shards: Shards, media: MediaKeeper, signer: SignedLinks) {
+    package init(shards: Shards, media: MediaKeeper, signer: SignedLinks) {
         self.shards = shards
         self.media = media
         self.signer = signer

@@ -1,6 +1,7 @@
 import BlobStore
 import ChatMedia
 import ChatModel
+import NodeCore
 import Session
 
 /// An upload in many requests. Each piece that arrives is a durable blob of its own, a *part*, so

@@ -1,6 +1,7 @@
 import BlobStore
 import ChatMedia
 import ChatModel
+import NodeCore
 import Platform
 import ShardStore
 import Synchronization

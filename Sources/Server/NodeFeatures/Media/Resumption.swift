@@ -1,4 +1,5 @@
 import ChatModel
+import NodeCore
 import Session
 
 /// One request's hold on a resumable upload.

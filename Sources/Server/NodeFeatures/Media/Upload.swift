@@ -1,6 +1,7 @@
 import BlobStore
 import ChatMedia
 import ChatModel
+import NodeCore
 import Session
 import Synchronization
 

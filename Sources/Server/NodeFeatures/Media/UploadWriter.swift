@@ -1,8 +1,9 @@
-import BlobStore
+package import BlobStore
 import ChatEngine
-import ChatMedia
+package import ChatMedia
 import ChatModel
-import Platform
+package import NodeCore
+package import Platform
 import Secrets
 import Session
 import ShardStore
@@ -14,7 +15,7 @@ import ShardStore
 /// Blob lanes hash and write. If they waited for the last sync, no more uploads could share one
 /// than there are lanes. So a written file goes on to a sync lane. While that waits for the disk,
 /// more short files are written, and the sync of the first of them covers them all.
-final class UploadWriter: Sendable {
+package final class UploadWriter: Sendable {
     /// The volumes of this node.
     let blobs: BlobStore
     private let lanes: NodeLanes
@@ -27,7 +28,7 @@ final class UploadWriter: Sendable {
     private let random: any RandomSource
     private let fail: @Sendable (NodeFailure) -> Void
 
-    init(
+    package init(
         blobs: BlobStore, lanes: NodeLanes, shards: Shards, media: MediaKeeper, disk: DiskAdmission,
         quota: MediaQuota, signer: SignedLinks, bytesMax: UInt64, random: any RandomSource,
         fail: @escaping @Sendable (NodeFailure) -> Void

@@ -1,9 +1,10 @@
 import ChatEngine
-import ChatModel
+package import ChatModel
+package import NodeCore
 import Session
 
 /// Begins, resumes and cancels users' uploads, and drops those that nobody finishes.
-final class Uploads: UploadsPort {
+package final class Uploads: UploadsPort {
     private let shards: Shards
     private let writer: UploadWriter
     private let seats: UploadSeats
@@ -11,7 +12,7 @@ final class Uploads: UploadsPort {
     private let lifeMs: Milliseconds
     private let resumables: ResumableUploads
 
-    init(
+    package init(
         shards: Shards, writer: UploadWriter, seats: UploadSeats, quota: MediaQuota,
         signer: SignedLinks, lifeMs: Milliseconds
     ) {
@@ -97,7 +98,7 @@ final class Uploads: UploadsPort {
 
     /// Drops the uploads that have expired, and those that a start found again though they were
     /// finished.
-    func dropExpired() {
+    package func dropExpired() {
         let uploads = resumables.all
         if uploads.isEmpty { return }
         let (nowMs, lifeMs) = (shards.wallMs, lifeMs)
@@ -113,5 +114,5 @@ final class Uploads: UploadsPort {
     }
 
     /// Removes the marks of cancelled uploads that compaction has made needless.
-    func forgetCancelled() { resumables.forgetCancelled(in: writer.blobs) }
+    package func forgetCancelled() { resumables.forgetCancelled(in: writer.blobs) }
 }

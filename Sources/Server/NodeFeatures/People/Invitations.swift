@@ -1,15 +1,16 @@
 import ChatEngine
 import ChatModel
-import Platform
+import NodeCore
+package import Platform
 
 /// Plans what members and operators do with invitations: make, revoke and accept them.
-struct Invitations: Sendable {
+package struct Invitations: Sendable {
     private static let handOverMs: Milliseconds = 30 * NodeLimits.dayMs
 
     private let clock: any Clock
     private let random: any RandomSource
 
-    init(clock: any Clock, random: any RandomSource) {
+    package init(clock: any Clock, random: any RandomSource) {
         self.clock = clock
         self.random = random
     }

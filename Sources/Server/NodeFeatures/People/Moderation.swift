@@ -1,5 +1,6 @@
 import ChatEngine
 import ChatModel
+import NodeCore
 
 /// Plans what operators do about reports, and in other people's groups.
 struct Moderation: Sendable {

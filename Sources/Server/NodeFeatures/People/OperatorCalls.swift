@@ -1,11 +1,12 @@
-import ChatEngine
+package import ChatEngine
 import ChatModel
+package import NodeCore
 import Platform
 import Session
 
 /// Answers what operators ask about accounts, invitations, reports, retention and the server's
 /// settings. Fresh rows turn a request into a ``Plan``.
-final class OperatorCalls: OperatorPort {
+package final class OperatorCalls: OperatorPort {
     private let plans: PlanRunner
     private let invitations: Invitations
     private let moderation: Moderation
@@ -15,7 +16,7 @@ final class OperatorCalls: OperatorPort {
     private let names: Names
     private let quota: MediaQuota
 
-    init(
+    package init(
         plans: PlanRunner, invitations: Invitations, accounts: AccountChanges, passwords: Passwords,
         shards: Shards, names: Names, quota: MediaQuota
     ) {

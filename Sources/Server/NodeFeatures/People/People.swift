@@ -1,10 +1,11 @@
-import ChatEngine
+package import ChatEngine
 import ChatModel
-import Platform
+package import NodeCore
+package import Platform
 import Session
 
 /// Answers what users ask about people and open groups. Fresh rows turn a request into a ``Plan``.
-final class People: PeoplePort {
+package final class People: PeoplePort {
     private let plans: PlanRunner
     private let invitations: Invitations
     private let profiles: Profiles
@@ -13,7 +14,7 @@ final class People: PeoplePort {
     private let quotas: Quotas
     private let random: any RandomSource
 
-    init(
+    package init(
         plans: PlanRunner, invitations: Invitations, profiles: Profiles, shards: Shards,
         names: Names, quotas: Quotas, random: any RandomSource
     ) {

@@ -1,5 +1,6 @@
 import ChatEngine
 import ChatModel
+package import NodeCore
 import Session
 
 /// What a request about people comes to, as decided over fresh rows.
@@ -15,11 +16,11 @@ enum Plan: Sendable {
 }
 
 /// Makes a ``Plan`` over fresh rows, and carries it out.
-struct PlanRunner: Sendable {
+package struct PlanRunner: Sendable {
     private let shards: Shards
     private let work: WorkShares
 
-    init(shards: Shards, work: WorkShares) {
+    package init(shards: Shards, work: WorkShares) {
         self.shards = shards
         self.work = work
     }

@@ -1,15 +1,16 @@
 import ChatEngine
 import ChatModel
+package import NodeCore
 import Replication
 
 /// Ends the copies of reported texts when their time is over. Apply checks the time again.
-struct ReportCopies: Sendable {
+package struct ReportCopies: Sendable {
     private let shards: Shards
 
-    init(shards: Shards) { self.shards = shards }
+    package init(shards: Shards) { self.shards = shards }
 
     /// Does nothing unless this node leads the meta shard. What fails is found by the next call.
-    func expire() {
+    package func expire() {
         guard shards.leads(ShardMap.meta) else { return }
         let found: Answer<Bool> = { [self] result in
             guard case .success(true) = result else { return }

@@ -1,16 +1,17 @@
-import ChatEngine
+package import ChatEngine
 import ChatModel
+package import NodeCore
 import Session
 
 /// Answers what bots ask beside the questions of every member.
-final class BotCalls: BotPort {
+package final class BotCalls: BotPort {
     private let shards: Shards
     private let names: Names
     private let changes: Changes
     private let permits: BotPermits
     private let replies: CommandReplies
 
-    init(
+    package init(
         shards: Shards, names: Names, changes: Changes, permits: BotPermits, replies: CommandReplies
     ) {
         self.shards = shards

@@ -1,5 +1,6 @@
 import ChatEngine
 import ChatModel
+import NodeCore
 import Platform
 
 /// How far bots have come beyond their stored cursors. It stores each at most once a second.

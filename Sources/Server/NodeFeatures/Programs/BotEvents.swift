@@ -1,6 +1,7 @@
-import ChatEngine
+package import ChatEngine
 package import ChatModel
-import Platform
+package import NodeCore
+package import Platform
 package import Session
 import Synchronization
 
@@ -18,7 +19,7 @@ package final class BotEvents: Sendable {
     private let scheduler: any Scheduler
     private let started = Mutex<BotWorker?>(nil)
 
-    init(
+    package init(
         shards: Shards, names: Names, permits: BotPermits, replies: CommandReplies,
         quotas: Quotas, scheduler: any Scheduler
     ) {
@@ -46,17 +47,20 @@ package final class BotEvents: Sendable {
         noteGap()
     }
 
-    func stop() { started.withLock { $0.take() }?.stop() }
+    /// Stops the worker, if one was started.
+    package func stop() { started.withLock { $0.take() }?.stop() }
 
     /// Notes an entry that was just applied in a conversation with bots.
-    func note(_ entry: Entry, bots: [UserID]) { worker?.note { $0.note(entry, bots: bots) } }
+    package func note(_ entry: Entry, bots: [UserID]) {
+        worker?.note { $0.note(entry, bots: bots) }
+    }
 
     /// Notes that an account, which may be a bot's, has changed or lost a device.
-    func note(account: UserID) { worker?.note { $0.note(account: account) } }
+    package func note(account: UserID) { worker?.note { $0.note(account: account) } }
 
     /// Notes that this node may owe events of which apply has not told: it has begun to lead a
     /// shard, or a snapshot has replaced its rows.
-    func noteGap() { worker?.note { $0.needsSweep = true } }
+    package func noteGap() { worker?.note { $0.needsSweep = true } }
 }
 
 extension BotEvents: BotEventPort {

@@ -1,21 +1,22 @@
 import Bytes
 import ChatEngine
 import ChatModel
+package import NodeCore
 import Secrets
 import Session
 
 /// Makes and checks the texts in URLs that let their holder do one thing as a bot. Every node can
 /// check them, and they end with the bot's token.
-struct BotPermits: Sendable {
+package struct BotPermits: Sendable {
     private static let ticketMs: Milliseconds = 60_000
     private static let uploadMs: Milliseconds = 3_600_000
     private static let commandMs: Milliseconds = 30 * 60_000
     private static let over = ServiceError(.notFound, "this URL is not or no longer good")
 
-    private let key: SigningKey
+    private let key: CurrentKey
     private let shards: Shards
 
-    init(key: SigningKey, shards: Shards) { (self.key, self.shards) = (key, shards) }
+    package init(key: CurrentKey, shards: Shards) { (self.key, self.shards) = (key, shards) }
 
     func ticket(_ ticket: SocketTicket) -> String {
         seal(.botSocket, ticket.bot, lifeMs: Self.ticketMs) {

@@ -1,5 +1,6 @@
 import ChatEngine
 import ChatModel
+import NodeCore
 import Platform
 import Session
 import Synchronization

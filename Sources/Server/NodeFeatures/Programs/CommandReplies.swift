@@ -1,6 +1,7 @@
 import Bytes
-import ChatEngine
+package import ChatEngine
 import ChatModel
+package import NodeCore
 import Secrets
 import Session
 
@@ -8,7 +9,7 @@ import Session
 ///
 /// A command has a fixed set of client message ids, which every node can compute. The rows know
 /// which of them are used, so no node has to count answers, and a notice is posted only once.
-final class CommandReplies: Sendable {
+package final class CommandReplies: Sendable {
     private static let acknowledgement: UInt8 = 0
     private static let later: ClosedRange<UInt8> = 1...5
     private static let notice: UInt8 = 6
@@ -18,7 +19,7 @@ final class CommandReplies: Sendable {
     private let names: Names
     private let changes: Changes
 
-    init(shards: Shards, names: Names, changes: Changes) {
+    package init(shards: Shards, names: Names, changes: Changes) {
         (self.shards, self.names, self.changes) = (shards, names, changes)
     }
 

@@ -1,10 +1,11 @@
-import ChatEngine
-import ChatModel
-import Platform
+package import ChatEngine
+package import ChatModel
+package import NodeCore
+package import Platform
 import Session
 
 /// Makes, shows, changes and revokes webhooks and bots. Fresh rows turn a request into its steps.
-final class ProgramAccounts: ProgramAccountPort {
+package final class ProgramAccounts: ProgramAccountPort {
     private typealias Steps = @Sendable (@escaping Answer<ProgramAnswer>) -> Void
 
     private let shards: Shards
@@ -14,7 +15,7 @@ final class ProgramAccounts: ProgramAccountPort {
     private let limits: Limits
     private let random: any RandomSource
 
-    init(
+    package init(
         shards: Shards, names: Names, events: BotEvents, quotas: Quotas, limits: Limits,
         random: any RandomSource
     ) {

@@ -1,6 +1,7 @@
 import Bytes
 import ChatEngine
 import ChatModel
+import NodeCore
 import Platform
 import Secrets
 import Session

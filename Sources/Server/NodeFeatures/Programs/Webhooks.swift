@@ -1,13 +1,14 @@
 import ChatEngine
 import ChatModel
+package import NodeCore
 import Session
 
 /// Takes the messages of incoming webhooks to the log, under a rate of their own.
-final class Webhooks: WebhookPort {
+package final class Webhooks: WebhookPort {
     private let shards: Shards
     private let quotas: Quotas
 
-    init(shards: Shards, quotas: Quotas) { (self.shards, self.quotas) = (shards, quotas) }
+    package init(shards: Shards, quotas: Quotas) { (self.shards, self.quotas) = (shards, quotas) }
 
     func admit(_ text: String, answer: @escaping Answer<AdmittedWebhook>) {
         guard let secret = ProgramSecret(text) else { return shards.refuse(answer, .noWebhook) }

@@ -1,6 +1,7 @@
 import ChatEngine
 import ChatModel
-import RaftCore
+import NodeCore
+package import RaftCore
 import Replication
 import Synchronization
 
@@ -24,7 +25,7 @@ struct Burst: Equatable, Sendable {
 ///
 /// A shard has a *gap* when it may lack some: after a start, a snapshot, an overflow or a lost
 /// leadership. Its leader then sweeps the rows for them.
-final class PushBacklog: Sendable {
+package final class PushBacklog: Sendable {
     private struct Shard {
         /// The newest burst of each conversation.
         var newest: [ConversationID: Burst] = [:]
@@ -56,7 +57,7 @@ final class PushBacklog: Sendable {
     private let sharers = Atomic(1)
 
     /// - Parameter applied: how far each shard is in the tables; what follows will be noted.
-    init(applied: [LogIndex]) {
+    package init(applied: [LogIndex]) {
         shards = Mutex(applied.map { Shard(applied: $0, gapUpTo: $0) })
     }
 

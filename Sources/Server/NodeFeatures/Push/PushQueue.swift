@@ -1,4 +1,5 @@
 import ChatModel
+import NodeCore
 import Replication
 
 /// The pushes that are owed, one for each device and conversation, and whose turn it is.

@@ -1,9 +1,10 @@
-import ChatEngine
+package import ChatEngine
 package import ChatModel
-import Platform
-import RaftCore
+package import NodeCore
+package import Platform
+package import RaftCore
 package import Session
-import ShardStore
+package import ShardStore
 import Synchronization
 
 /// Web Push on one node: devices subscribe, apply notes new messages in the ``PushBacklog``, and a
@@ -17,7 +18,7 @@ package final class Pushes: Sendable {
     private let scheduler: any Scheduler
     private let started = Mutex<PushWorker?>(nil)
 
-    init(
+    package init(
         shards: Shards, backlog: PushBacklog?, names: Names, quotas: Quotas,
         scheduler: any Scheduler
     ) {
@@ -52,10 +53,11 @@ package final class Pushes: Sendable {
         worker.wake()
     }
 
-    func stop() { started.withLock { $0.take() }?.stop() }
+    /// Stops the worker, if one was started.
+    package func stop() { started.withLock { $0.take() }?.stop() }
 
     /// Notes the messages of a log entry that was just applied.
-    func note(_ events: [Event], of shard: ShardID, at index: LogIndex) {
+    package func note(_ events: [Event], of shard: ShardID, at index: LogIndex) {
         guard backlog?.note(shard, at: index, events, nowMs: shards.monotonicMs) == true,
             shards.leads(shard)
         else { return }
@@ -63,19 +65,19 @@ package final class Pushes: Sendable {
     }
 
     /// Notes that a log entry has finished a split.
-    func note(_ split: Split, at index: LogIndex) {
+    package func note(_ split: Split, at index: LogIndex) {
         backlog?.divide(among: shards.map)
         backlog?.note(split, at: index)
     }
 
     /// Notes that a shard's rows were replaced by a snapshot.
-    func noteInstalled(_ shard: ShardID, upTo index: LogIndex) {
+    package func noteInstalled(_ shard: ShardID, upTo index: LogIndex) {
         backlog?.divide(among: shards.map)
         backlog?.noteInstalled(shard, upTo: index)
     }
 
     /// Notes that this node began or ceased to lead a shard.
-    func noteLeadership() { worker?.wake() }
+    package func noteLeadership() { worker?.wake() }
 
     // MARK: Subscriptions
 

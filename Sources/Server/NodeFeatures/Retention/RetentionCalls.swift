@@ -1,11 +1,12 @@
 import ChatEngine
 package import ChatModel
+package import NodeCore
 
 /// Answers a ``RetentionRequest``. The caller has checked that an operator asks.
 package struct RetentionCalls: Sendable {
     private let shards: Shards
 
-    init(shards: Shards) { self.shards = shards }
+    package init(shards: Shards) { self.shards = shards }
 
     /// Counts the next part of what a policy would erase.
     package func forecast(

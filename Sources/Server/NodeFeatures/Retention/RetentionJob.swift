@@ -1,10 +1,11 @@
 import ChatEngine
-import ChatModel
-import ShardStore
+package import ChatModel
+package import NodeCore
+package import ShardStore
 
 /// Runs one ``RetentionPass`` after the other, with pauses that grow with the time that a pass
 /// takes.
-final class RetentionJob: Sendable {
+package final class RetentionJob: Sendable {
     /// Passes take at most one part in so many of the time.
     private static let pauseFactor: Milliseconds = 100
     private static let pauseMsMax: Milliseconds = 600_000
@@ -14,14 +15,16 @@ final class RetentionJob: Sendable {
     private let pauseMsMin: Milliseconds
     private let graceMs: Milliseconds
 
-    init(shards: Shards, store: ShardStore, pauseMsMin: Milliseconds, graceMs: Milliseconds) {
+    package init(shards: Shards, store: ShardStore, pauseMsMin: Milliseconds, graceMs: Milliseconds)
+    {
         self.shards = shards
         self.store = store
         self.pauseMsMin = pauseMsMin
         self.graceMs = graceMs
     }
 
-    func start() { schedule(afterMs: 0, receipts: [:]) }
+    /// Begins the first pass at once.
+    package func start() { schedule(afterMs: 0, receipts: [:]) }
 
     private func schedule(afterMs: Milliseconds, receipts: RetentionPass.Receipts) {
         let pauseMs = max(pauseMsMin, min(afterMs, Self.pauseMsMax))

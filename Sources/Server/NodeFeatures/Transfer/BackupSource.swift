@@ -1,9 +1,11 @@
 package import Backup
 import ChatEngine
-import ChatMedia
+package import ChatMedia
 package import ChatModel
 import LSMTree
-import Platform
+package import NodeCore
+package import NodeDirectory
+package import Platform
 import Session
 import ShardStore
 import Synchronization
@@ -41,7 +43,7 @@ package final class BackupSource: BackupPort {
     private let salvagedRecords = Mutex<[BlobID: BlobRecord]>([:])
     private let settings = Mutex(BackupTerms())
 
-    init(
+    package init(
         shards: Shards, media: MediaKeeper, formation: Formation, directory: String,
         files: any FileSystem, random: any RandomSource
     ) {
@@ -248,14 +250,14 @@ package final class BackupSource: BackupPort {
     }
 
     /// Releases the rows of backups that have stopped asking.
-    func dropIdlePins() {
+    package func dropIdlePins() {
         pinned.withLock {
             $0 = $0.filter { shards.monotonicMs < $0.value.usedMs + Pin.idleMsMax }
         }
     }
 
     /// Releases all rows, before the tree closes.
-    func dropAllPins() { pinned.withLock { $0 = [:] } }
+    package func dropAllPins() { pinned.withLock { $0 = [:] } }
 }
 
 extension NodeConfiguration {

@@ -3,6 +3,7 @@ import Bytes
 import ChatEngine
 import ChatMedia
 import ChatModel
+import NodeCore
 import Platform
 import Session
 

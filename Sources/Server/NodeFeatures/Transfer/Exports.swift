@@ -1,14 +1,15 @@
 import ChatEngine
-import ChatMedia
+package import ChatMedia
 import ChatModel
+package import NodeCore
 import Session
 
 /// Begins exports, after checking that their reader may see what they ask for.
-final class Exports: ExportPort {
+package final class Exports: ExportPort {
     private let shards: Shards
     private let media: MediaKeeper
 
-    init(shards: Shards, media: MediaKeeper) {
+    package init(shards: Shards, media: MediaKeeper) {
         self.shards = shards
         self.media = media
     }

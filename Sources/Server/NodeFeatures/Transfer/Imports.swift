@@ -1,10 +1,11 @@
-import ChatEngine
-import ChatModel
-import Platform
+package import ChatEngine
+package import ChatModel
+package import NodeCore
+package import Platform
 import Session
 
 /// The node's side of `magpie import`. Every request can be repeated.
-final class Imports: ImportPort {
+package final class Imports: ImportPort {
     private let shards: Shards
     private let names: Names
     private let attachments: Attachments
@@ -13,7 +14,7 @@ final class Imports: ImportPort {
     private let limits: Limits
     private let random: any RandomSource
 
-    init(
+    package init(
         shards: Shards, names: Names, attachments: Attachments, plans: PlanRunner,
         invitations: Invitations, limits: Limits, random: any RandomSource
     ) {

@@ -1,6 +1,6 @@
 import ArgumentParser
 import ChatModel
-import ChatNode
+import ClusterControl
 import Foundation
 import Gateway
 import MagpieServer

@@ -1,8 +1,8 @@
 import ArgumentParser
 import Bytes
 import ChatModel
-import ChatNode
 import MagpieServer
+import NodeDirectory
 import Platform
 
 /// `magpie recover`: goes on from one node when the majority of a cluster is lost for good.

@@ -1,9 +1,9 @@
 import ArgumentParser
 import Backup
 import Bytes
-import ChatNode
 import Foundation
 import MagpieServer
+import NodeDirectory
 import Platform
 
 /// `magpie restore`: makes a data directory from a backup.

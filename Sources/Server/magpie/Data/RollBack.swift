@@ -1,7 +1,7 @@
 import ArgumentParser
 import Bytes
-import ChatNode
 import MagpieServer
+import NodeDirectory
 import Platform
 
 /// `magpie rollback`: returns to the checkpoint that was taken before an upgrade.

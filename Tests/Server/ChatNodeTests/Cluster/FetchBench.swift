@@ -11,6 +11,8 @@ import Simulation
 import Testing
 
 @testable import ChatNode
+@testable import NodeCore
+@testable import NodeFeatures
 @testable import ShardStore
 
 /// A place where jobs wait while a test wants them to.

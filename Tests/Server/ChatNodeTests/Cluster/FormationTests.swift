@@ -8,6 +8,8 @@ import Simulation
 import Testing
 
 @testable import ChatNode
+@testable import NodeCore
+@testable import NodeDirectory
 
 /// How nodes whose directories are empty find their cluster.
 @Suite("ClusterFormation")

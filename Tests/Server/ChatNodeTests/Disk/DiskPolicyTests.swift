@@ -3,7 +3,7 @@ import Platform
 import Simulation
 import Testing
 
-@testable import ChatNode
+@testable import NodeCore
 
 /// What is refused and what becomes of the ballast, by how much is free.
 @Suite("Disk policy")

@@ -7,7 +7,7 @@ import Session
 import Simulation
 import Testing
 
-@testable import ChatNode
+@testable import NodeCore
 
 /// A whole node on a disk that fills up, and one whose tables become corrupt.
 @Suite("A node and its disk")

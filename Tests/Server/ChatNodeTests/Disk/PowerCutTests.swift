@@ -7,6 +7,8 @@ import Simulation
 import Testing
 
 @testable import ChatNode
+@testable import NodeCore
+@testable import NodeDirectory
 
 /// `kill -9` spares the page cache; a power cut does not.
 @Suite struct PowerCutTests {

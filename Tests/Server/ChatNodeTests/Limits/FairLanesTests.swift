@@ -1,7 +1,7 @@
 import Platform
 import Testing
 
-@testable import ChatNode
+@testable import NodeCore
 
 /// Lanes on real threads, where jobs can overlap.
 struct FairLanesTests {

@@ -5,7 +5,7 @@ import Session
 import Simulation
 import Testing
 
-@testable import ChatNode
+@testable import NodeCore
 
 /// One user's flood and what is left for others.
 @Suite struct FairnessTests {

@@ -2,7 +2,7 @@ import Bytes
 import ChatModel
 import Testing
 
-@testable import ChatNode
+@testable import NodeCore
 
 /// Changes that are looked up first.
 @Suite("PerUserQueue")

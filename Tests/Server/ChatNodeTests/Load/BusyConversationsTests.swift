@@ -2,7 +2,7 @@ import Bytes
 import ChatModel
 import Testing
 
-@testable import ChatNode
+@testable import ClusterControl
 
 @Suite struct BusyConversationsTests {
     @Test(

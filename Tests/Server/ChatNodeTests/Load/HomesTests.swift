@@ -2,7 +2,7 @@ import ChatModel
 import Replication
 import Testing
 
-@testable import ChatNode
+@testable import ClusterControl
 
 @Suite struct HomesTests {
     /// Returns the homes that a node names for 300 users. A node without a load is not ready.

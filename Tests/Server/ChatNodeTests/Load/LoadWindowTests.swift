@@ -3,7 +3,7 @@ import ChatModel
 import ShardStore
 import Testing
 
-@testable import ChatNode
+@testable import ClusterControl
 
 @Suite final class LoadWindowTests {
     private var sample = LoadWindow.Sample(nowNs: 0)

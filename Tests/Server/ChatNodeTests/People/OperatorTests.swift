@@ -6,7 +6,7 @@ import Session
 import Simulation
 import Testing
 
-@testable import ChatNode
+@testable import NodeDirectory
 
 /// What a node has for the person who runs it.
 @Suite("A node and its operator") struct OperatorTests {

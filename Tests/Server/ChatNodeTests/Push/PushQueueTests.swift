@@ -1,7 +1,8 @@
 import ChatModel
 import Testing
 
-@testable import ChatNode
+@testable import NodeCore
+@testable import NodeFeatures
 
 @Suite struct PushQueueTests {
     private var queue = PushQueue(deliveriesMax: 10)

@@ -6,7 +6,7 @@ import ShardStore
 import Simulation
 import Testing
 
-@testable import ChatNode
+@testable import NodeCore
 
 @Suite struct PushWorkerTests {
     private struct Sender: PushSender {

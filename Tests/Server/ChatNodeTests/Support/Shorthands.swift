@@ -5,7 +5,7 @@ import Session
 import Simulation
 import Testing
 
-@testable import ChatNode
+@testable import NodeCore
 
 extension NodeConfiguration {
     /// Small enough for a few messages to fill segments and memtables; without rate limits.

@@ -10,6 +10,8 @@ import Simulation
 import Testing
 
 @testable import ChatNode
+@testable import NodeCore
+@testable import NodeDirectory
 
 /// Whole nodes of one cluster, each on its own simulated disk, on one scheduler; their channels are
 /// in memory.

@@ -8,6 +8,8 @@ import Synchronization
 import Testing
 
 @testable import ChatNode
+@testable import NodeCore
+@testable import NodeDirectory
 
 /// A whole node on a simulated disk, clock and scheduler: everything that happens is replayed by
 /// the seed.

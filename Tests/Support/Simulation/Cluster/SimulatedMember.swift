@@ -2,6 +2,8 @@ import Bytes
 import ChatEngine
 import ChatModel
 import ChatNode
+import NodeCore
+import NodeDirectory
 import Platform
 package import Replication
 import Session

@@ -2,7 +2,7 @@ import BlobStore
 import Bytes
 import ChatMedia
 import ChatModel
-import ChatNode
+import NodeCore
 import Platform
 import Secrets
 import ShardStore
