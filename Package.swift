@@ -158,13 +158,14 @@ folder(
     library("RaftCore", ["Bytes"]),
     library("Replication", ["Bytes", "Platform", "RecordLog", "RaftCore"]),
     library("PeerLink", ["Bytes", "Platform", "Replication", logging, nioCore, nioPosix, nioSSL]),
+    library("ClusterModel", ["Bytes"]),
     library(
         "ShardStore",
-        ["Bytes", "Platform", "RecordLog", "LSMTree", "RaftCore", "Replication", "ChatModel"]))
+        ["Bytes", "Platform", "RecordLog", "LSMTree", "RaftCore", "Replication", "ClusterModel"]))
 
 folder(
     "Sources/Chat",
-    library("ChatModel", ["Bytes"]),
+    library("ChatModel", ["Bytes", "ClusterModel"]),
     library("ChatEngine", ["Bytes", "Secrets", "LSMTree", "ChatModel"]),
     library(
         "ChatSearch",
@@ -262,7 +263,7 @@ folder(
     library(
         "ClusterControl",
         [
-            "Platform", "RecordLog", "LSMTree", "RaftCore", "Replication", "ShardStore",
+            "Bytes", "Platform", "RecordLog", "LSMTree", "RaftCore", "Replication", "ShardStore",
             "ChatModel", "ChatEngine", "ChatSearch", "ChatMedia", "NodeCore", "NodeDirectory",
         ]),
     library(
@@ -326,32 +327,35 @@ for peer in peers { folder("Benchmarks", .systemLibrary(name: peer)) }
 
 folder(
     "Tests/Base",
-    tests("Platform", ["Bytes", "TestSupport", "Simulation"]),
+    tests("Platform", ["Bytes", "SimulatedPlatform", "TestSupport"]),
     tests("Secrets", ["Bytes"]),
     tests("Archive", ["Bytes", "Platform"]),
     tests("Outbound", [asyncHTTPClient, nioCore]))
 
 folder(
     "Tests/Storage",
-    tests("RecordLog", ["Bytes", "Platform", "TestSupport", "Simulation"], copies: ["Golden"]),
-    tests("SortedTable", ["Bytes", "Platform", "TestSupport", "Fuzz"], copies: ["Golden"]),
+    tests(
+        "RecordLog", ["Bytes", "Platform", "SimulatedPlatform", "TestSupport"], copies: ["Golden"]),
+    tests("SortedTable", ["Bytes", "Platform", "TestSupport"], copies: ["Golden"]),
     tests(
         "LSMTree",
         [
-            "Bytes", "Platform", "RecordLog", "SortedTable", "TestSupport", "Simulation",
+            "Bytes", "Platform", "RecordLog", "SortedTable", "SimulatedPlatform", "TestSupport",
             "CAllocationCount",
         ], copies: ["Golden"]),
     tests(
-        "SearchIndex", ["Bytes", "Platform", "TestSupport", "Simulation", "Fuzz"],
-        copies: ["Golden"]),
+        "SearchIndex", ["Bytes", "Platform", "SimulatedPlatform", "TestSupport"], copies: ["Golden"]
+    ),
     tests("Presence", ["Bytes", "ChatModel"]),
-    tests("BlobStore", ["Bytes", "Platform", "TestSupport", "Simulation"], copies: ["Golden"]))
+    tests(
+        "BlobStore", ["Bytes", "Platform", "SimulatedPlatform", "TestSupport"], copies: ["Golden"]))
 
 folder(
     "Tests/Cluster",
     tests("RaftCore", ["Bytes", "TestSupport"], copies: ["Scenarios"]),
     tests(
-        "Replication", ["Bytes", "Platform", "RecordLog", "RaftCore", "TestSupport", "Simulation"],
+        "Replication",
+        ["Bytes", "Platform", "RecordLog", "RaftCore", "SimulatedPlatform", "TestSupport"],
         copies: ["Golden"]),
     tests(
         "PeerLink",
@@ -360,8 +364,8 @@ folder(
     tests(
         "ShardStore",
         [
-            "Bytes", "Platform", "RecordLog", "LSMTree", "RaftCore", "Replication", "ChatModel",
-            "TestSupport", "Simulation", "Fuzz",
+            "Bytes", "Platform", "RecordLog", "LSMTree", "RaftCore", "Replication", "ClusterModel",
+            "SimulatedPlatform", "TestSupport",
         ], copies: ["Golden"]))
 
 folder(
@@ -375,7 +379,7 @@ folder(
         ], copies: ["Golden"]),
     tests("ChatSearch", ["Bytes", "Replication", "ChatModel"]),
     tests("ChatText", ["Bytes", "Fuzz"]),
-    tests("ChatImport", ["Bytes", "Archive", "ChatText", "Fuzz"]),
+    tests("ChatImport", ["Bytes", "Archive", "ChatText", "TestSupport", "Fuzz"]),
     tests("MediaPrivacy", ["Bytes", "Fuzz"]),
     tests(
         "Backup",
@@ -416,6 +420,7 @@ folder(
 
 folder(
     "Tests/Server",
+    tests("ClusterControl", ["Bytes", "Replication", "ShardStore", "ChatModel"]),
     tests(
         "ChatNode",
         [
@@ -442,14 +447,15 @@ folder(
 folder(
     "Tests/Support",
     .target(name: "CAllocationCount"),
-    library("TestSupport", ["Bytes", "LSMTree", "Simulation"]),
+    library("SimulatedPlatform", ["Bytes", "Platform"]),
+    library("TestSupport", ["Bytes", "Platform", "LSMTree", "ClusterModel", "SimulatedPlatform"]),
     library(
         "Simulation",
         [
             "Bytes", "Platform", "Secrets", "RecordLog", "LSMTree", "BlobStore", "RaftCore",
             "Replication", "ShardStore", "ChatModel", "ChatEngine", "ChatSearch", "ChatMedia",
             "Backup", "FanOut", "Session", "RelayLink", "RelayCache", "NodeCore", "NodeDirectory",
-            "ChatNode",
+            "ClusterControl", "ChatNode", "SimulatedPlatform",
         ]),
     library(
         "Fuzz",
@@ -457,12 +463,13 @@ folder(
             "Bytes", "Platform", "Archive", "RecordLog", "SortedTable", "LSMTree", "SearchIndex",
             "BlobStore", "RaftCore", "Replication", "ShardStore", "ChatModel", "ChatEngine",
             "ChatSearch", "ChatMedia", "ChatText", "ChatImport", "MediaPrivacy", "Backup", "FanOut",
-            "Session", "RelayLink", "EncryptionCore", "NodeCore",
+            "Session", "RelayLink", "EncryptionCore", "NodeCore", "TestSupport",
         ]),
     // These tests name MagpieSim and MagpieLoad only so that building the tests makes every
     // program but `magpie`, whose mimalloc would meet the `malloc` of CAllocationCount.
     tests(
         "Simulation", ["Bytes", "Platform", "Replication", "ChatModel", "MagpieLoad", "MagpieSim"]),
+    tests("Fuzz", ["Bytes", "SimulatedPlatform", "TestSupport"]),
     tests("MagpieTorture", ["Bytes", "LSMTree"]),
     tests("Tidy", []),
     tests(

@@ -34,9 +34,12 @@ enum House {
         "RaftCore": [],
         "Replication": ["Platform", "RecordLog", "RaftCore"],
         "PeerLink": ["Platform", "Replication", "Logging", "NIOCore", "NIOPosix", "NIOSSL"],
-        "ShardStore": ["Platform", "RecordLog", "LSMTree", "RaftCore", "Replication", "ChatModel"],
+        "ClusterModel": [],
+        "ShardStore": [
+            "Platform", "RecordLog", "LSMTree", "RaftCore", "Replication", "ClusterModel",
+        ],
         // Chat
-        "ChatModel": [],
+        "ChatModel": ["ClusterModel"],
         "ChatEngine": ["Secrets", "LSMTree", "ChatModel"],
         "ChatSearch": [
             "Platform", "LSMTree", "SearchIndex", "RaftCore", "Replication", "ShardStore",

@@ -21,13 +21,6 @@ extension Portable {
     }
 }
 
-extension Identifier: Portable {
-    package init(from reader: inout ByteReader) throws { self = try reader.readID() }
-
-    /// Appends its 16 bytes.
-    package func write(to writer: inout ByteWriter) { writer.write(id: self) }
-}
-
 extension ByteWriter {
     /// Appends their count, then the values.
     package mutating func write(list values: [some Portable]) {

@@ -1,4 +1,4 @@
-package import ChatModel
+package import ClusterModel
 
 /// What a store answers when a command or a read comes to nothing.
 extension ServiceError {

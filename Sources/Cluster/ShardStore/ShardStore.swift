@@ -1,5 +1,5 @@
 import Bytes
-package import ChatModel
+package import ClusterModel
 package import LSMTree
 package import Platform
 package import RaftCore
@@ -42,7 +42,7 @@ package final class ShardStore: Sendable {
         package var holders: @Sendable () -> Void = {}
         /// These commands are for ``SlotOwners/remote`` shards.
         package var remoteCommands: @Sendable ([RemoteCommand]) -> Void = {
-            for command in $0 { command.answer(.failure(.shardIsDown)) }
+            for command in $0 { command.finish().fail(.shardIsDown) }
         }
 
         /// Events that nobody hears.
@@ -148,7 +148,7 @@ package final class ShardStore: Sendable {
             clock: clock, lane: lanes.apply, meters: meters, leadership: leadership,
             machine: machine, outlets: applyOutlets)
         let consensus = ConsensusLoop(
-            files: files, clock: clock, tickLength: options.tick, cluster: cluster, meters: meters,
+            files: files, clock: clock, options: options, cluster: cluster, meters: meters,
             leadership: leadership,
             reports: reports, outlets: consensusOutlets(source, fetcher), events: events)
         parts.withLock {
@@ -189,7 +189,7 @@ package final class ShardStore: Sendable {
             },
             strays: { [consensusBox] strays in
                 if consensusBox.put(.strays(strays)) { return }
-                for stray in strays { stray.answer(.failure(.overloaded)) }
+                for stray in strays { stray.waiter.fail(.overloaded) }
             })
     }
 
@@ -228,16 +228,16 @@ package final class ShardStore: Sendable {
     /// on another lane with why it came to nothing. False when too much waits or writes come faster
     /// than tables: then nothing happened, and nobody is answered.
     package func submit(
-        _ command: [UInt8], to shard: ShardID, answer: @escaping Answer<CommandResult>
+        _ command: [UInt8], to shard: ShardID, waiter: any CommandWaiter
     ) -> Bool {
-        submit(Proposal(shard: shard, command: command, answer: answer))
+        submit(Proposal(shard: shard, command: command, waiter: waiter))
     }
 
     /// The same for whichever shard owns a slot when the command is applied.
-    package func submit(_ command: [UInt8], for slot: Slot, answer: @escaping Answer<CommandResult>)
+    package func submit(_ command: [UInt8], for slot: Slot, waiter: any CommandWaiter)
         -> Bool
     {
-        submit(Proposal(shard: ShardMap.meta, slot: slot, command: command, answer: answer))
+        submit(Proposal(shard: ShardMap.meta, slot: slot, command: command, waiter: waiter))
     }
 
     private func submit(_ proposal: Proposal) -> Bool {

@@ -1,3 +1,4 @@
+package import ClusterModel
 package import LSMTree
 import RecordLog
 package import Replication
@@ -8,6 +9,8 @@ package struct ShardStoreOptions: Sendable {
     package var tree: TreeOptions
     /// Which keys belong to which shard.
     package var scheme = ShardScheme.fixed
+    /// Whether the state machine can decode commands from another node. A leader refuses others.
+    package var isReadable: @Sendable (CommandList) -> Bool = { _ in true }
     /// The groups and their log.
     package var replication = ReplicatorOptions()
     /// A store that was written to is cut at least this often, so that what is erased leaves the

@@ -1,4 +1,4 @@
-package import ChatModel
+package import ClusterModel
 package import LSMTree
 package import RaftCore
 
@@ -78,21 +78,24 @@ package struct DecidedBatch {
         loop.split(shard, by: splits, write: write)
     }
 
-    /// Tells whoever gave commands in here what became of them: a result for each command. One
-    /// whose slot has moved is routed again.
-    package func answer(_ results: [CommandResult]) {
+    /// Gives `tell` the waiter of each command that was submitted on this node, with the command's
+    /// place in the batch. If `tell` returns false because the command's slot has moved to another
+    /// shard, the command is routed again.
+    package func answer(_ tell: (any CommandWaiter, _ place: Int) -> Bool) {
         var strays: [Proposal] = []
-        defer { if !strays.isEmpty { loop.outlets.strays(strays) } }
         for waiters in waiters {
-            for (number, proposal) in waiters.proposals.enumerated() {
-                let place = waiters.offset + number
-                let isThere = place < results.count
-                if isThere, case .refused(.slotMoved) = results[place], proposal.slot != nil {
-                    strays.append(proposal)
-                    continue
+            for (place, proposal) in zip(waiters.offset..., waiters.proposals) {
+                if place >= batch.commands.count {
+                    proposal.waiter.fail(.unknownOutcome)
+                } else if !tell(proposal.waiter, place) {
+                    if proposal.slot == nil {
+                        proposal.waiter.fail(.slotMoved)
+                    } else {
+                        strays.append(proposal)
+                    }
                 }
-                proposal.answer(isThere ? .success(results[place]) : .failure(.unknownOutcome))
             }
         }
+        if !strays.isEmpty { loop.outlets.strays(strays) }
     }
 }

@@ -1,4 +1,4 @@
-package import ChatModel
+package import ClusterModel
 
 /// Every limit of a store's own queues, and of what nodes do for each other, in one place. When a
 /// queue is full the caller is refused with a time to come back. Times in ticks of the consensus

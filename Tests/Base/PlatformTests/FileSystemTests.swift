@@ -1,6 +1,6 @@
 import Bytes
 import Platform
-import Simulation
+import SimulatedPlatform
 import Testing
 
 /// What every file system must do, run over the real one and the simulated one.

@@ -1,6 +1,6 @@
 import Glibc
 import Platform
-import Simulation
+import SimulatedPlatform
 import Synchronization
 import Testing
 

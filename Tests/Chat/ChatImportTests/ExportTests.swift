@@ -1,6 +1,7 @@
 import ChatImport
 import Foundation
 import Fuzz
+import TestSupport
 import Testing
 
 @Suite struct ExportTests {

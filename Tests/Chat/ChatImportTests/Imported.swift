@@ -2,6 +2,7 @@ import Archive
 import ChatImport
 import Foundation
 import Fuzz
+import TestSupport
 
 /// All that an export yields.
 struct Imported {

@@ -3,7 +3,7 @@ import Platform
 import RaftCore
 import RecordLog
 import Replication
-import Simulation
+import SimulatedPlatform
 import TestSupport
 import Testing
 

@@ -1,7 +1,7 @@
 import Bytes
 import RaftCore
 import RecordLog
-import Simulation
+import SimulatedPlatform
 import TestSupport
 import Testing
 

@@ -2,7 +2,7 @@ import Bytes
 import RaftCore
 import RecordLog
 import Replication
-import Simulation
+import SimulatedPlatform
 import Testing
 
 /// Replicators that have peers.

@@ -1,7 +1,7 @@
 import Bytes
 import RaftCore
 import Replication
-import Simulation
+import SimulatedPlatform
 import TestSupport
 import Testing
 

@@ -2,7 +2,7 @@ import Platform
 import RaftCore
 import RecordLog
 import Replication
-import Simulation
+import SimulatedPlatform
 import TestSupport
 
 /// A replicator on a simulated disk, with its owner's part played by the test.

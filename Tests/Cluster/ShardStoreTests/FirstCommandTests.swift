@@ -1,21 +1,14 @@
-import ChatModel
+import ClusterModel
 import LSMTree
 import Platform
 import RaftCore
-import Simulation
+import SimulatedPlatform
 import TestSupport
 import Testing
 
 @testable import ShardStore
 
 @Suite struct FirstCommandTests {
-    private final class Machine: StateMachine {
-        func apply(_ entry: DecidedBatch) {
-            entry.write(WriteBatch())
-            entry.answer(Array(repeating: .done, count: entry.batch.commands.count))
-        }
-    }
-
     @Test("a command from before the election waits for no tick")
     func noTick() throws {
         let scheduler = SimulatedScheduler(seed: 1)
@@ -24,9 +17,9 @@ import Testing
             fileSystem: SimulatedFileSystem(seed: 1), directory: "/data", clock: scheduler.clock,
             scheduler: scheduler, options: options, shards: StoreNode.shards,
             failed: { Issue.record("\($0)") })
-        try store.start(Machine())
+        try store.start(NumberMachine())
         let answers = Recorded<Bool>()
-        #expect(store.submit([], to: 0) { answers.add((try? $0.get()) != nil) })
+        #expect(store.submit([], to: 0, waiter: Waiter { answers.add($0 == nil) }))
         scheduler.runUntilIdle()
         #expect(answers.all == [true])
         store.stop()

@@ -1,9 +1,9 @@
-import ChatModel
+import ClusterModel
 import LSMTree
 import Platform
 import RaftCore
 import Replication
-import Simulation
+import SimulatedPlatform
 import Synchronization
 import TestSupport
 import Testing
@@ -52,6 +52,7 @@ struct ForwardingTests {
         init(votes: [NodeNumber] = [1, 2, 3]) throws {
             var options = ShardStoreOptions(tree: TreeOptions(keyspaces: Commands.keyspaces))
             options.replication.hasPeers = true
+            options.isReadable = { !$0.map { $0.elementsEqual(command) }.contains(false) }
             let nodes = (1...3 as ClosedRange<NodeNumber>).map {
                 ClusterMap.Node(number: $0, peerAddress: "n\($0):1", url: "")
             }
@@ -98,7 +99,7 @@ struct ForwardingTests {
         }
 
         func propose(_ text: String) {
-            _ = store.submit(Array(text.utf8), to: Self.shard) { _ in }
+            _ = store.submit(Array(text.utf8), to: Self.shard, waiter: Waiter())
             scheduler.runUntilIdle()
         }
 
@@ -134,8 +135,7 @@ struct ForwardingTests {
         }
     }
 
-    private static let command = CommandCodec.encode(
-        .setLastSeen(user: UserID(high: 1, low: 2), atMs: 3))
+    private static let command: [UInt8] = [1, 2, 3]
 
     @Test("What comes back goes before what was asked for later")
     func refusedGoesFirst() throws {
@@ -238,9 +238,8 @@ struct ForwardingTests {
         let loop = try #require(bench.loop)
         let errors = Recorded<ServiceError>()
         let command = [UInt8](repeating: 1, count: StoreLimits.entryBytesMax)
-        let proposal = Proposal(shard: Bench.shard, command: command) {
-            if case .failure(let error) = $0 { errors.add(error) }
-        }
+        let proposal = Proposal(
+            shard: Bench.shard, command: command, waiter: Waiter { $0.map(errors.add) })
         let before = try #require(loop.replicator.replica(of: Bench.shard)?.log.lastIndex)
         loop.park(
             loop.forwarding.batch([proposal, proposal, proposal], deadline: 1_000), of: Bench.shard)
@@ -254,7 +253,7 @@ struct ForwardingTests {
         let bench = try Bench(votes: [1])
         let loop = try #require(bench.loop)
         let waiting = loop.forwarding.batch(
-            [Proposal(shard: Bench.shard, command: [1], answer: { _ in })], deadline: 1_000)
+            [Proposal(shard: Bench.shard, command: [1], waiter: Waiter())], deadline: 1_000)
         let isParked = loop.forwarding.park(waiting, of: Bench.shard)
         #expect(isParked)
         guard case .proposed(request: 1, .accepted)? = bench.forward([Self.command]) else {

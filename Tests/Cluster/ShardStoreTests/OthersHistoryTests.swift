@@ -2,7 +2,7 @@ import Bytes
 import LSMTree
 import Platform
 import RaftCore
-import Simulation
+import SimulatedPlatform
 import TestSupport
 import Testing
 

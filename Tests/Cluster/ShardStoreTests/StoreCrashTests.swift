@@ -4,7 +4,7 @@ import Platform
 import RaftCore
 import RecordLog
 import Replication
-import Simulation
+import SimulatedPlatform
 import TestSupport
 import Testing
 

@@ -2,7 +2,7 @@ import Bytes
 import Platform
 import RecordLog
 import Replication
-import Simulation
+import SimulatedPlatform
 import TestSupport
 import Testing
 

@@ -1,11 +1,11 @@
 import Bytes
-import ChatModel
+import ClusterModel
 import LSMTree
 import Platform
 import RaftCore
 import RecordLog
 import Replication
-import Simulation
+import SimulatedPlatform
 import TestSupport
 
 @testable import ShardStore
@@ -65,6 +65,12 @@ extension TreeModel {
     }
 }
 
+struct Waiter: CommandWaiter {
+    var done: @Sendable (ServiceError?) -> Void = { _ in }
+
+    func fail(_ error: ServiceError) { done(error) }
+}
+
 /// Applies numbers as commands, and notes what came out decided.
 final class NumberMachine: StateMachine {
     /// An entry of a shard's log, with the numbers of its commands.
@@ -90,7 +96,10 @@ final class NumberMachine: StateMachine {
         var rows = WriteBatch()
         for number in numbers { rows.append(makeBatch(number, entry.shard)) }
         entry.write(rows, isErasing: !erasing.isDisjoint(with: numbers))
-        entry.answer(numbers.map { _ in .done })
+        entry.answer { waiter, _ in
+            (waiter as? Waiter)?.done(nil)
+            return true
+        }
     }
 
     func skip(_ shard: ShardID, _ index: LogIndex) {
@@ -162,7 +171,7 @@ final class StoreNode {
     }
 
     func propose(_ shard: ShardID, _ number: UInt64) -> Bool {
-        store.submit(Commands.payload(number), to: shard) { _ in }
+        store.submit(Commands.payload(number), to: shard, waiter: Waiter())
     }
 
     /// A message from a shard's leader, on another node.

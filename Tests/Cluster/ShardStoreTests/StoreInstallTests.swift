@@ -1,10 +1,10 @@
 import Bytes
-import ChatModel
+import ClusterModel
 import LSMTree
 import Platform
 import RaftCore
 import Replication
-import Simulation
+import SimulatedPlatform
 import TestSupport
 import Testing
 

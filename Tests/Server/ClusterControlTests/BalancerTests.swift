@@ -2,6 +2,7 @@ import Bytes
 import ChatModel
 import Testing
 
+@testable import ClusterControl
 @testable import ShardStore
 
 @Suite struct BalancerTests {

@@ -2,6 +2,7 @@ import ChatModel
 import Replication
 import Testing
 
+@testable import ClusterControl
 @testable import ShardStore
 
 /// Splits and moves by load, with the default damping.

@@ -2,6 +2,7 @@ import ChatModel
 import Replication
 import Testing
 
+@testable import ClusterControl
 @testable import ShardStore
 
 /// Where the files of each shard go.

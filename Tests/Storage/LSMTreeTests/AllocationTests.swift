@@ -1,6 +1,6 @@
 import Bytes
 import CAllocationCount
-import Simulation
+import SimulatedPlatform
 import SortedTable
 import Testing
 

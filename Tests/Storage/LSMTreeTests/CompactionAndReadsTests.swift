@@ -1,4 +1,4 @@
-import Simulation
+import SimulatedPlatform
 import SortedTable
 import Testing
 

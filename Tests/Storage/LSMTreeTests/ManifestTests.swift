@@ -1,7 +1,7 @@
 import Bytes
 import Platform
 import RecordLog
-import Simulation
+import SimulatedPlatform
 import SortedTable
 import TestSupport
 import Testing

@@ -1,5 +1,5 @@
 import Bytes
-import Simulation
+import SimulatedPlatform
 import SortedTable
 import TestSupport
 import Testing

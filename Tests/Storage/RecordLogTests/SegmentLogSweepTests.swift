@@ -1,6 +1,6 @@
 import Bytes
 import Platform
-import Simulation
+import SimulatedPlatform
 import TestSupport
 import Testing
 

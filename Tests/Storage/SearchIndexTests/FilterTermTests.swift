@@ -1,5 +1,4 @@
 import Bytes
-import Fuzz
 import TestSupport
 import Testing
 

@@ -1,5 +1,5 @@
 import Bytes
-import Fuzz
+import TestSupport
 
 @testable import SearchIndex
 
@@ -122,7 +122,7 @@ enum Segments {
     /// Makes checksums right again after bytes were changed; nil when the footer's numbers allow
     /// no checksums.
     static func seal(_ changed: [UInt8], fileID: UInt64 = 7) -> [UInt8]? {
-        FuzzSearch.sealedSegment(changed, fileID: fileID)
+        SearchChecksums.sealedSegment(changed, fileID: fileID)
     }
 }
 

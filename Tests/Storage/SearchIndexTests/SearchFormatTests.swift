@@ -1,5 +1,4 @@
 import Bytes
-import Fuzz
 import TestSupport
 import Testing
 
@@ -83,7 +82,7 @@ struct SearchFormatTests {
                 default: if body.count > 1 { body.removeLast() }
                 }
             }
-            return FuzzSearch.sealed(body, seed(body.count + 8))
+            return SearchChecksums.sealed(body, seed(body.count + 8))
         }
         for _ in 0..<300 {
             let list = change(DeadFormat.encode(dead, segment: 1, version: 2)) { _ in

@@ -1,7 +1,6 @@
 import Bytes
-import Fuzz
 import Platform
-import Simulation
+import SimulatedPlatform
 import TestSupport
 import Testing
 
@@ -192,7 +191,7 @@ struct SearchStoreTests {
         var old = Array(manifest[..<(48 + script.model.cursor.count + 48)])
         old[8] = 1
         let seed = Checksum.seed(file: 0, offset: UInt64(old.count + 8))
-        files.setContents("/index/MANIFEST", FuzzSearch.sealed(old, seed))
+        files.setContents("/index/MANIFEST", SearchChecksums.sealed(old, seed))
         let expected = SearchError.otherFormat(file: "/index/MANIFEST", version: 1)
         #expect(throws: expected) { _ = try files.openIndex() }
         try SearchStore.discard(files: files, directory: "/index")

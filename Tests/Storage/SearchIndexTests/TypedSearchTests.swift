@@ -1,4 +1,3 @@
-import Fuzz
 import TestSupport
 import Testing
 

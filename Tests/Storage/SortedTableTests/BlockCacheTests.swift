@@ -1,7 +1,7 @@
 import Bytes
-import Fuzz
 import Platform
 import SortedTable
+import TestSupport
 import Testing
 
 @Suite("The block cache")

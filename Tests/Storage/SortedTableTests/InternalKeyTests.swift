@@ -1,6 +1,6 @@
 import Bytes
-import Fuzz
 import SortedTable
+import TestSupport
 import Testing
 
 @Suite("Internal keys, summaries and names")

@@ -1,7 +1,7 @@
 import Bytes
-import Fuzz
 import Platform
 import SortedTable
+import TestSupport
 
 /// A row of the model.
 struct ModelRow: Equatable {

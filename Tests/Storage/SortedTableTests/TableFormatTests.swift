@@ -1,5 +1,4 @@
 import Bytes
-import Fuzz
 import Platform
 import SortedTable
 import TestSupport

@@ -1,6 +1,7 @@
 import Archive
 import ChatImport
 import Foundation
+import TestSupport
 
 /// Archives, and the exports of other chat programs.
 package enum FuzzImports {

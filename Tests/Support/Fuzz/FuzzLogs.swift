@@ -1,6 +1,7 @@
 import Bytes
 import Platform
 import RecordLog
+import TestSupport
 
 /// Record files and segments whose bytes are wrong.
 enum FuzzLogs {

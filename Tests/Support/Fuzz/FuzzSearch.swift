@@ -1,6 +1,7 @@
 import Bytes
 import Platform
 import SearchIndex
+import TestSupport
 
 /// The search index: its files, and the texts that go into it and come to it.
 package enum FuzzSearch {
@@ -60,7 +61,7 @@ package enum FuzzSearch {
     // MARK: Segments
 
     static func segment(_ input: [UInt8]) -> FuzzTarget.Outcome {
-        guard let bytes = sealedSegment(input, fileID: fileID),
+        guard let bytes = SearchChecksums.sealedSegment(input, fileID: fileID),
             let reader = try? SegmentReader.open(
                 file: MemoryFile("segment", bytes), fileID: fileID)
         else { return .refused }
@@ -99,31 +100,6 @@ package enum FuzzSearch {
         }
     }
 
-    /// The bytes with right checksums; nil when the footer's numbers allow none.
-    package static func sealedSegment(_ input: [UInt8], fileID: UInt64) -> [UInt8]? {
-        var bytes = input
-        let footer = bytes.count - 160
-        guard footer >= 0 else { return nil }
-        let body = Int(clamping: word(bytes, footer + 56))
-        let pieces = body <= footer ? (body + 65_535) / 65_536 : 0
-        guard body <= footer, footer - body == pieces * 8 else { return nil }
-        for piece in 0..<pieces {
-            let range = (piece * 65_536)..<min(body, (piece + 1) * 65_536)
-            let seed = Checksum.seed(file: fileID, offset: UInt64(range.lowerBound))
-            bytes.put(Checksum.xxh3(Array(bytes[range]), seed: seed), at: body + piece * 8)
-        }
-        let tableSeed = Checksum.seed(file: fileID, offset: UInt64(body))
-        bytes.put(Checksum.xxh3(Array(bytes[body..<footer]), seed: tableSeed), at: footer + 136)
-        let seed = Checksum.seed(file: fileID, offset: UInt64(footer))
-        bytes.put(
-            Checksum.xxh3(Array(bytes[footer..<(footer + 144)]), seed: seed), at: footer + 144)
-        return bytes
-    }
-
-    private static func word(_ bytes: [UInt8], _ at: Int) -> UInt64 {
-        bytes[at..<(at + 8)].reversed().reduce(0) { $0 << 8 | UInt64($1) }
-    }
-
     static var segmentSeeds: [[UInt8]] {
         [texts, Array(texts.prefix(3))].map { texts in
             let file = MemoryFile("segment", [])
@@ -138,7 +114,7 @@ package enum FuzzSearch {
         // A list says of how many documents it is, and memory for so many is asked for.
         guard input.count >= 16, input[14] < 16, input[15] == 0 else { return .refused }
         let disk = MemoryDisk()
-        disk["/list"] = sealed(input, Checksum.seed(file: fileID, offset: 2))
+        disk["/list"] = SearchChecksums.sealed(input, Checksum.seed(file: fileID, offset: 2))
         return FuzzFormats.outcome {
             let dead = try IndexInspection.readDead(
                 files: disk, path: "/list", segment: fileID, version: 2)
@@ -147,14 +123,6 @@ package enum FuzzSearch {
                 all.count == dead.count && all.allSatisfy { $0 < dead.documents },
                 "the dead are documents of the segment")
         }
-    }
-
-    /// `body` followed by its checksum, as in a manifest or a list of the dead.
-    package static func sealed(_ body: [UInt8], _ seed: UInt64) -> [UInt8] {
-        var writer = ByteWriter()
-        writer.write(raw: body)
-        writer.write(fixed: Checksum.xxh3(body, seed: seed))
-        return writer.bytes
     }
 
     static var deadSeeds: [[UInt8]] { [Array(file(".dead").dropLast(8))] }
@@ -166,7 +134,8 @@ package enum FuzzSearch {
         let path = "\(directory)/\(IndexInspection.manifestName)"
         let body = input.change(Array(file(IndexInspection.manifestName).dropLast(8)))
         let disk = base.copy()
-        disk[path] = sealed(body, Checksum.seed(file: 0, offset: UInt64(body.count + 8)))
+        disk[path] = SearchChecksums.sealed(
+            body, Checksum.seed(file: 0, offset: UInt64(body.count + 8)))
         return FuzzFormats.outcome {
             let store = try SearchStore.open(
                 files: disk, directory: directory, tokens: tokenVersion)

@@ -1,5 +1,6 @@
 import Bytes
 import SortedTable
+import TestSupport
 
 /// Tables whose bytes are wrong.
 enum FuzzTables {

@@ -237,12 +237,3 @@ struct FuzzInput {
         return changed.isEmpty ? [0] : changed
     }
 }
-
-extension [UInt8] {
-    /// Overwrites eight bytes with `value`, little-endian.
-    package mutating func put(_ value: UInt64, at offset: Int) {
-        for index in 0..<8 {
-            self[offset + index] = UInt8(truncatingIfNeeded: value >> UInt64(8 * index))
-        }
-    }
-}

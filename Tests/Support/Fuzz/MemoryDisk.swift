@@ -1,5 +1,6 @@
 import Platform
 import Synchronization
+import TestSupport
 
 /// Files in memory, with no faults: quick to copy, for inputs by the million.
 final class MemoryDisk: FileSystem {

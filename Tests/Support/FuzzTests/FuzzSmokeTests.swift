@@ -1,6 +1,6 @@
 import Bytes
 import Fuzz
-import Simulation
+import SimulatedPlatform
 import TestSupport
 import Testing
 

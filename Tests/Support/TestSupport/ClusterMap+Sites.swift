@@ -1,8 +1,8 @@
-import ChatModel
+package import ClusterModel
 
 extension ClusterMap {
     /// A node for each word, numbered from 1: `eu/a` has a region and a zone; `a*` is a standby.
-    init(sites: String, _ change: (inout PlacementPolicy) -> Void = { _ in }) {
+    package init(sites: String, _ change: (inout PlacementPolicy) -> Void = { _ in }) {
         let nodes = sites.split(separator: " ").enumerated().map { index, word in
             let labels = word.filter { $0 != "*" && $0 != "-" }.split(separator: "/").map(
                 String.init)

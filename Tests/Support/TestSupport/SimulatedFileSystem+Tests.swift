@@ -1,5 +1,5 @@
 import Foundation
-package import Simulation
+package import SimulatedPlatform
 
 extension SimulatedFileSystem {
     /// Cuts the power and restarts. If a planned cut has struck already, its seed counts.

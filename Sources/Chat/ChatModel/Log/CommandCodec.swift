@@ -339,3 +339,11 @@ extension CommandCodec {
         return record
     }
 }
+
+extension CommandBatch {
+    /// A batch of commands, encoded here.
+    package init(stampMs: Milliseconds, level: ShardLevel = .first, _ commands: [Command]) {
+        let encoded = CommandList(commands.map(CommandCodec.encode))
+        self.init(stampMs: stampMs, level: level, commands: encoded)
+    }
+}

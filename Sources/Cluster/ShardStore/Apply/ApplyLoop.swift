@@ -1,5 +1,5 @@
 import Bytes
-import ChatModel
+import ClusterModel
 import LSMTree
 import Platform
 import RaftCore
@@ -17,7 +17,7 @@ struct DecidedEntry: Sendable {
         let proposals: [Proposal]
 
         func fail(_ error: ServiceError) {
-            for proposal in proposals { proposal.answer(.failure(error)) }
+            for proposal in proposals { proposal.waiter.fail(error) }
         }
     }
 

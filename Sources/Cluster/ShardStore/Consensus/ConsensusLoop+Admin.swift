@@ -1,4 +1,4 @@
-package import ChatModel
+package import ClusterModel
 import RaftCore
 package import Replication
 

@@ -1,5 +1,5 @@
 import Bytes
-import ChatModel
+import ClusterModel
 import RaftCore
 import Replication
 
@@ -48,7 +48,7 @@ struct Forwarding {
         }
 
         func fail(_ error: ServiceError) {
-            for proposal in proposals { proposal.answer(.failure(error)) }
+            for proposal in proposals { proposal.waiter.fail(error) }
         }
     }
 
@@ -215,7 +215,7 @@ extension ConsensusLoop {
             return nil
         }
         // What stands in the log must be applied by every node, now and at each start.
-        guard CommandCodec.isReadable(batch.commands) else {
+        guard isReadable(batch.commands) else {
             refuse(origin, of: batch.shard, .unreadable)
             return nil
         }

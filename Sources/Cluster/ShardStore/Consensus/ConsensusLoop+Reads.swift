@@ -1,4 +1,4 @@
-import ChatModel
+import ClusterModel
 import RaftCore
 import Replication
 

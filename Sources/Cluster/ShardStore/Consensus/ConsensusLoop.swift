@@ -1,5 +1,5 @@
 import Bytes
-import ChatModel
+import ClusterModel
 import Platform
 import RaftCore
 import Replication
@@ -108,6 +108,7 @@ final class ConsensusLoop: @unchecked Sendable {
     let replicator: Replicator
     let clock: any Clock
     let tickLength: Duration
+    let isReadable: @Sendable (CommandList) -> Bool
     let meters: StoreMeters
     private let leadership: Leadership
     private let reports: SharedReports
@@ -139,7 +140,7 @@ final class ConsensusLoop: @unchecked Sendable {
     var outgoing: [NodeNumber: ByteWriter] = [:]
 
     init(
-        files: StoreFiles, clock: any Clock, tickLength: Duration, cluster: ClusterLinks,
+        files: StoreFiles, clock: any Clock, options: ShardStoreOptions, cluster: ClusterLinks,
         meters: StoreMeters,
         leadership: Leadership, reports: SharedReports, outlets: Outlets,
         events: ShardStore.Events
@@ -148,7 +149,8 @@ final class ConsensusLoop: @unchecked Sendable {
         replicator = files.replicator
         router = CommandRouter(files.owners.map)
         self.clock = clock
-        self.tickLength = tickLength
+        tickLength = options.tick
+        isReadable = options.isReadable
         self.cluster = cluster
         self.meters = meters
         self.leadership = leadership
@@ -472,7 +474,7 @@ final class ConsensusLoop: @unchecked Sendable {
         pending = [:]
         deadlines = []
         for proposal in router.takeAll() + detour.takeHeld() {
-            proposal.answer(.failure(.stopping))
+            proposal.waiter.fail(.stopping)
         }
         abandonForwarded()
         abandonReads()

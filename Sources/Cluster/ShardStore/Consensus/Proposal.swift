@@ -1,4 +1,4 @@
-import ChatModel
+import ClusterModel
 import Replication
 
 /// A command on its way to its shard's log.
@@ -6,10 +6,8 @@ struct Proposal: Sendable {
     var shard: GroupID
     /// If set, the command goes to whichever shard owns this slot.
     var slot: Slot?
-    /// What `CommandCodec` made of it.
     let command: [UInt8]
-    /// Answered once: with the result after apply, or with why it was not proposed.
-    let answer: Answer<CommandResult>
+    let waiter: any CommandWaiter
 }
 
 extension Array {

@@ -1,5 +1,5 @@
 import Bytes
-import ChatModel
+import ClusterModel
 package import RaftCore
 package import Replication
 

@@ -1,14 +1,14 @@
-package import ChatModel
+package import ClusterModel
 import Synchronization
 
 /// A command that the service is to hand to a node which has its shard.
 package struct RemoteCommand: Sendable {
     /// Its slot.
     package let slot: Slot
-    /// What `CommandCodec` made of it.
     package let bytes: [UInt8]
-    /// Must be called once, and with a success only on the apply lane.
-    package let answer: Answer<CommandResult>
+    /// Ends the detour, and returns whom to tell the outcome. It must be called once, and for a
+    /// success only on the apply lane.
+    package let finish: @Sendable () -> any CommandWaiter
 }
 
 /// Sends the commands of some shards by another node, and keeps their order when that begins or
@@ -49,10 +49,10 @@ struct CommandDetour {
         guard shards.contains(proposal.shard) else { return false }
         unanswered.bySlot.withLock { $0[slot, default: 0] += 1 }
         outgoing.append(
-            RemoteCommand(slot: slot, bytes: proposal.command) { [unanswered] result in
+            RemoteCommand(slot: slot, bytes: proposal.command) { [unanswered] in
                 unanswered.bySlot.withLock { $0[slot] = $0[slot].flatMap { $0 > 1 ? $0 - 1 : nil } }
                 meters.tookCommands(bytes: proposal.command.count)
-                proposal.answer(result)
+                return proposal.waiter
             })
         return true
     }

@@ -1,5 +1,5 @@
 import Bytes
-import ChatModel
+import ClusterModel
 import RaftCore
 
 /// What a node tells the others of its replicas, each second, while some node lacks some shard.

@@ -1,5 +1,5 @@
 import Bytes
-package import ChatModel
+package import ClusterModel
 package import Replication
 import Synchronization
 

@@ -1,4 +1,4 @@
-import ChatModel
+import ClusterModel
 
 /// How a node is, as it tells the others each second.
 package struct Gossip: Equatable, Sendable {

@@ -1,4 +1,4 @@
-package import ChatModel
+package import ClusterModel
 package import Replication
 import Synchronization
 

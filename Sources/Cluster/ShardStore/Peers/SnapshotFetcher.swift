@@ -1,4 +1,4 @@
-import ChatModel
+import ClusterModel
 import LSMTree
 import Platform
 import RaftCore

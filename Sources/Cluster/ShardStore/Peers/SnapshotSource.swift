@@ -1,5 +1,5 @@
 import Bytes
-import ChatModel
+import ClusterModel
 import LSMTree
 import Platform
 import RaftCore

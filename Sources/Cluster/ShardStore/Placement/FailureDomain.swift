@@ -1,10 +1,10 @@
-package import ChatModel
+package import ClusterModel
 
 /// A kind of place whose nodes can all fail at once.
 package enum FailureDomain: String, CaseIterable, Sendable {
     case zone, region
 
-    init?(_ survival: PlacementPolicy.Survival) { self.init(rawValue: survival.rawValue) }
+    package init?(_ survival: PlacementPolicy.Survival) { self.init(rawValue: survival.rawValue) }
 
     /// The name of a node's zone or region; empty if it has none.
     package func label(of node: ClusterMap.Node) -> String {

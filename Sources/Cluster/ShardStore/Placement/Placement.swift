@@ -3,8 +3,7 @@ package import Replication
 
 /// Which node should lead a shard: rendezvous hashing with a bound on the load (Thaler and
 /// Ravishankar, 1998; Mirrokni et al., "Consistent hashing with bounded loads", 2018). Every shard
-/// ranks the nodes by a hash of both, and is led by the best one that still has room. All nodes
-/// hold every shard.
+/// ranks the nodes by a hash of both, and is led by the best one that still has room.
 package struct Placement: Equatable, Sendable {
     /// Per shard, ascending: the nodes, the one that should lead it first.
     let nodes: [[NodeNumber]]

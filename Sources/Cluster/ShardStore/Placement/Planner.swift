@@ -1,11 +1,11 @@
 import Bytes
-package import ChatModel
+package import ClusterModel
 package import Replication
 
 /// Chooses the voters and leaders for a map. It is a pure function, and changes little.
 ///
 /// Sixteen nodes have fewer than 7,000 sets of up to five, so it scores them all. It runs only when
-/// the map changes; ``Balancer`` follows the load.
+/// the map changes; `Balancer` follows the load.
 package struct Planner {
     private let map: ClusterMap
     private let present: ShardLayout

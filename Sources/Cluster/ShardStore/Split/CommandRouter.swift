@@ -1,4 +1,4 @@
-import ChatModel
+import ClusterModel
 import RaftCore
 
 /// Sends each command to the shard of its slot, and keeps their order through a split.

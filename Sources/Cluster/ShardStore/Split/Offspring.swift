@@ -1,5 +1,5 @@
 import Bytes
-import ChatModel
+import ClusterModel
 import LSMTree
 
 /// What the snapshot of a shard says of its children, from which both sides derive its ranges.

@@ -1,4 +1,4 @@
-package import ChatModel
+package import ClusterModel
 package import LSMTree
 
 /// What a store must know of its service's rows in order to copy and split shards.

@@ -141,7 +141,7 @@ final class ChatMachine: StateMachine, PresenceAudience, EventAudience, @uncheck
         try advanceTails(outcome.events, from: before)
         touches.note(entry.shard, upTo: entry.index, outcome.events)
         if outcome.hasOtherTimes { touches.noteOtherTimes(entry.shard, upTo: entry.index) }
-        entry.answer(outcome.results)
+        entry.answer(with: outcome.results)
         flow.take(
             local: AppliedEntry(
                 shard: entry.shard, index: entry.index, turn: outcome.turn,

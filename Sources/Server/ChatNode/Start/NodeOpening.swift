@@ -257,6 +257,7 @@ struct NodeOpening {
         options.replication.seed = superblock.incarnation
         options.replication.hasPeers = hasPeers
         options.erasableKeyspaces = [.entries, .dedup, .accounts, .meta]
+        options.isReadable = CommandCodec.isReadable
         options.tick = configuration.tick
         options.scheme = ShardScheme(
             read: { [shards] in try shards.read(in: $0) }, ranges: { $0.ranges(of: $1) })

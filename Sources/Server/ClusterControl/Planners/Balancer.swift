@@ -1,5 +1,6 @@
 package import ChatModel
 package import Replication
+import ShardStore
 
 /// Decides when a leader should move to a less busy voter. It is a step function of the load.
 ///

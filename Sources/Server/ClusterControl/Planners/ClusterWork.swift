@@ -1,5 +1,6 @@
 package import ChatModel
 package import Replication
+package import ShardStore
 
 /// The work and the rows of a cluster in which no node has every shard, as its nodes report them.
 package struct ClusterWork: Sendable {

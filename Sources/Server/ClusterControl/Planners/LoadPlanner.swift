@@ -1,5 +1,6 @@
 package import ChatModel
 package import Replication
+package import ShardStore
 
 /// Decides when a shard should leave a busy node, or be split so that a half can. It is a step
 /// function of the nodes' reports.

@@ -1,5 +1,6 @@
 package import Bytes
 package import ChatModel
+package import ShardStore
 
 /// What a node tells the others of its work and its rows, each second, while shards of
 /// conversations live on three nodes. Rates are averages over ``windowMs``.

@@ -1,5 +1,6 @@
 package import ChatModel
 package import Replication
+import ShardStore
 
 /// Says how far three nodes are from being a good ``ReplicaSet`` under a map's policy.
 package struct SetRules {

@@ -1,5 +1,6 @@
 package import ChatModel
 package import Replication
+package import ShardStore
 
 /// Plans which three nodes keep the files of each shard. It is a pure function.
 ///

@@ -279,8 +279,8 @@ package final class Shards: Sendable {
         let bytes = CommandCodec.encode(command)
         let isTaken =
             command.isMeta
-            ? store.submit(bytes, to: ShardMap.meta, answer: answer)
-            : store.submit(bytes, for: command.slot, answer: answer)
+            ? store.submit(bytes, to: ShardMap.meta, waiter: ChatWaiter(answer))
+            : store.submit(bytes, for: command.slot, waiter: ChatWaiter(answer))
         if !isTaken { refuse(answer, .overloaded) }
     }
 

@@ -134,7 +134,9 @@ package final class Subscribers: @unchecked Sendable {
         }
         // What stands in the log must be applied by every replica, now and at each start.
         guard CommandCodec.isReadable([command]) else { return answer(.failure(.olderNodes)) }
-        if !store.submit(command, for: slot, answer: answer) { answer(.failure(.overloaded)) }
+        if !store.submit(command, for: slot, waiter: ChatWaiter(answer)) {
+            answer(.failure(.overloaded))
+        }
     }
 
     private func serve(

@@ -1,5 +1,6 @@
 import ChatModel
 import LSMTree
+import NodeCore
 import RaftCore
 import Replication
 import Simulation
@@ -42,7 +43,8 @@ import Testing
         let entry = RaftCore.Entry(
             index: position.index + 1, term: position.term, kind: .command,
             payload: batch.encoded())
-        let proposal = Proposal(shard: Self.shard, command: []) { _ in heard.change { $0 += 1 } }
+        let proposal = Proposal(
+            shard: Self.shard, command: [], waiter: ChatWaiter { _ in heard.change { $0 += 1 } })
         let waiters = DecidedEntry.Waiters(offset: 0, proposals: [proposal])
         return .decided([DecidedEntry(shard: Self.shard, entry: entry, waiters: [waiters])])
     }

@@ -1,6 +1,8 @@
 import ChatEngine
 import ChatModel
 import ChatNode
+import ClusterControl
+import NodeCore
 import Replication
 import ShardStore
 
@@ -41,7 +43,8 @@ final class Mover: @unchecked Sendable {
         layout.sets[place].move = move
         lastSources[layout.sets[place].shard] = move.source
         let next = ClusterMap(epoch: map.epoch + 1, nodes: map.nodes, layout: layout)
-        _ = node.store.submit(CommandCodec.encode(.setMap(next)), to: ShardMap.meta) { _ in }
+        _ = node.store.submit(
+            CommandCodec.encode(.setMap(next)), to: ShardMap.meta, waiter: ChatWaiter { _ in })
     }
 
     private func pickMove(of set: ReplicaSet, under map: ClusterMap) -> ReplicaSet.Move? {

@@ -1,0 +1,38 @@
+/// The refusals that several parts of the chat share.
+extension ServiceError {
+    /// For a command that came too late for its blobs; the node looks them up again.
+    package static let lookUpExpired = ServiceError(
+        .unavailable, "the files had to be looked up again: repeat the request", retryAfterMs: 1_000
+    )
+    /// For what users add while the disk has no room for it.
+    package static let diskIsFull = ServiceError(
+        .readOnly, "the server's disk is full; try again later", retryAfterMs: 60_000)
+    /// For a reaction that its asker has put on the message before.
+    package static let sameReaction = ServiceError(
+        .conflict, "emoji: your reaction is already there")
+    /// For the removal of a reaction that its asker does not have on the message.
+    package static let noReaction = ServiceError(.conflict, "emoji: your reaction is not there")
+    /// For a block and for a setting alike.
+    package static let unwelcome = ServiceError(
+        .permissionDenied, "this person does not accept messages or requests from you")
+    /// For whatever a disabled or deleted account asks.
+    package static let accountClosed = ServiceError(
+        .permissionDenied, "this account is closed: ask the operator of this server")
+    /// For a plain message, draft or import in an encrypted conversation.
+    package static let onlyEncrypted = ServiceError(
+        .permissionDenied, "this conversation is encrypted and takes no plain text")
+    /// For what a bot asks about passwords, devices, invitations and the like.
+    package static let onlyPeople = ServiceError(
+        .permissionDenied, "a bot may not do this: an operator manages its account")
+    /// For whatever treats a webhook as more than a sender.
+    package static let webhookOnlyWrites = ServiceError(
+        .conflict, "this is a webhook, which only writes to the group that it was made for")
+    /// For a name that is no bot's.
+    package static let noBot = ServiceError(
+        .notFound, "no such bot: 'magpie admin bot list' shows all")
+    /// For an id that is no webhook's, or that of one which is revoked.
+    package static let noWebhook = ServiceError(.notFound, "no such webhook")
+    /// For a code that is unknown, expired, used up or revoked.
+    package static let invitationOver = ServiceError(
+        .notFound, "this invitation is not valid any more: ask for another")
+}

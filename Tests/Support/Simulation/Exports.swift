@@ -1,0 +1,2 @@
+// Simulated clusters run on the simulated disk, clock and scheduler.
+@_exported public import SimulatedPlatform
