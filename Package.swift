@@ -95,6 +95,7 @@ let package = Package(
         .executable(name: "magpie-bench", targets: ["MagpieBench"]),
         .executable(name: "magpie-sim", targets: ["MagpieSim"]),
         .executable(name: "magpie-torture", targets: ["MagpieTorture"]),
+        .library(name: "MagpieStore", targets: ["MagpieStore"]),
         .library(name: "MagpieClient", targets: ["MagpieClient"]),
         .library(name: "MagpieEncryption", targets: ["MagpieClient", "MagpieEncryption"]),
         .library(name: "MagpieFuzz", type: .static, targets: ["Fuzz"]),
@@ -161,7 +162,13 @@ folder(
     library("ClusterModel", ["Bytes"]),
     library(
         "ShardStore",
-        ["Bytes", "Platform", "RecordLog", "LSMTree", "RaftCore", "Replication", "ClusterModel"]))
+        ["Bytes", "Platform", "RecordLog", "LSMTree", "RaftCore", "Replication", "ClusterModel"]),
+    library(
+        "MagpieStore",
+        [
+            "Bytes", "Platform", "RecordLog", "LSMTree", "RaftCore", "Replication", "ClusterModel",
+            "ShardStore",
+        ]))
 
 folder(
     "Sources/Chat",
@@ -366,6 +373,12 @@ folder(
         [
             "Bytes", "Platform", "RecordLog", "LSMTree", "RaftCore", "Replication", "ClusterModel",
             "SimulatedPlatform", "TestSupport",
+        ], copies: ["Golden"]),
+    tests(
+        "MagpieStore",
+        [
+            "Bytes", "Platform", "RecordLog", "LSMTree", "Replication", "ShardStore",
+            "SimulatedPlatform", "TestSupport",
         ], copies: ["Golden"]))
 
 folder(
@@ -461,9 +474,9 @@ folder(
         "Fuzz",
         [
             "Bytes", "Platform", "Archive", "RecordLog", "SortedTable", "LSMTree", "SearchIndex",
-            "BlobStore", "RaftCore", "Replication", "ShardStore", "ChatModel", "ChatEngine",
-            "ChatSearch", "ChatMedia", "ChatText", "ChatImport", "MediaPrivacy", "Backup", "FanOut",
-            "Session", "RelayLink", "EncryptionCore", "NodeCore", "TestSupport",
+            "BlobStore", "RaftCore", "Replication", "ShardStore", "MagpieStore", "ChatModel",
+            "ChatEngine", "ChatSearch", "ChatMedia", "ChatText", "ChatImport", "MediaPrivacy",
+            "Backup", "FanOut", "Session", "RelayLink", "EncryptionCore", "NodeCore", "TestSupport",
         ]),
     // These tests name MagpieSim and MagpieLoad only so that building the tests makes every
     // program but `magpie`, whose mimalloc would meet the `malloc` of CAllocationCount.

@@ -38,6 +38,10 @@ enum House {
         "ShardStore": [
             "Platform", "RecordLog", "LSMTree", "RaftCore", "Replication", "ClusterModel",
         ],
+        "MagpieStore": [
+            "Platform", "RecordLog", "LSMTree", "RaftCore", "Replication", "ClusterModel",
+            "ShardStore",
+        ],
         // Chat
         "ChatModel": ["ClusterModel"],
         "ChatEngine": ["Secrets", "LSMTree", "ChatModel"],

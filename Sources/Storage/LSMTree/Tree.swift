@@ -1,4 +1,4 @@
-import Platform
+package import Platform
 package import SortedTable
 import Synchronization
 
@@ -137,6 +137,9 @@ package final class Tree: Sendable {
     package var canCut: Bool {
         state.withLock { !$0.isStopping && $0.view.frozen.count < options.frozenMemtablesMax }
     }
+
+    /// What flushes or compactions are waiting for, if anything.
+    package var shortage: DiskError.Shortage? { state.withLock { $0.shortage } }
 
     /// True while a cut is not durable yet.
     package var isCutting: Bool { state.withLock { !$0.view.frozen.isEmpty } }

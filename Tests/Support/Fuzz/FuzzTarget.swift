@@ -82,6 +82,8 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
     case sourceFrame
     /// A search that a source is asked for, or what it has found.
     case searchQuestion
+    /// A batch in the log of the library's store.
+    case storeBatch
 
     /// What became of an input.
     package enum Outcome: Sendable {
@@ -131,6 +133,7 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .multipart: FuzzMultipart.body(input)
         case .sourceFrame: FuzzPortables.sourceFrames.run(input)
         case .searchQuestion: FuzzPortables.searchQuestions.run(input)
+        case .storeBatch: FuzzStoreBatch.run(input)
         }
     }
 
@@ -173,6 +176,7 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .multipart: FuzzMultipart.seeds
         case .sourceFrame: FuzzPortables.sourceFrames.seeds
         case .searchQuestion: FuzzPortables.searchQuestions.seeds
+        case .storeBatch: FuzzStoreBatch.seeds
         }
     }
 

@@ -181,6 +181,23 @@ enum LinuxCall {
 }
 
 extension DiskError.Reason {
+    /// The reason as the C library would say it.
+    package var words: String {
+        let code: Int32 =
+            switch self {
+            case .notFound: ENOENT
+            case .exists: EEXIST
+            case .noSpace: ENOSPC
+            case .tooManyFiles: EMFILE
+            case .denied: EACCES
+            case .locked: EWOULDBLOCK
+            case .closed: EBADF
+            case .inputOutput: EIO
+            case .system(let code): code
+            }
+        return String(cString: strerror(code))
+    }
+
     /// The reason that an errno stands for.
     init(errno code: Int32) {
         switch code {
@@ -193,5 +210,15 @@ extension DiskError.Reason {
         case EIO: self = .inputOutput
         default: self = .system(code)
         }
+    }
+}
+
+extension FilePath {
+    /// A path that names the same file after the process has changed its working directory.
+    package static func absolute(_ path: String) -> String {
+        guard !path.isEmpty, path.utf8.first != UInt8(ascii: "/"), let working = getcwd(nil, 0)
+        else { return path }
+        defer { free(working) }
+        return String(validatingCString: working).map { $0 + "/" + path } ?? path
     }
 }

@@ -1,0 +1,186 @@
+import ClusterModel
+import LSMTree
+import Platform
+import RaftCore
+import RecordLog
+import Replication
+import ShardStore
+import Synchronization
+
+/// Takes commands through the log into the tree, by running the server's replicated store as a
+/// Raft group of one.
+///
+/// That store never blocks: it refuses commands when it is busy, and waits silently when the disk
+/// is full. A library must do the opposite, so the committer waits in the first case and throws in
+/// the second.
+package final class Committer: Sendable {
+    private final class Machine: StateMachine {
+        private let setup: StoreSetup
+        private let queue: CommitQueue
+        private var rows: WriteBatch = WriteBatch()
+
+        init(_ setup: StoreSetup, _ queue: CommitQueue) {
+            self.setup = setup
+            self.queue = queue
+        }
+
+        func apply(_ entry: DecidedBatch) throws {
+            var bytes = 0
+            rows.removeAll()
+            try entry.batch.commands.visit { command in
+                bytes += command.count
+                try setup.decode(command, &rows)
+            }
+            entry.write(rows, timeMs: setup.timeMs(rows))
+            queue.noteApplied(commands: entry.batch.commands.count, bytes: bytes)
+        }
+    }
+
+    private static let shard: ShardID = 1
+    /// How often a waiting thread looks for a failure or a full disk.
+    private static let checkInterval: Duration = .milliseconds(20)
+
+    private let scheduler: ThreadScheduler = ThreadScheduler()
+    private let queue: CommitQueue = CommitQueue()
+    private let store: ShardStore
+    private let path: String
+
+    var tree: Tree { store.tree }
+
+    /// Opens tree and log, and returns when the log has been replayed.
+    init(_ directory: StoreDirectory, _ setup: StoreSetup) throws(StoreError) {
+        path = directory.path
+        var options = setup.options
+        options.replication.log.mayBeNew = !directory.hasLog
+        options.replication.raft.entryBytesMax = 8 << 20
+        // The queue's own limit must come first, because a refusal by Raft would skip a ticket.
+        options.replication.raft.unappliedBytesMax = 32 * CommitQueue.bytesMax
+        let alone = ShardPlacement(
+            shard: Self.shard, replica: 1, configuration: Configuration(voters: [1]))
+        store = try StoreError.translating { [scheduler, queue] in
+            try ShardStore(
+                fileSystem: directory.files, directory: directory.path, clock: LinuxClock(),
+                scheduler: scheduler, options: options, shards: [alone],
+                isCheckpoint: !directory.hasLog,
+                failed: { queue.stop(StoreError(stoppedBy: $0)) },
+                corrupt: { error in queue.damage.withLock { $0 = StoreError(error) } })
+        }
+        do {
+            try store.start(Machine(setup, queue))
+            // A read barrier gives up after some seconds, and a replay may take longer.
+            while try ask({ if !store.confirm([Self.shard], done: $0) { $0(.overloaded) } })
+                != ServiceError?.none
+            {
+                try checkLog()
+            }
+        } catch {
+            close()
+            throw StoreError(error)
+        }
+    }
+
+    /// Returns when a command is durable and visible.
+    package func commit(_ command: [UInt8]) throws(StoreError) {
+        var ticket: UInt64?
+        // A lone writer runs the lanes itself, which saves waking three threads.
+        scheduler.help {
+            if case .submitted(let number) = try? admit(command) { ticket = number }
+        } until: {
+            ticket.map(queue.isApplied) ?? true
+        }
+        if let ticket { return try wait(for: ticket) }
+        try wait(for: submit(command))
+    }
+
+    /// Puts a command in line, and returns its ticket. If this throws, the command has no effect.
+    @discardableResult
+    package func submit(_ command: [UInt8]) throws(StoreError) -> UInt64 {
+        while true {
+            switch try admit(command) {
+            case .submitted(let ticket): return ticket
+            case .crowded(let ticket): try wait(for: ticket)
+            case .stalled: try pauseForTree()
+            }
+        }
+    }
+
+    /// Returns when the command with this ticket, and all before it, are durable and visible.
+    package func wait(for ticket: UInt64) throws(StoreError) {
+        if let latch = queue.latch(for: ticket) { try wait(on: latch) }
+    }
+
+    /// Waits for all commands that have been submitted.
+    package func drain() throws(StoreError) { try wait(for: queue.lastTicket) }
+
+    /// Freezes the memtable, whose rows then become tables in the background.
+    package func cut() throws(StoreError) {
+        while try !ask({ answer in store.runCompletion { [store] in answer(store.cut()) } }) {
+            try pauseForTree()
+        }
+    }
+
+    /// Makes a tree in `directory` with all rows that are visible now.
+    func linkTables(into directory: String) throws {
+        let wanted = tree.lastSequence
+        try cut()
+        let made = Promise<Result<Checkpoint, TreeError>>()
+        tree.checkpoint(to: directory, done: made.fulfil)
+        // The checkpoint overtakes a flush only if that is waiting for room.
+        guard try made.wait().get().lastSequence >= wanted else {
+            throw StoreError(tree.shortage ?? .room, at: path)
+        }
+    }
+
+    func close() {
+        queue.close()
+        // Whoever waits for a command that cannot be finished gets that error too.
+        try? drain()
+        store.stop()
+        queue.stop(.closed)
+        store.close()
+    }
+
+    private func admit(_ command: [UInt8]) throws(StoreError) -> CommitQueue.Admission {
+        try checkLog()
+        return try queue.admit(bytes: command.count) {
+            store.submit(command, to: Self.shard, waiter: queue)
+        }
+    }
+
+    /// Blocks until a lane answers the question.
+    private func ask<Value: Sendable>(_ question: (@escaping @Sendable (Value) -> Void) -> Void)
+        throws(StoreError) -> Value
+    {
+        let (answer, latch) = (Promise<Value>(), Latch())
+        question {
+            answer.fulfil($0)
+            latch.countDown()
+        }
+        try wait(on: latch)
+        return answer.wait()
+    }
+
+    private func wait(on latch: Latch) throws(StoreError) {
+        do {
+            while !latch.wait(Self.checkInterval) { try checkLog() }
+        } catch {
+            // The latch may have opened just before the store was closed.
+            if !latch.wait(.zero) { throw error }
+        }
+    }
+
+    private func checkLog() throws(StoreError) {
+        if let failure = queue.failure { throw failure }
+        if let shortage = store.replicator.logSpace.shortage {
+            throw StoreError(shortage, at: path)
+        }
+    }
+
+    /// Gives flushes and compactions a moment to catch up, unless they cannot.
+    private func pauseForTree() throws(StoreError) {
+        try checkLog()
+        if let shortage = tree.shortage { throw StoreError(shortage, at: path) }
+        if let damage = queue.damage.withLock({ $0 }), tree.isQuiet { throw damage }
+        Blocking.pause(.milliseconds(1))
+    }
+}

@@ -1,0 +1,110 @@
+import Platform
+import ShardStore
+
+/// Why a call to a ``Store`` failed.
+public struct StoreError: Error, CustomStringConvertible {
+    /// A kind of failure. Later versions may add kinds, so this is not an enumeration.
+    public struct Code: Hashable, Sendable, CustomStringConvertible {
+        /// The name of the code.
+        public let description: String
+
+        /// A file is missing, unreadable, or not as the store wrote it.
+        public static let damaged: Code = Code(description: "damaged")
+        /// The disk has no room. An open store takes writes again once there is some.
+        public static let diskFull: Code = Code(description: "diskFull")
+        /// The store is already open, in this process or another.
+        public static let locked: Code = Code(description: "locked")
+        /// The directory holds something else, such as the data of a server.
+        public static let wrongDirectory: Code = Code(description: "wrongDirectory")
+        /// A key, a value or a batch exceeds its limit.
+        public static let tooLarge: Code = Code(description: "tooLarge")
+        /// The store was closed.
+        public static let closed: Code = Code(description: "closed")
+        /// The operating system refused for another reason, such as a missing permission.
+        public static let system: Code = Code(description: "system")
+    }
+
+    /// The kind of failure.
+    public let code: Code
+    /// A message that names the file or the limit, and the remedy.
+    public let description: String
+
+    init(_ code: Code, _ description: String) {
+        self.code = code
+        self.description = description
+    }
+}
+
+extension StoreError {
+    static let closed: StoreError = StoreError(.closed, "the store is closed")
+
+    static func damaged(_ finding: String) -> StoreError {
+        StoreError(
+            .damaged,
+            "the store is damaged: \(finding). Restore a copy, or see what is left with "
+                + "magpie-dump db check")
+    }
+
+    /// The error for the first size that is above its limit, if any is.
+    static func excess(keyBytes: Int = 0, valueBytes: Int = 0, batchBytes: Int = 0) -> StoreError? {
+        func check(_ name: StaticString, _ bytes: Int, _ limit: Int) -> StoreError? {
+            if bytes <= limit { return nil }
+            return StoreError(
+                .tooLarge, "a \(name) of \(bytes) bytes exceeds the limit of \(limit)")
+        }
+        return check("key", keyBytes, Store.keyBytesMax)
+            ?? check("value", valueBytes, Store.valueBytesMax)
+            ?? check("batch", batchBytes, Store.batchBytesMax)
+    }
+
+    static func translating<Value>(_ body: () throws -> Value) throws(StoreError) -> Value {
+        do {
+            return try body()
+        } catch {
+            throw StoreError(error)
+        }
+    }
+
+    /// Translates an error of the engine. Whatever is not the disk's error is about wrong bytes.
+    init(_ error: any Error) {
+        self =
+            error as? StoreError ?? DiskError.behind(error).map(Self.init(disk:))
+            ?? .damaged("\(error)")
+    }
+
+    /// Translates the failure that has stopped the engine.
+    init(stoppedBy failure: StoreFailure) {
+        let cause =
+            switch failure {
+            case .log(let error), .tree(let error), .apply(_, _, let error): StoreError(error)
+            case .diverged: StoreError(failure)
+            }
+        // Room does not cure a failed sync, so a program must not wait for it.
+        self.init(
+            cause.code == .diskFull ? .system : cause.code,
+            "\(cause). The store takes no more writes until it is opened again")
+    }
+
+    init(_ shortage: DiskError.Shortage, at path: String) {
+        switch shortage {
+        case .room: self.init(.diskFull, "the disk is full at \(path): make room and try again")
+        case .openFiles:
+            self.init(.system, "too many files are open to use \(path): raise ulimit -n")
+        }
+    }
+
+    private init(disk error: DiskError) {
+        switch error.reason {
+        case .noSpace: self.init(.room, at: error.path)
+        case .tooManyFiles: self.init(.openFiles, at: error.path)
+        case .notFound where error.operation == "open": self = .damaged("\(error.path) is missing")
+        case .inputOutput where error.operation.contains("read"):
+            self = .damaged("the disk cannot read \(error.path)")
+        case .locked(let holder):
+            self.init(
+                .locked,
+                "\(FilePath.parent(of: error.path)) is in use by \(holder): close it there first")
+        default: self.init(.system, "\(error.operation) \(error.path): \(error.reason.words)")
+        }
+    }
+}

@@ -1,0 +1,42 @@
+package import ClusterModel
+package import LSMTree
+package import ShardStore
+
+/// The choices that benchmarks and tests make for a store, and that programs do not need.
+package struct StoreSetup: Sendable {
+    /// Adds the rows of a command to a batch. It runs on one lane, in the order of the log.
+    package typealias Decoder = @Sendable (UnsafeRawBufferPointer, inout WriteBatch) throws -> Void
+
+    package var options: ShardStoreOptions
+    package var decode: Decoder
+    /// The time up to which rows have expired once a batch is applied.
+    package var timeMs: @Sendable (WriteBatch) -> Milliseconds = { _ in 0 }
+
+    package init(options: ShardStoreOptions) {
+        self.options = options
+        let keyspaces = options.tree.keyspaces.map(\.keyspace)
+        decode = { try StoreBatchFormat.decode($0, keyspaces: keyspaces, into: &$1) }
+    }
+
+    /// Divides the budget as a node does: half for the block cache, and an eighth for each of at
+    /// most four memtables.
+    package init(memoryBudget: Int) {
+        let budget = min(max(memoryBudget, 8 << 20), 1 << 40)
+        var tree = TreeOptions(keyspaces: [.store])
+        tree.sizeForNode(memtableBytes: min(budget / 8, 512 << 20))
+        tree.blockCacheBytes = budget / 2
+        // Each table keeps a file open, and a program may usually have 1,024.
+        tree.tablesMax = 400
+        self.init(options: ShardStoreOptions(tree: tree))
+        options.sizeLogForNode()
+    }
+}
+
+extension Keyspace {
+    /// The library's only keyspace. The chat does not use its number, so tools can tell them apart.
+    package static let store: Keyspace = Keyspace(rawValue: 64)
+}
+
+extension KeyspaceOptions {
+    package static let store: KeyspaceOptions = KeyspaceOptions(.store, name: "store")
+}
