@@ -315,8 +315,8 @@ folder(
     tool(
         "MagpieTorture",
         [
-            "Bytes", "Platform", "RecordLog", "LSMTree", "RaftCore", "Replication", "ShardStore",
-            "ChatModel", argumentParser,
+            "Bytes", "Platform", "RecordLog", "LSMTree", "Replication", "ShardStore", "MagpieStore",
+            argumentParser,
         ]),
     tool("Tidy"),
     .plugin(name: "EmbedWebClient", capability: .buildTool()))
@@ -326,8 +326,8 @@ folder(
     tool(
         "MagpieBench",
         [
-            "Bytes", "Platform", "SortedTable", "LSMTree", "SearchIndex", "Presence", "RaftCore",
-            "ShardStore", "ChatModel", "ChatEngine", "WebSocketCodec", "WireProtocol",
+            "Bytes", "Platform", "SortedTable", "LSMTree", "SearchIndex", "Presence", "ShardStore",
+            "MagpieStore", "ChatModel", "ChatEngine", "WebSocketCodec", "WireProtocol",
             "MagpieClient", argumentParser, histogram, nioCore, nioPosix,
         ] + peers.map { .byName(name: $0) }, settings: unoptimizedInTests))
 for peer in peers { folder("Benchmarks", .systemLibrary(name: peer)) }

@@ -111,7 +111,7 @@ extension Torture {
 
     private func judge(_ end: Child.End, _ course: Course) throws -> String? {
         if let refusal = course.refusal {
-            guard disk != nil, refusal.contains("noSpace") else {
+            guard disk != nil, refusal.contains("disk is full") else {
                 return "the store refused to go on: \(refusal)"
             }
             counts.fullDisks += 1

@@ -12,9 +12,10 @@ struct StoreReading {
 
     /// Reads `tree`: forward and backward over a snapshot, and every key one by one from the
     /// snapshot and from the tree itself, with keys that may not be there. Nothing is applied
-    /// meanwhile; rows that expire by `horizon`, which is the tree's or later, may go.
-    init(_ tree: Tree, seed: UInt64, horizon: UInt64) throws {
+    /// meanwhile; rows that have expired by the newest batch may go.
+    init(_ tree: Tree, seed: UInt64) throws {
         let snapshot = tree.snapshot()
+        let horizon = Workload.number(try snapshot.get(Workload.rows, key: Workload.marker) ?? [])
         var generator = SplitMix64(seed: seed)
         for options in Workload.keyspaces {
             let forward = try Self.scan(snapshot, options.keyspace, isForward: true)

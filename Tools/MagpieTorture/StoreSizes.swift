@@ -1,5 +1,6 @@
 import Bytes
 import LSMTree
+import MagpieStore
 import RecordLog
 import Replication
 import ShardStore
@@ -7,7 +8,7 @@ import ShardStore
 /// Sizes of a store for one life: small ones, so that a life has cuts, merges and segments that
 /// come and go; now and then those of production.
 enum StoreSizes {
-    static func draw(_ seed: UInt64) -> ShardStoreOptions {
+    static func draw(_ seed: UInt64) -> StoreSetup {
         var generator = SplitMix64(seed: seed)
         func power(_ least: Int, _ steps: UInt64) -> Int { least << Int(generator.next() % steps) }
         var tree = TreeOptions(keyspaces: Workload.keyspaces)
@@ -34,6 +35,8 @@ enum StoreSizes {
             options.dirtyMsMax = UInt64(power(20, 8))
             options.rangeDeleteMsMax = UInt64(power(5, 8))
         }
-        return options
+        var setup = StoreSetup(options: options)
+        setup.timeMs = Workload.newestNumber
+        return setup
     }
 }

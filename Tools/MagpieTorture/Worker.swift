@@ -2,8 +2,8 @@ import ArgumentParser
 import Bytes
 import Foundation
 import LSMTree
+import MagpieStore
 import Platform
-import ShardStore
 import Synchronization
 
 /// The process that is killed: opens the store, shows all of it, then writes until it is no more.
@@ -42,41 +42,33 @@ struct Worker: ParsableCommand {
 
     private func work(_ reporter: Reporter) throws {
         if let checkpoint, first == nil { return try show(checkpoint, reporter) }
-        let (workload, lie) = (Workload(seed: seed), lie)
-        let store = try WorkerStore(
-            directory: directory, options: StoreSizes.draw(sizes), reporter: reporter,
-            makeBatch: { number in
-                let batch = workload.batch(number)
-                return lie?.change(batch, number) ?? batch
-            })
-        let newest = store.awaitRecovery()
-        do {
-            try StoreReading(store.store.tree, seed: seed, horizon: newest).show(reporter, .store)
-        } catch {
-            // Here, not where it is caught otherwise: the lanes run on and need the store.
-            reporter.refuse("\(error)")
-        }
+        let store = try Store(directory: directory, setup: StoreSizes.draw(sizes))
+        try StoreReading(store.tree, seed: seed).show(reporter, .store)
         guard let first else { return store.close() }
-        write(from: first, store, reporter)
+        try write(from: first, store, reporter)
     }
 
-    private func write(from first: UInt64, _ store: WorkerStore, _ reporter: Reporter) -> Never {
-        let looker = Looker(store.store.tree, seed: seed, reporter)
+    private func write(from first: UInt64, _ store: Store, _ reporter: Reporter) throws -> Never {
+        let looker = Looker(store.tree, seed: seed, reporter)
+        let writer = BatchWriter(store, reporter)
         var number = first
         while true {
-            store.submit(number)
+            let batch = Workload(seed: seed).batch(number)
+            writer.submit(number, lie?.change(batch, number) ?? batch)
             number += 1
             if number % Self.snapshotInterval == 0 { looker.lookAgain() }
             if let checkpointAfter, number == first + checkpointAfter, let checkpoint {
-                store.drain()
-                store.checkpoint(to: checkpoint) { looker.look(at: checkpoint, $0) }
+                writer.drain()
+                reporter.say(.checkpointing)
+                try store.checkpoint(to: checkpoint)
+                looker.look(at: checkpoint)
             }
         }
     }
 
     /// Shows a checkpoint, if there is one.
     private func show(_ checkpoint: String, _ reporter: Reporter) throws {
-        let isMade = FileManager.default.fileExists(atPath: checkpoint + "/tree/CURRENT")
+        let isMade = FileManager.default.fileExists(atPath: checkpoint + "/STORE")
         if isMade { try Looker.read(checkpoint, seed: seed).show(reporter, .checkpoint) }
     }
 }
@@ -137,10 +129,9 @@ final class Looker: @unchecked Sendable {
     }
 
     /// Opens a checkpoint that was made and shows its rows.
-    func look(at directory: String, _ result: Result<Checkpoint, TreeError>) {
+    func look(at directory: String) {
         lane.submit { [self] in
             do {
-                _ = try result.get()
                 try Self.read(directory, seed: seed).show(reporter, .checkpoint)
             } catch {
                 reporter.refuse("checkpoint: \(error)")
@@ -150,17 +141,9 @@ final class Looker: @unchecked Sendable {
 
     /// The rows of the store in a checkpoint.
     static func read(_ directory: String, seed: UInt64) throws -> StoreReading {
-        let store = try ShardStore(
-            fileSystem: LinuxFileSystem(), directory: directory, clock: LinuxClock(),
-            scheduler: ThreadScheduler(), options: StoreSizes.draw(0),
-            shards: [WorkerStore.placement], isOwn: { _ in true }, isCheckpoint: true,
-            failed: { _ in })
-        defer {
-            store.stop()
-            store.close()
-        }
-        // A tree that was just opened has no horizon.
-        return try StoreReading(store.tree, seed: seed, horizon: 0)
+        let store = try Store(directory: directory, setup: StoreSizes.draw(0))
+        defer { store.close() }
+        return try StoreReading(store.tree, seed: seed)
     }
 }
 

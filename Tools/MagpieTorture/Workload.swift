@@ -57,6 +57,15 @@ struct Workload: Sendable {
         value.suffix(8).reversed().reduce(0) { $0 << 8 | UInt64($1) }
     }
 
+    /// The number in the last marker among some rows.
+    static func newestNumber(in rows: WriteBatch) -> UInt64 {
+        var newest: UInt64 = 0
+        rows.forEach { row in
+            if row.key.elementsEqual(marker) { newest = number(Array(row.value)) }
+        }
+        return newest
+    }
+
     /// True for a value of the expiring keyspace that may be gone.
     static func isExpired(_ value: [UInt8], _ horizon: UInt64) -> Bool {
         let expiry = number(Array(value.prefix(8)))

@@ -146,12 +146,12 @@ enum House {
         ],
         "MagpieSim": ["Platform", "ArgumentParser", "Foundation", "Simulation"],
         "MagpieTorture": [
-            "Platform", "RecordLog", "LSMTree", "RaftCore", "Replication", "ShardStore",
-            "ChatModel", "ArgumentParser", "Foundation", "Glibc",
+            "Platform", "RecordLog", "LSMTree", "Replication", "ShardStore", "MagpieStore",
+            "ArgumentParser", "Foundation", "Glibc",
         ],
         "MagpieBench": [
-            "Platform", "SortedTable", "LSMTree", "SearchIndex", "Presence", "RaftCore",
-            "ShardStore", "ChatModel", "ChatEngine", "WebSocketCodec", "WireProtocol",
+            "Platform", "SortedTable", "LSMTree", "SearchIndex", "Presence", "ShardStore",
+            "MagpieStore", "ChatModel", "ChatEngine", "WebSocketCodec", "WireProtocol",
             "MagpieClient", "ArgumentParser", "CLevelDB", "CRocksDB", "Foundation", "Glibc",
             "Histogram", "NIOCore", "NIOPosix",
         ],

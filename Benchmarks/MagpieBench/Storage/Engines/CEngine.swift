@@ -30,7 +30,6 @@ extension CEngine {
 
     func containsChatRow(_ key: UnsafeRawBufferPointer) throws -> Bool { try get(key) != nil }
     func drain() {}
-    func awaitRecovery() {}
 }
 
 extension UnsafeRawBufferPointer {

@@ -1,75 +1,48 @@
 import Bytes
 import ChatEngine
 import LSMTree
-import Platform
-import RaftCore
+import MagpieStore
 import ShardStore
 import SortedTable
 
-/// Magpie's storage as production runs it: a group of one over the shared log and the tree.
+/// The library's store, sized as a node sizes its own.
 ///
-/// The log carries commands, not rows: a message is logged once and its three rows are made at
+/// For chat rows the log carries commands: a message is logged once and its three rows are made at
 /// apply, as in a node. What a node does beside storage (rules, sessions) is left out.
 final class MagpieEngine: StorageEngine {
-    private static let plain = Keyspace(rawValue: 1)
-    private let store: BenchStore
+    private let store: Store
     private var tree: Tree { store.tree }
 
     init(_ setup: EngineSetup) throws {
-        let keyspaces =
-            switch setup.layout {
-            case .plain: [KeyspaceOptions(Self.plain, name: "plain")]
-            case .chat: KeySchema.all
-            }
-        var tree = TreeOptions(keyspaces: keyspaces)
+        var tree = TreeOptions(keyspaces: setup.layout == .chat ? KeySchema.all : [.store])
         let buffers = 1 + tree.frozenMemtablesMax
         tree.sizeForNode(
             memtableBytes: setup.tableBytes ?? setup.budget.writeBufferBytes / buffers)
         tree.blockCacheBytes = setup.budget.blockCacheBytes
         if let bytes = setup.tableBytes { tree.tableBytes = bytes }
-        var options = ShardStoreOptions(tree: tree)
-        options.sizeLogForNode()
-        store = try BenchStore(
-            directory: setup.directory, options: options,
-            makeRows: setup.layout == .plain ? Self.plainRow : Self.chatRows())
+        var own = StoreSetup(options: ShardStoreOptions(tree: tree))
+        own.options.sizeLogForNode()
+        if setup.layout == .chat { own.decode = Self.chatRows() }
+        store = try Store(directory: setup.directory, setup: own)
     }
 
     // MARK: Plain rows
 
-    /// A command is the length of the key in one byte, the key and the value.
     func put(_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws {
-        let size = 1 + key.count + value.count
-        try store.send(
-            [UInt8](unsafeUninitializedCapacity: size) { target, count in
-                target[0] = UInt8(key.count)
-                let raw = UnsafeMutableRawBufferPointer(target)
-                UnsafeMutableRawBufferPointer(rebasing: raw[1...]).copyMemory(from: key)
-                UnsafeMutableRawBufferPointer(rebasing: raw[(1 + key.count)...])
-                    .copyMemory(from: value)
-                count = size
-            })
+        var batch = Store.Batch()
+        batch.put(key, value: value)
+        try store.committer.submit(batch.encoded())
     }
 
-    private static let plainRow: BenchStore.RowMaker = { command, batch in
-        if command.isEmpty { return }
-        let end = 1 + Int(command[0])
-        batch.put(
-            plain, key: UnsafeRawBufferPointer(rebasing: command[1..<end]),
-            value: UnsafeRawBufferPointer(rebasing: command[end...]))
-    }
-
-    func get(_ key: UnsafeRawBufferPointer) throws -> Int? {
-        let reader = tree.reader()
-        return try reader.value(of: key, in: Self.plain)?.count
-    }
+    func get(_ key: UnsafeRawBufferPointer) throws -> Int? { try store.get(key)?.count }
 
     func rows() throws -> MagpieRows {
-        MagpieRows(try tree.snapshot().makeIterator(Self.plain))
+        MagpieRows(try tree.snapshot().makeIterator(.store))
     }
 
     // MARK: Chat rows
 
-    func makeWriter() -> MagpieWriter { MagpieWriter(store) }
+    func makeWriter() -> MagpieWriter { MagpieWriter(store.committer) }
 
     func page(
         _ conversation: ConversationName, below seq: UInt64, rows: Int
@@ -113,14 +86,13 @@ final class MagpieEngine: StorageEngine {
 
     /// A command of a conversation's shared bytes alone: no message is as short.
     func drop(_ conversation: ConversationName) throws {
-        try store.send(conversation.prefix)
+        try store.committer.submit(conversation.prefix)
     }
 
-    private static func chatRows() -> BenchStore.RowMaker {
+    private static func chatRows() -> StoreSetup.Decoder {
         // Confined to the apply lane.
         nonisolated(unsafe) let builder = ChatRowBuilder()
         return { command, batch in
-            if command.isEmpty { return }
             if command.count == ConversationName.bytes {
                 let lower = [UInt8](command)
                 guard let upper = OrderedKey.successor(ofPrefix: lower) else { return }
@@ -138,20 +110,14 @@ final class MagpieEngine: StorageEngine {
 
     // MARK: Life
 
-    func drain() throws { try store.drain() }
+    func drain() throws { try store.committer.drain() }
 
-    /// An empty command is behind all that the log holds: when it is visible, so are they.
-    func awaitRecovery() throws { try store.commit([], CommitTicket()) }
-
-    func flush() throws { try store.cut() }
-
-    /// The cut is on its way when the checkpoint is asked for: the tree takes it first.
-    func checkpoint(to directory: String) throws {
-        try store.cut()
-        let promise = Promise<Result<Checkpoint, TreeError>>()
-        tree.checkpoint(to: directory) { promise.fulfil($0) }
-        _ = try promise.wait().get()
+    func flush() throws {
+        try drain()
+        try store.committer.cut()
     }
+
+    func checkpoint(to directory: String) throws { try store.checkpoint(to: directory) }
 
     func compact() throws {
         for keyspace in [Keyspace.entries, .dedup, .conversations] {
@@ -163,20 +129,23 @@ final class MagpieEngine: StorageEngine {
     /// Misses of the block cache by any thread; a compaction adds only its index blocks.
     var blockReads: UInt64? { tree.statistics.cache.misses }
 
-    func settle() throws { try store.settle() }
+    func settle() throws {
+        try flush()
+        tree.waitForQuiet()
+    }
+
     func close() { store.close() }
 }
 
 /// Appends messages; what a command holds is written at ``encode(_:)``.
 final class MagpieWriter: ChatWriter {
     private static let headerBytes = 64
-    private let store: BenchStore
-    private let ticket = CommitTicket()
+    private let committer: Committer
 
-    init(_ store: BenchStore) { self.store = store }
+    init(_ committer: Committer) { self.committer = committer }
 
-    func commit(_ message: ChatMessage) throws { try store.commit(Self.encode(message), ticket) }
-    func load(_ message: ChatMessage) throws { try store.send(Self.encode(message)) }
+    func commit(_ message: ChatMessage) throws { try committer.commit(Self.encode(message)) }
+    func load(_ message: ChatMessage) throws { try committer.submit(Self.encode(message)) }
 
     /// 16 bytes for the conversation, 8 seq, 16 user, 16 cid, 8 time, then the body: as much as a
     /// node's command has.

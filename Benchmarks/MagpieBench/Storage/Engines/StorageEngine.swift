@@ -34,8 +34,6 @@ protocol StorageEngine: AnyObject, Sendable {
     var blockReads: UInt64? { get }
     /// Returns when every put is visible.
     func drain() throws
-    /// Returns when all that was durable at opening is visible.
-    func awaitRecovery() throws
     /// Rewrites the chat rows so that nothing removed is left in tables. What is in memory must be
     /// flushed.
     func compact() throws

@@ -29,7 +29,6 @@ struct RestartRun<Engine: StorageEngine> {
         let engine = try open(EngineSetup(directory: place, layout: .chat))
         defer { engine.close() }
         let opened = Meter.now()
-        try engine.awaitRecovery()
         _ = try engine.page(ConversationName(number: 0), below: .max, rows: 50)
         let read = Meter.now()
         let reading = meter.reading
@@ -65,7 +64,6 @@ struct RestartRun<Engine: StorageEngine> {
         let engine = try open(setup)
         defer { engine.close() }
         let opened = Meter.now()
-        try engine.awaitRecovery()
         var keys = PlainKeys()
         // A table has about 1,000 rows, in every engine, so this step passes over none.
         for number in stride(from: 0, to: UInt64(scale.tables) * 1_000, by: 800) {
