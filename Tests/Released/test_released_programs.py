@@ -1,10 +1,11 @@
-"""Programs written against released versions of the Swift library still build and run.
+"""Programs written against released Swift libraries, and those of the manual, build and run.
 
-They are built in a package of their own, which depends on a clone of this repository. So the test
+They are built in packages of their own, which depend on a clone of this repository. So each test
 sees only what is committed.
 """
 
 import os
+import re
 import subprocess
 import tempfile
 from collections.abc import Iterator
@@ -26,7 +27,7 @@ import PackageDescription
 
 let package = Package(
     name: "programs",
-    dependencies: [.package(url: "file://{clone}", exact: "99.0.0")],
+    dependencies: [.package(url: "file://{clone}", {requirement})],
     targets: [{targets}].map {{ name, product in
         .executableTarget(name: name, dependencies: [.product(name: product, package: "magpie")])
     }}
@@ -47,14 +48,41 @@ await client.close()
 
 def product(program: str) -> str:
     """The one library that a program depends on."""
-    return "MagpieEncryption" if "import MagpieEncryption" in program else "MagpieClient"
+    libraries = ["MagpieStore", "MagpieEncryption", "MagpieClient"]
+    return next(name for name in libraries if f"import {name}" in program)
+
+
+def write_package(package: Path, clone: Path, requirement: str, programs: dict[str, str]) -> None:
+    """Makes a package with one executable for each program."""
+    for name, program in programs.items():
+        source = package / "Sources" / name / "main.swift"
+        source.parent.mkdir(parents=True)
+        source.write_text(program)
+    targets = ", ".join(f'("{name}", "{product(text)}")' for name, text in programs.items())
+    manifest = MANIFEST.format(clone=clone, requirement=requirement, targets=targets)
+    (package / "Package.swift").write_text(manifest)
 
 
 @pytest.fixture(scope="module")
-def data() -> Iterator[Path]:
+def folder() -> Iterator[Path]:
+    """A folder outside the checkout for all that these tests write."""
+    with tempfile.TemporaryDirectory(prefix="magpie-released-") as name:
+        yield Path(name)
+
+
+@pytest.fixture(scope="module")
+def clone(folder: Path) -> Path:
+    """A clone of this repository, whose HEAD is the version 99.0.0."""
+    clone = folder / "magpie"
+    subprocess.run(["git", "clone", "--quiet", ROOT, clone], check=True)
+    subprocess.run(["git", "-C", clone, "tag", "--force", "99.0.0"], check=True)
+    return clone
+
+
+@pytest.fixture(scope="module")
+def data(folder: Path) -> Path:
     """The server's data directory."""
-    with tempfile.TemporaryDirectory(prefix="magpie-released-") as folder:
-        yield Path(folder, "data")
+    return folder / "data"
 
 
 @pytest.fixture(scope="module")
@@ -66,23 +94,22 @@ def url(data: Path) -> Iterator[str]:
 
 
 @pytest.fixture(scope="module")
-def package(url: str) -> Iterator[Path]:
-    """One package with all programs, so that the library compiles once."""
+def package(url: str, clone: Path, folder: Path) -> Path:
+    """One package with all chat programs, so that the library compiles once."""
     programs = {f"v{one}": (HERE / one / "program.swift.txt").read_text() for one in VERSIONS}
     programs["reader"] = READER
     programs["bot"] = example("swift")
-    with tempfile.TemporaryDirectory(prefix="magpie-released-") as folder:
-        clone, package = Path(folder, "magpie"), Path(folder, "programs")
-        subprocess.run(["git", "clone", "--quiet", ROOT, clone], check=True)
-        # Users depend on a version, with which SwiftPM is stricter than with a branch.
-        subprocess.run(["git", "-C", clone, "tag", "--force", "99.0.0"], check=True)
-        for name, program in programs.items():
-            source = package / "Sources" / name / "main.swift"
-            source.parent.mkdir(parents=True)
-            source.write_text(program.replace("http://127.0.0.1:8080", url))
-        targets = ", ".join(f'("{name}", "{product(text)}")' for name, text in programs.items())
-        (package / "Package.swift").write_text(MANIFEST.format(clone=clone, targets=targets))
-        yield package
+    programs = {name: text.replace("http://127.0.0.1:8080", url) for name, text in programs.items()}
+    # Users depend on a version, with which SwiftPM is stricter than with a branch.
+    write_package(folder / "programs", clone, 'exact: "99.0.0"', programs)
+    return folder / "programs"
+
+
+def build(package: Path, name: str) -> Path:
+    """Builds a program, and returns its path."""
+    command = ["swift", "build", "-debug-info-format", "none", "--product", name]
+    subprocess.run(command, cwd=package, check=True, timeout=1_800)
+    return package / ".build/debug" / name
 
 
 def run(package: Path, *arguments: str) -> str:
@@ -118,8 +145,6 @@ def test_the_bot_of_the_manual_answers(url: str, data: Path, package: Path) -> N
     bot, ada = operator.change("POST", "/admin/bots", {"username": "robin"}), Member(Site(url))
     body = {"kind": "DIRECT", "members": [bot["user"]["id"]]}
     room = ada.change("POST", "/v1/conversations", body)["id"]
-    build = ["swift", "build", "-debug-info-format", "none", "--product", "bot"]
-    subprocess.run(build, cwd=package, check=True, timeout=1_800)
     variables = os.environ | {"MAGPIE_URL": url, "SLACK_BOT_TOKEN": bot["token"]}
 
     def has_answered() -> bool:
@@ -128,8 +153,34 @@ def test_the_bot_of_the_manual_answers(url: str, data: Path, package: Path) -> N
         entries = ada.get(f"/v1/conversations/{room}/entries")["entries"]
         return any(entry["message"]["text"] == "hello" for entry in entries)
 
-    with subprocess.Popen([package / ".build/debug/bot"], env=variables) as process:
+    with subprocess.Popen(build(package, "bot"), env=variables) as process:
         try:
             wait_until(has_answered, "the bot's answer")
         finally:
             process.kill()
+
+
+def store_example(page: str) -> tuple[str, str]:
+    """A page's first program on MagpieStore, and the output that the page gives for it."""
+    blocks = iter(re.findall(r"^```(\w*)\n(.*?)^```$", page, re.MULTILINE | re.DOTALL))
+    programs = (text for kind, text in blocks if kind == "swift" and "import MagpieStore" in text)
+    program = next(programs, None)
+    output = next((text for kind, text in blocks if kind == "text"), None)
+    assert program and output, "the page needs a block of Swift, and a block of text after it"
+    return program, output
+
+
+def test_the_store_of_the_manual_runs_without_nio_or_chat(clone: Path, folder: Path) -> None:
+    """It has a package of its own, so that the build holds only what MagpieStore needs."""
+    program, output = store_example((clone / "docs/engine/library.md").read_text())
+    head = subprocess.check_output(["git", "-C", clone, "rev-parse", "HEAD"], text=True).strip()
+    package, empty = folder / "store", folder / "empty"
+    write_package(package, clone, f'revision: "{head}"', {"example": program})
+    empty.mkdir()
+    printed = subprocess.check_output(build(package, "example"), cwd=empty, text=True, timeout=120)
+    assert printed == output
+
+    products = package / ".build/debug"
+    compiled = {module.stem for module in products.glob("*.build") if any(module.rglob("*.o"))}
+    assert {"MagpieStore", "LSMTree"} <= compiled
+    assert {name for name in compiled if "NIO" in name or name.startswith("Chat")} == set()
