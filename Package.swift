@@ -303,7 +303,8 @@ folder(
         "MagpieDump",
         [
             "Bytes", "Platform", "RecordLog", "SortedTable", "LSMTree", "SearchIndex", "BlobStore",
-            "RaftCore", "Replication", "ShardStore", "ChatModel", "ChatEngine", argumentParser,
+            "RaftCore", "Replication", "ShardStore", "MagpieStore", "ChatModel", "ChatEngine",
+            argumentParser,
         ], settings: unoptimizedInTests),
     tool(
         "MagpieLoad",
@@ -453,8 +454,8 @@ folder(
         "MagpieDump",
         [
             "Bytes", "Platform", "RecordLog", "SortedTable", "LSMTree", "SearchIndex", "BlobStore",
-            "RaftCore", "Replication", "ShardStore", "ChatModel", "ChatEngine", "TestSupport",
-            "Simulation", argumentParser,
+            "RaftCore", "Replication", "ShardStore", "MagpieStore", "ChatModel", "ChatEngine",
+            "SimulatedPlatform", "TestSupport", "Simulation", argumentParser,
         ]))
 
 folder(

@@ -2,6 +2,7 @@ import Bytes
 import ChatEngine
 import ChatModel
 import LSMTree
+import MagpieStore
 import RaftCore
 import Replication
 
@@ -20,6 +21,7 @@ final class ChatText {
 
     /// The value of a row; nil when it holds no text.
     func describe(_ keyspace: UInt8, key: [UInt8], value: UnsafeRawBufferPointer) -> String? {
+        if keyspace == Keyspace.store.rawValue { return StoreText.describe(Array(value)) }
         guard keyspace == Keyspace.entries.rawValue else {
             return RowText(quote: Self.quoted)
                 .describe(Keyspace(rawValue: keyspace), key: key, value: Array(value))
@@ -45,9 +47,10 @@ final class ChatText {
         switch try? RaftLogFormat.decode(type: type, payload) {
         case .entries(_, _, let entries), .copies(_, _, let entries):
             return entries.filter { $0.kind == .command }.flatMap { entry in
-                let commands = try? CommandBatch(decoding: entry.payload).commands.map(
-                    CommandCodec.decode)
-                return commands?.map(describe) ?? ["commands of another release"]
+                let lines = try? CommandBatch(decoding: entry.payload).commands.map {
+                    try StoreText.describe(command: $0) ?? [describe(CommandCodec.decode($0))]
+                }
+                return lines.map { Array($0.joined()) } ?? ["commands of another release"]
             }
         default: return []
         }

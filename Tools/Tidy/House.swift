@@ -137,8 +137,8 @@ enum House {
         // Tools and Benchmarks
         "MagpieDump": [
             "Platform", "RecordLog", "SortedTable", "LSMTree", "SearchIndex", "BlobStore",
-            "RaftCore", "Replication", "ShardStore", "ChatModel", "ChatEngine", "ArgumentParser",
-            "Glibc",
+            "RaftCore", "Replication", "ShardStore", "MagpieStore", "ChatModel", "ChatEngine",
+            "ArgumentParser", "Glibc",
         ],
         "MagpieLoad": [
             "Platform", "ChatModel", "WireProtocol", "MagpieClient", "MagpieEncryption",

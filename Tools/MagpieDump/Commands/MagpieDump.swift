@@ -7,7 +7,7 @@ import Glibc
 struct MagpieDump: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "magpie-dump",
-        abstract: "Looks into Magpie's files. Only `db repair --write` changes any.",
+        abstract: "Looks into Magpie's files. Only `db repair` and `blob restore` change any.",
         discussion: Manual.page(
             """
             A PATH is a file or a directory; under a directory everything of the kind is taken, \

@@ -2,6 +2,7 @@ import Bytes
 import ChatEngine
 import ChatModel
 import LSMTree
+import MagpieStore
 
 /// Keys as people read and write them.
 struct KeyText {
@@ -14,6 +15,7 @@ struct KeyText {
     /// hexadecimal.
     func describe(_ key: [UInt8], keyspace: UInt8) -> String {
         if !isHex {
+            if text != nil, keyspace == Keyspace.store.rawValue { return StoreText.describe(key) }
             let words = KeySchema.describe(keyspace: Keyspace(rawValue: keyspace), key: key)
             if !words.hasPrefix("unknown ") { return text?.named(words) ?? words }
         }
@@ -22,7 +24,7 @@ struct KeyText {
 
     /// The name of a keyspace.
     static func keyspaceName(_ keyspace: UInt8) -> String {
-        KeySchema.all.first { $0.keyspace.rawValue == keyspace }?.name ?? "\(keyspace)"
+        (KeySchema.all + [.store]).first { $0.keyspace.rawValue == keyspace }?.name ?? "\(keyspace)"
     }
 
     /// As ``parse(_:)``; `@NAME` is a user of the first path's data directory.

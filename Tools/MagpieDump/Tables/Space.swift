@@ -2,6 +2,7 @@ import Bytes
 import ChatEngine
 import ChatModel
 import LSMTree
+import MagpieStore
 import SortedTable
 
 /// What a space report has a line for.
@@ -121,7 +122,7 @@ struct SpaceTally {
 
     /// The line that a key belongs to; its partition and one byte more are enough.
     private func name(_ key: [UInt8], _ keyspace: UInt8, _ keys: KeyText) -> String {
-        guard key.count >= KeySchema.partitionBytes,
+        guard keyspace != Keyspace.store.rawValue, key.count >= KeySchema.partitionBytes,
             let owner = Identifier<UserKind>(bytes: key[2..<KeySchema.partitionBytes])
         else { return grouping == .prefix ? "0x" + Hex.encode(key) : "other" }
         let partition = key[..<KeySchema.partitionBytes]

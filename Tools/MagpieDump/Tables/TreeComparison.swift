@@ -2,6 +2,7 @@ import Bytes
 import ChatEngine
 import ChatModel
 import LSMTree
+import MagpieStore
 import Platform
 import ShardStore
 import SortedTable
@@ -32,7 +33,7 @@ struct TreeComparison {
         try report.guarding(path) {
             let content = try read(path)
             add(content)
-            for options in KeySchema.all {
+            for options in Self.keyspaces(of: content.tables) {
                 var rows = try visible(content, options)
                 var digests: [UInt64] = []
                 var count: UInt64 = 0
@@ -63,7 +64,7 @@ struct TreeComparison {
                     ["areEqual": false])
             }
             let gaps = try gaps(in: left) + gaps(in: right)
-            for options in KeySchema.all {
+            for options in Self.keyspaces(of: left.tables + right.tables) {
                 let skipped = gaps.filter { $0.lies(in: options.keyspace) }
                 let count = try compare(left, right, options, without: skipped, shown: shown)
                 if count > 0, isComparable {
@@ -77,6 +78,13 @@ struct TreeComparison {
     }
 
     // MARK: Reading
+
+    /// The library's keyspace, the chat's, or both.
+    private static func keyspaces(of tables: [TableSummary]) -> [KeyspaceOptions] {
+        let count = tables.count { $0.keyspace == Keyspace.store.rawValue }
+        if count == 0 { return KeySchema.all }
+        return count == tables.count ? [.store] : KeySchema.all + [.store]
+    }
 
     private func read(_ path: String) throws -> Content {
         let manifests = try places.manifests(path)
@@ -172,7 +180,8 @@ struct TreeComparison {
         report.add(
             "digest", "  \(options.name): \(rows) rows, digest \(whole.hex)",
             ["keyspace": options.name, "rows": rows, "digest": whole.hex])
-        for (range, digest) in digests.enumerated() where digest != 0 {
+        for (range, digest) in digests.enumerated() where digest != 0 && options.keyspace != .store
+        {
             let first = range * Self.rangeSlots
             report.add(
                 "range",
