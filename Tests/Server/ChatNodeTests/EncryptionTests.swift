@@ -4,6 +4,7 @@ import Simulation
 import Testing
 
 @testable import ChatNode
+@testable import NodeCore
 
 /// What the node decides about end-to-end encryption before it proposes a command.
 @Suite struct EncryptionTests {

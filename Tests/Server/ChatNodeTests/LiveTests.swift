@@ -6,6 +6,8 @@ import Simulation
 import Synchronization
 import Testing
 
+@testable import ChatNode
+@testable import NodeCore
 @testable import NodeFeatures
 
 /// Live sessions on a whole node: what sockets hear, presence, feeds.

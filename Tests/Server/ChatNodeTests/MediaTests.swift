@@ -8,6 +8,7 @@ import Simulation
 import Testing
 
 @testable import ChatNode
+@testable import NodeCore
 
 /// Uploads on a whole node.
 @Suite struct MediaTests {

@@ -5,6 +5,7 @@ import Simulation
 import Testing
 
 @testable import ChatNode
+@testable import NodeCore
 
 /// A repeat of a send that is kept is answered, whatever would refuse a new one.
 @Suite struct RepeatTests {

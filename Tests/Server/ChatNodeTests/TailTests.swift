@@ -9,6 +9,7 @@ import Simulation
 import Testing
 
 @testable import ChatNode
+@testable import ClusterControl
 
 /// Newest pages from memory are those of the rows, whatever happens.
 @Suite struct TailTests {

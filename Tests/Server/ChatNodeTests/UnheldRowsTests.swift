@@ -8,6 +8,7 @@ import ShardStore
 import Testing
 
 @testable import ChatNode
+@testable import NodeCore
 
 /// A node never takes rows that it does not hold for rows that do not exist.
 @Suite struct UnheldRowsTests {

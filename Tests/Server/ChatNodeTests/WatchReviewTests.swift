@@ -7,6 +7,7 @@ import Synchronization
 import Testing
 
 @testable import ChatNode
+@testable import NodeCore
 
 /// Bob watches Ann, who is online, on a node that has lost events and is too busy to read its rows.
 @Suite struct WatchReviewTests {

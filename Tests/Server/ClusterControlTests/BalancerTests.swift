@@ -1,5 +1,6 @@
 import Bytes
 import ChatModel
+import TestSupport
 import Testing
 
 @testable import ClusterControl

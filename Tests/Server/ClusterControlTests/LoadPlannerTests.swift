@@ -1,5 +1,6 @@
 import ChatModel
 import Replication
+import TestSupport
 import Testing
 
 @testable import ClusterControl

@@ -33,7 +33,7 @@ package final class SimulatedFileSystem: FileSystem {
     }
 
     /// The capacity at which nobody counts.
-    static let unlimited: UInt64 = 1 << 40
+    package static let unlimited: UInt64 = 1 << 40
 
     let state: Mutex<State>
 

@@ -1,5 +1,6 @@
 import ClusterModel
 import RaftCore
+import TestSupport
 import Testing
 
 @testable import ShardStore

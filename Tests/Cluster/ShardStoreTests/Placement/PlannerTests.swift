@@ -1,5 +1,6 @@
 import Bytes
 import ClusterModel
+import TestSupport
 import Testing
 
 @testable import ShardStore
@@ -69,6 +70,8 @@ import Testing
         }
         map.layout = layout
         #expect(Planner(map, absent: [1, 2]).layout(shards: 4) == layout)
-        #expect(try CommandCodec.decode(CommandCodec.encode(.setMap(map))) == .setMap(map))
+        var writer = ByteWriter()
+        map.write(to: &writer)
+        #expect(try ByteReader.readAll(writer.bytes) { try ClusterMap(from: &$0) } == map)
     }
 }

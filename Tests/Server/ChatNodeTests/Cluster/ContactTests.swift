@@ -11,6 +11,8 @@ import Simulation
 import Testing
 
 @testable import ChatNode
+@testable import ClusterControl
+@testable import NodeCore
 
 /// What a node knows of its cluster, and what it tells of itself by that.
 struct ContactTests {

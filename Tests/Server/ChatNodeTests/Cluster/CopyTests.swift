@@ -13,6 +13,8 @@ import Testing
 
 @testable import ChatMedia
 @testable import ChatNode
+@testable import ClusterControl
+@testable import NodeCore
 
 /// Files on three whole nodes.
 @Suite struct CopyTests {

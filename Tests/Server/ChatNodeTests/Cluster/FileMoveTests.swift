@@ -10,6 +10,7 @@ import Testing
 @testable import ChatMedia
 @testable import ChatNode
 @testable import ClusterControl
+@testable import NodeCore
 
 /// Files on three of four nodes. The plan is paused, so they stay on the nodes 1 to 3 by
 /// themselves.

@@ -8,6 +8,7 @@ import Simulation
 import Testing
 
 @testable import ChatNode
+@testable import ClusterControl
 @testable import NodeCore
 @testable import NodeDirectory
 

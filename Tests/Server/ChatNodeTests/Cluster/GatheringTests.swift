@@ -7,6 +7,7 @@ import Simulation
 import Testing
 
 @testable import ChatNode
+@testable import NodeCore
 
 /// Commands that come while other nodes have yet to answer.
 @Suite struct GatheringTests {

@@ -8,6 +8,8 @@ import Simulation
 import Testing
 
 @testable import ChatNode
+@testable import ClusterControl
+@testable import NodeCore
 
 /// The clock of a node on which an entry can take time. It leaps ahead while the node applies that
 /// entry, and stands still until the world has caught up. A node without the shard pays nothing.

@@ -7,6 +7,8 @@ import Simulation
 import Testing
 
 @testable import ChatNode
+@testable import ClusterControl
+@testable import NodeCore
 @testable import ShardStore
 
 /// Splits on three whole nodes. The conversation of Ann and Bob goes to the child; in a split by

@@ -6,6 +6,8 @@ import ShardStore
 import Testing
 
 @testable import ChatNode
+@testable import ClusterControl
+@testable import NodeCore
 
 @Suite struct SharedPresenceTests {
     private let inbox = Inbox()

@@ -5,6 +5,8 @@ import ShardStore
 import Testing
 
 @testable import ChatNode
+@testable import ClusterControl
+@testable import NodeCore
 
 @Suite struct SteadyClusterTests {
     /// The long form lasts a day.

@@ -10,6 +10,7 @@ import ShardStore
 import Simulation
 import Testing
 
+@testable import ChatNode
 @testable import NodeDirectory
 
 /// What becomes of a node whose durable bytes can't be read.

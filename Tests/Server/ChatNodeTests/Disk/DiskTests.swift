@@ -7,6 +7,8 @@ import Session
 import Simulation
 import Testing
 
+@testable import ChatNode
+@testable import ClusterControl
 @testable import NodeCore
 
 /// A whole node on a disk that fills up, and one whose tables become corrupt.

@@ -5,6 +5,8 @@ import Session
 import Simulation
 import Testing
 
+@testable import ChatNode
+@testable import ClusterControl
 @testable import NodeCore
 
 /// One user's flood and what is left for others.

@@ -3,6 +3,7 @@ import Session
 import Simulation
 import Testing
 
+@testable import ChatNode
 @testable import NodeCore
 
 /// Token buckets, and what they keep strangers from.

@@ -6,6 +6,9 @@ import Session
 import Simulation
 import Testing
 
+@testable import ChatNode
+@testable import ClusterControl
+@testable import NodeCore
 @testable import NodeDirectory
 
 /// What a node has for the person who runs it.

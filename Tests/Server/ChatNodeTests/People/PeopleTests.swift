@@ -3,6 +3,7 @@ import ChatModel
 import Session
 import Testing
 
+@testable import ChatNode
 @testable import NodeCore
 
 /// What only a cluster with a simulated clock shows about accounts.

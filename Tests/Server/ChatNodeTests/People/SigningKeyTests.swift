@@ -6,6 +6,7 @@ import Simulation
 import Testing
 
 @testable import ChatNode
+@testable import NodeCore
 
 /// What is left of a stolen key.
 @Suite struct SigningKeyTests {

@@ -6,7 +6,10 @@ import ShardStore
 import Simulation
 import Testing
 
+@testable import ChatNode
+@testable import ClusterControl
 @testable import NodeCore
+@testable import NodeFeatures
 
 @Suite struct PushWorkerTests {
     private struct Sender: PushSender {

@@ -6,6 +6,7 @@ import Simulation
 import Testing
 
 @testable import ChatNode
+@testable import ClusterControl
 
 /// Searches at the nodes of a cluster, each of which has an index of its own.
 @Suite("Searches in a cluster")

@@ -6,6 +6,7 @@ import ShardStore
 import Simulation
 import Testing
 
+@testable import ChatNode
 @testable import NodeCore
 
 /// A search in two forms: the text that is typed, and what a message must be like.

@@ -5,6 +5,7 @@ import Simulation
 import Testing
 
 @testable import ChatNode
+@testable import ClusterControl
 
 /// Searches through a whole node, with words of many kinds.
 @Suite("A node's search")

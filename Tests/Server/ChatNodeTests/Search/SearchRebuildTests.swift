@@ -7,6 +7,7 @@ import Simulation
 import Testing
 
 @testable import ChatNode
+@testable import ClusterControl
 @testable import SearchIndex
 
 /// What becomes of an index whose files are lost, corrupt, old, or cannot be written.

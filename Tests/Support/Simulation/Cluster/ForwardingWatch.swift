@@ -1,5 +1,6 @@
 import Bytes
 import ChatNode
+import ClusterControl
 import Replication
 
 /// What the simulator reads of commands on their way to another node, and of the answers. It reads

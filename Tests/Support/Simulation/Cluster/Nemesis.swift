@@ -1,5 +1,7 @@
 import ChatModel
 import ChatNode
+import ClusterControl
+import NodeCore
 import Platform
 import RecordLog
 import Replication

@@ -2,6 +2,7 @@ import Bytes
 import ChatEngine
 import ChatModel
 import ChatNode
+import ClusterControl
 import LSMTree
 import RaftCore
 import Replication

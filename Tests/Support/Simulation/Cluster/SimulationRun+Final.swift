@@ -1,6 +1,7 @@
 import ChatEngine
 import ChatModel
 import ChatNode
+import ClusterControl
 import Session
 import Synchronization
 

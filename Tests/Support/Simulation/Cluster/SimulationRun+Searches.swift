@@ -1,6 +1,7 @@
 import ChatModel
 import ChatNode
 import ChatSearch
+import ClusterControl
 import Session
 
 // What every node finds in the end.

@@ -4,7 +4,9 @@ import ChatEngine
 import ChatMedia
 import ChatModel
 import ChatNode
+import ClusterControl
 import LSMTree
+import NodeCore
 import Session
 import ShardStore
 

@@ -3,6 +3,7 @@ import ChatEngine
 import ChatMedia
 import ChatModel
 import ChatNode
+import ClusterControl
 import Replication
 
 /// Follows a cluster that keeps each file on three nodes. No copy goes unless three others stay,

@@ -1,6 +1,7 @@
 import ChatEngine
 import ChatModel
 import ChatNode
+import ClusterControl
 import Replication
 import ShardStore
 

@@ -2,6 +2,7 @@ import ChatEngine
 import ChatModel
 import ChatNode
 import LSMTree
+import NodeCore
 import ShardStore
 
 /// All rows: a node's own, and for each shard that it lacks, those of the holder that

@@ -1,5 +1,6 @@
 import ChatModel
 import ChatNode
+import ClusterControl
 import Session
 import ShardStore
 
