@@ -35,7 +35,7 @@ import Testing
     func shortManifest(hasLog: Bool) throws {
         let manifest = try #require(disk.paths(ending: ".manifest").last)
         let whole = try #require(disk.contents(manifest))
-        var refusedByLog = 0
+        var refusedForTables = 0
         for length in stride(from: 0, to: whole.count, by: 11) {
             let copy = disk.copy()
             copy.setContents(manifest, Array(whole[..<length]))
@@ -47,12 +47,14 @@ import Testing
                 #expect(try TreeModel.read(node.store.tree) == rows, "\(length) bytes")
                 node.machine.kill()
             } catch let error as ShardStoreError {
-                if case .log = error { refusedByLog += 1 }
+                if error.description.contains("tables that it does not list") {
+                    refusedForTables += 1
+                }
                 let isUnchanged = files(copy) == before
                 #expect(isUnchanged, "\(length) bytes: \(error)")
             }
         }
-        #expect(refusedByLog > 0)
+        #expect(refusedForTables > 0)
     }
 
     @Test("a start that the service refuses changes no file")

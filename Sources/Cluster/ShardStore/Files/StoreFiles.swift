@@ -112,14 +112,8 @@ final class StoreFiles: @unchecked Sendable {
             var options = options
             // Every store that was open left a segment.
             if hasBegun { options.replication.log.mayBeNew = isCheckpoint }
-            let log = try RecoveredLog(
-                fileSystem, directory + "/log", groups: positions.map(\.groupStart),
-                options: options.replication, fileLane: lanes[1])
-            if log.isNew, tree.installedState == nil, tree.foundUnlistedTables {
-                throw TreeError.corrupt(
-                    file: directory + "/tree", offset: 0,
-                    expected: "a manifest or a log that accounts for the tables", found: "neither")
-            }
+            let log = try readLog(
+                fileSystem, directory, tree, positions, options, fileLane: lanes[1])
             try accept(
                 RecoveredStore(
                     rows: tree.snapshot(), owners: owners, configurations: log.configurations))
@@ -135,6 +129,32 @@ final class StoreFiles: @unchecked Sendable {
             throw (error as? TreeError).map(ShardStoreError.tree)
                 ?? (error as? LogError).map(ShardStoreError.log) ?? error
         }
+    }
+
+    /// Reads the log, and refuses a tree whose unlisted tables may hold what the log lacks. The tree
+    /// gets the blame, so that a node which is rebuilt sets these tables aside.
+    private static func readLog(
+        _ fileSystem: any FileSystem, _ directory: String, _ tree: Tree,
+        _ positions: [ShardPosition],
+        _ options: ShardStoreOptions, fileLane: any Lane
+    ) throws -> RecoveredLog {
+        let path = directory + "/log"
+        do {
+            let log = try RecoveredLog(
+                fileSystem, path, groups: positions.map(\.groupStart), options: options.replication,
+                fileLane: fileLane)
+            guard log.isNew, tree.installedState == nil, tree.foundUnlistedTables else {
+                return log
+            }
+        } catch {
+            // Damage inside a segment names that segment. A gap names the whole log.
+            guard case .corrupt(path, _, _, _) = error, tree.foundUnlistedTables,
+                try !fileSystem.listIfPresent(path).isEmpty
+            else { throw error }
+        }
+        throw TreeError.corrupt(
+            file: directory + "/tree", offset: 0, expected: "a manifest that reaches up to the log",
+            found: "one that ends earlier, and tables that it does not list")
     }
 
     private static func readOwners(_ tree: Tree, _ scheme: ShardScheme) throws(ShardStoreError)

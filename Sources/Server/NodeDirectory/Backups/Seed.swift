@@ -112,7 +112,9 @@ final class Seed {
         let (files, path) = (seams.fileSystem, directory + "/log")
         var replay = Replay()
         if try !files.exists(path) || files.list(path).isEmpty {
-            replay.isLogMissing = known.contains { $0.index > 0 && own.contains($0.replica) }
+            replay.isLogMissing =
+                known.contains { $0.index > 0 && own.contains($0.replica) }
+                || (tree.installedState == nil && tree.foundUnlistedTables)
         }
         let log = try Replicator.entries(files, path, groups: starts)
         for start in starts where !vacant.contains(start.group) {
