@@ -156,8 +156,12 @@ extension ManifestEdit {
     ) -> [ManifestEdit] {
         var rest = tables[...]
         var edits: [ManifestEdit] = []
+        // Each table brings two whole keys, and a record holds at most 16 MiB.
+        let keyBytes = tables.reduce(1) {
+            max($0, $1.summary.smallest.count + $1.summary.largest.count)
+        }
         repeat {
-            let part = rest.prefix(ManifestFormat.tablesPerRecordMax)
+            let part = rest.prefix(min(ManifestFormat.tablesPerRecordMax, 1 + (8 << 20) / keyBytes))
             rest = rest.dropFirst(part.count)
             edits.append(
                 ManifestEdit(
