@@ -11,8 +11,9 @@ extension Store {
         /// An empty batch.
         public init() {}
 
-        /// The batch's size in the log: its keys and values, and up to nine bytes for each change.
+        /// The batch's size in the log: its keys and values, and up to eight bytes for each change.
         public var byteCount: Int { rows.byteCount }
+        var rangeDeletes: Int { rows.rangeDeletes }
 
         /// Sets the value of a key.
         @inlinable
@@ -46,6 +47,11 @@ extension Store {
         /// The command that carries the batch through the log.
         package func encoded() throws(StoreError) -> [UInt8] {
             if let error = excess ?? .excess(batchBytes: byteCount) { throw error }
+            guard rangeDeletes <= Store.rangeDeletesMax else {
+                throw StoreError(
+                    .tooLarge,
+                    "a batch may delete \(Store.rangeDeletesMax) ranges, not \(rangeDeletes)")
+            }
             return StoreBatchFormat.encode(rows)
         }
 

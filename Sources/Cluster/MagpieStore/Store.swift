@@ -12,17 +12,22 @@ import Synchronization
 /// Its calls block while they wait for the disk.
 public final class Store: Sendable {
     /// The length of the longest key.
-    public static let keyBytesMax: Int = 60_000
+    public static let keyBytesMax: Int = 4_000
     /// The length of the longest value.
     public static let valueBytesMax: Int = 5_000_000
     /// The highest ``Batch/byteCount`` that ``write(_:)`` accepts.
     public static let batchBytesMax: Int = 8_000_000
+    /// How many ranges one batch may delete.
+    public static let rangeDeletesMax: Int = 1_000
 
     /// Tools use the committer to have several writes under way from one thread.
     package let committer: Committer
     /// Tools use the tree to read further keyspaces, and to steer compaction.
     package let tree: Tree
     private let isOpen: Atomic<Bool> = Atomic(true)
+    /// Overlapping range deletes take quadratic room in a memtable, which can be frozen only between
+    /// log entries. So batches with many of them take turns, and never share an entry.
+    private let rangeDeleteTurn: Mutex<Void> = Mutex(())
     /// A checkpoint holds this mutex, so that ``close()`` waits for it.
     private let directory: Mutex<StoreDirectory>
 
@@ -59,7 +64,9 @@ public final class Store: Sendable {
     /// If the disk fails or fills up during the call, the batch may take effect although the call
     /// throws. It then does so as a whole, and before any later batch.
     public func write(_ batch: Batch) throws(StoreError) {
-        try committer.commit(batch.encoded())
+        let command = try batch.encoded()
+        if batch.rangeDeletes <= 10 { return try committer.commit(command) }
+        try rangeDeleteTurn.withLock { _ throws(StoreError) in try committer.commit(command) }
     }
 
     /// Sets the value of a key, as a batch of its own.

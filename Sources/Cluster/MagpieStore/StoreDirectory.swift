@@ -99,8 +99,16 @@ struct StoreDirectory: Sendable {
             try mark(path, as: .new, files)
             return .new
         }
-        guard let stage = Stage(rawValue: String(decoding: bytes, as: UTF8.self)) else {
-            throw StoreError(.damaged, "\(path)/STORE is damaged, or is from a later version")
+        let line = String(decoding: bytes, as: UTF8.self)
+        guard let stage = Stage(rawValue: line) else {
+            let version = line.split(whereSeparator: \.isWhitespace).dropFirst().first.flatMap {
+                Int($0)
+            }
+            guard let version, version > 1 else {
+                throw StoreError.damaged("\(path)/STORE cannot be understood")
+            }
+            throw StoreError(
+                .wrongDirectory, "\(path)/STORE names format \(version): use a later MagpieStore")
         }
         guard try stage == .new || files.exists(path + "/tree/CURRENT") else {
             throw StoreError.damaged("\(path)/tree/CURRENT is missing")

@@ -32,11 +32,30 @@ import Testing
             { try store.snapshot().rows(to: $0) },
         ]
         for call in calls {
-            #expect(code(saying: "a key of 60001") { try call(key + [0]) } == .tooLarge)
+            #expect(code(saying: "a key of 4001") { try call(key + [0]) } == .tooLarge)
         }
         store.close()
         store = try Store(directory: path)
         #expect(try store.get(key).map { Data($0) } == Data(value))
+    }
+
+    @Test("A batch may delete a thousand nested ranges, and no more")
+    func manyRanges() throws {
+        let store = try Store.tiny(disk)
+        try store.put("1500".utf8, value: [])
+        var batch = Store.Batch()
+        for end in 1000..<2000 { batch.deleteRange(from: [], to: "\(end)".utf8) }
+        try store.write(batch)
+        #expect(try store.all().isEmpty)
+        batch.deleteRange(from: [], to: [1])
+        #expect(code(saying: "not 1001") { try store.write(batch) } == .tooLarge)
+    }
+
+    @Test("A store of a later version does not count as damaged")
+    func laterVersion() throws {
+        try Store.tiny(disk).close()
+        disk.setContents("/store/STORE", Array("magpie-store 2\n".utf8))
+        #expect(code(saying: "later") { try Store.tiny(disk) } == .wrongDirectory)
     }
 
     @Test("A second opener is refused until the first has closed")

@@ -194,6 +194,8 @@ final class ApplyLoop: @unchecked Sendable {
             }
             applied[decided.shard] = decided.entry.index
             if let position = files.position(of: decided.shard) { marks.note(position) }
+            // A replay brings many entries at once, and overlapping ranges take quadratic room.
+            if files.hasRangeDeletes, files.tree.shouldCut { lookAtTables() }
         }
         outlets.applied(applied.keys.sorted().map { ($0, applied[$0] ?? 0) }, isLast)
         lookAtTables()

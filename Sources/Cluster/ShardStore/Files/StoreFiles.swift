@@ -39,7 +39,7 @@ final class StoreFiles: @unchecked Sendable {
     private(set) var positions: [ShardPosition]
     private var places: [GroupID: Int] = [:]
     private var dirtySinceMs: UInt64?
-    private var hasRangeDeletes = false
+    private(set) var hasRangeDeletes = false
     private var rangeDeletedSinceMs: UInt64?
     private var appliedBytes = 0
     /// Shards in which something was erased since the last cut.
