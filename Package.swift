@@ -489,6 +489,17 @@ folder(
     tests(
         "MagpieBench", ["Bytes", "SearchIndex", "ChatModel", "WireProtocol", nioCore, nioEmbedded]))
 
+// SwiftPM links all tests into one program, so `Tools/test storage` removes the others. PeerLink
+// is the network between replicas, and would bring SwiftNIO and BoringSSL along.
+if Context.environment["MAGPIE_TESTS"] == "storage" {
+    package.targets.removeAll { target in
+        let isEngine = ["Tests/Storage/", "Tests/Cluster/"].contains {
+            target.path == $0 + target.name
+        }
+        return target.isTest && (!isEngine || target.name == "PeerLinkTests")
+    }
+}
+
 if let rocksDB {
     // The program names RocksDB's C++ library itself. Otherwise Swift's runtime would load the
     // system's first, which is too old.
