@@ -461,7 +461,7 @@ def test_a_message_is_moved_from_another_conversation(scene: Scene) -> None:
     scene.shows(UNVERIFIED if scene.is_checked else "Yes, do it")
 
 
-@without(Cut("joined.js", r"conversation:c\.id\}\)\)\.filter\([^;]+;", "}));"))
+@without(Cut("data/history.js", r"conversation:c\.id\}\)\)\.filter\([^;]+;", "}));"))
 def test_entries_of_a_page_name_another_conversation(scene: Scene) -> None:
     """There the first would verify, and the second need no mark. The third has no real seq."""
     elsewhere, plain = scene.bob.encrypted_group(scene.ann), scene.bob.group(scene.ann)
@@ -532,7 +532,7 @@ def test_plain_text_is_inserted(scene: Scene) -> None:
     assert "Send me more" not in scene.page.content()
 
 
-@without(Cut("joined.js", r"if\(message\.encrypted\)return message;", ""))
+@without(Cut("data/entry.js", r"if\(message\.encrypted\)return message;", ""))
 def test_a_plain_edit_is_inserted(scene: Scene) -> None:
     """It would stand in an encrypted message, without a mark."""
     seq = scene.deliver(scene.first.send(scene.bob.keys, "Genuine"))

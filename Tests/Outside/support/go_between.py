@@ -196,18 +196,8 @@ class GoBetween:
 
 def _cut_scripts(site: Site, cuts: tuple[Cut, ...]) -> dict[str, str]:
     scripts: dict[str, str] = {}
-
-    def served(path: str) -> str:
-        return scripts.get(path) or site.call("GET", f"/{path}").body.decode()
-
     for cut in cuts:
-        path, code = cut.path, served(cut.path)
-        # The address of a joined module only names the file that has its code.
-        if joined := re.match(r'import\{\$joined\}from"[./]*([^"]*)";export const\{', code):
-            path = joined[1]
-            modules = re.split(r'\n(?="[^"]*":\(\)=>)', served(path))
-            (code,) = (module for module in modules if module.startswith(f'"{cut.path}"'))
-        changed, count = re.subn(cut.pattern, cut.replacement, code)
+        code = scripts.get(cut.path) or site.call("GET", f"/{cut.path}").body.decode()
+        scripts[cut.path], count = re.subn(cut.pattern, cut.replacement, code)
         assert count == 1, f"{cut.pattern} stands {count} times in {cut.path}"
-        scripts[path] = served(path).replace(code, changed)
     return scripts

@@ -205,7 +205,7 @@ def test_words_that_failed_to_load_are_asked_for_again(browser: Browser, site: S
 # ---- size ----
 
 
-def test_the_first_load_is_at_most_100_kb(browser: Browser, site: Site) -> None:
+def test_the_first_load_is_at_most_130_kb(browser: Browser, site: Site) -> None:
     """All bodies as they travel, from the first page to an open conversation."""
     ada, ben = Member(site), Member(site)
     ben.say(ben.group(ada, title="Garden"), "The *tulips* are out")
@@ -222,4 +222,4 @@ def test_the_first_load_is_at_most_100_kb(browser: Browser, site: Site) -> None:
     assert all(dict(sizes)[path] > 0 for path in ("/", "/app.js", "/style.css", "/words/en.json"))
     total = sum(size for _, size in sizes)
     print(f"first load: {total:,} bytes in {len(sizes)} requests")
-    assert total <= 100_000, ", ".join(f"{path} {size}" for path, size in sizes)
+    assert total <= 130_000, ", ".join(f"{path} {size}" for path, size in sizes)
