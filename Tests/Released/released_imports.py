@@ -1,8 +1,9 @@
-"""Exports that 35c5ef4 has imported, among them those that it misread.
+"""Exports that released versions have imported, among them those that 35c5ef4 misread.
 
-Run with that release in MAGPIE_BIN, this file stores `35c5ef4/imports.tar.xz`.
+Run with a release in MAGPIE_BIN, this file stores `COMMIT/imports.tar.xz`.
 """
 
+import argparse
 import json
 import tarfile
 import tempfile
@@ -13,7 +14,6 @@ from make_release import worth_keeping
 from released_processes import run, serve
 from released_versions import HERE
 
-ARCHIVE = HERE / "35c5ef4" / "imports.tar.xz"
 L, R = "\u200e", "\u200f"
 SCOPES = [None, "office"]
 
@@ -80,6 +80,11 @@ def bring(url: str, data: Path, case: Case, scope: str | None) -> str:
 
 def main() -> None:
     """Imports everything, and keeps the data directory."""
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("commit", help="the released commit, which names the folder")
+    out = HERE / parser.parse_args().commit / "imports.tar.xz"
+    if out.exists():
+        parser.error(f"{out} exists, and released data never changes")
     with tempfile.TemporaryDirectory() as folder:
         data = Path(folder, "imports")
         with serve(data, "--memory", "64", "--shards", "1", "--backups", "off") as server:
@@ -87,7 +92,7 @@ def main() -> None:
             for scope in SCOPES:
                 for case in cases(scope):
                     bring(server.url, data, case, scope)
-        with tarfile.open(ARCHIVE, "w:xz") as archive:
+        with tarfile.open(out, "w:xz") as archive:
             archive.add(data, data.name, filter=worth_keeping)
 
 

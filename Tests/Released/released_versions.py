@@ -10,6 +10,7 @@ VERSIONS = {
     "35c5ef4": ["one", "three", "killed", "backup"],
     "2e0e595": ["one", "three", "killed", "spread", "backup"],
 }
+VERSIONS_WITH_IMPORTS = list(VERSIONS)[1:]
 CLUSTER_SIZES = {"three": 3, "killed": 3, "spread": 6}
 PASSPHRASE = "released backup"
 # The stored clusters know their nodes by these addresses.

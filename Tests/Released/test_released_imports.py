@@ -1,7 +1,6 @@
 """An export that a released version has imported is not doubled by today's reading of it."""
 
 import json
-import subprocess
 import tempfile
 import uuid
 import zipfile
@@ -10,17 +9,19 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from released_imports import ARCHIVE, SCOPES, Case, bring, cases, mattermost
-from released_processes import run, serve
+from released_imports import SCOPES, Case, bring, cases, mattermost
+from released_processes import run, serve, unpack
+from released_versions import VERSIONS_WITH_IMPORTS
 
+pytestmark = pytest.mark.parametrize("version", VERSIONS_WITH_IMPORTS)
 Server = tuple[str, Path]
 
 
 @pytest.fixture
-def server() -> Iterator[Server]:
-    """The URL and the data directory of today's program on what 35c5ef4 has imported."""
+def server(version: str) -> Iterator[Server]:
+    """The URL and the data directory of today's program on what the version has imported."""
     with tempfile.TemporaryDirectory(prefix="magpie-released-") as folder:
-        subprocess.run(["tar", "--no-same-owner", "-xf", ARCHIVE, "-C", folder], check=True)
+        unpack(version, "imports", Path(folder))
         data = Path(folder, "imports")
         with serve(data, "--memory", "64", "--backups", "off") as process:
             process.await_ready(90)
@@ -41,18 +42,21 @@ def texts(url: str, data: Path) -> dict[str, list[str]]:
 
 
 @pytest.mark.parametrize("scope", SCOPES)
-def test_the_same_exports_add_only_what_was_lost(server: Server, scope: str | None) -> None:
+def test_the_same_exports_add_only_what_was_lost(
+    version: str, server: Server, scope: str | None
+) -> None:
     """To the conversations that are there."""
     before = texts(*server)
-    for case in cases(scope):
+    exports = [case if version == "35c5ef4" else case._replace(lost=()) for case in cases(scope)]
+    for case in exports:
         assert f"New here: {len(case.lost)} message" in bring(*server, case, scope), case
     after = texts(*server)
     assert after.keys() == before.keys()
     added = Counter(text for room in after for text in after[room][len(before[room]) :])
-    assert added == Counter(text for case in cases(scope) for text in case.lost)
+    assert added == Counter(text for case in exports for text in case.lost)
 
 
-def test_a_group_of_35c5ef4_belongs_to_its_own_scope(server: Server) -> None:
+def test_an_imported_group_belongs_to_its_own_scope(server: Server) -> None:
     """Later days join it. A namesake from another server does not, with or without a scope."""
     before = texts(*server)
     for second, scope in enumerate(["office", "other", None], 2):
