@@ -1,4 +1,4 @@
-"""A browser that the web client of 0.3.0 has used meets today's client."""
+"""A browser that a released web client has used meets today's client."""
 
 import hashlib
 import json
@@ -7,6 +7,8 @@ import subprocess
 from pathlib import Path
 
 from conftest import Keep
+from encrypting import bar, message, open_conversation, open_details, set_up
+from keyholders import Keyholder
 from people import Site
 from playwright.sync_api import Page, expect
 from proxies import Nginx
@@ -15,7 +17,7 @@ from servers import ROOT, Server, free_port, wait_until
 from tabs import Tabs, await_worker, enter, is_listed, press, row, write
 from week import STORED
 
-RELEASE = "35c5ef4"
+VERIFIED = "Verified on this device"
 PROXY = """
 server {{
     listen 127.0.0.1:{port};
@@ -48,16 +50,29 @@ RENEW_THE_WORKER = """async () => {
 KEPT_APP = "async () => navigator.serviceWorker.controller && (await fetch('app.js')).text()"
 
 
-def unpack_released_client(folder: Path) -> None:
+def unpack_released_client(folder: Path, commit: str = "35c5ef4") -> None:
     """Unpacks its files, and lists them in files.js as its server did."""
     folder.mkdir()
-    archive = ROOT / "Tests" / "Released" / RELEASE / "client.tar.xz"
+    archive = ROOT / "Tests" / "Released" / commit / "client.tar.xz"
     subprocess.run(["tar", "-xf", archive, "-C", folder], check=True)
+    # This tells the two clients apart even if app.js has not changed since the release.
+    with (folder / "app.js").open("a") as app:
+        app.write(f"\n// {commit}\n")
     tags = {
         str(path.relative_to(folder)): hashlib.sha256(path.read_bytes()).hexdigest()[:13]
         for path in folder.rglob("*.*")
     }
     (folder / "files.js").write_text(f"self.FILES = {json.dumps(tags)};")
+
+
+def renew_worker(page: Page, address: str, site: Site) -> None:
+    """Lets today's service worker replace the released one and its files, and closes the tab."""
+    # The page reloads when the new worker takes over, so a tab without scripts watches for that.
+    page.goto(f"{address}icon.svg")
+    page.evaluate(RENEW_THE_WORKER)
+    await_worker(page)
+    assert page.evaluate(KEPT_APP) == site.call("GET", "/app.js").body.decode()
+    page.close()
 
 
 def await_stored(page: Page, person: Member, store: str, text: str) -> None:
@@ -79,7 +94,7 @@ def draft(person: Member, room: str) -> str:
 def test_unsent_messages_and_drafts_outlive_an_upgrade(
     server: Server, site: Site, tabs: Tabs, own_folder: Path, keep: Keep
 ) -> None:
-    """A proxy serves the released files in front of today's server, until they are removed.
+    """A proxy serves the files of 0.3.0 in front of today's server, until they are removed.
 
     The API is out of reach until today's client has taken over. Otherwise the released one, which
     still opens from the worker's cache, would send everything itself.
@@ -132,14 +147,7 @@ def test_unsent_messages_and_drafts_outlive_an_upgrade(
     between = context.new_page()
     between.goto(address)
     expect(row(between, "Garden")).to_be_visible()
-    # The page reloads when the new worker takes over, so a tab without scripts watches for that.
-    between.goto(f"{address}icon.svg")
-    between.evaluate(RENEW_THE_WORKER)
-    new_app = site.call("GET", "/app.js").body.decode()
-    assert new_app != old_app
-    await_worker(between)
-    assert between.evaluate(KEPT_APP) == new_app
-    between.close()
+    renew_worker(between, address, site)
     assert texts(ben, garden) == ["Arrived"]
 
     # Today's client shows all that Ada wrote, without the server and without a new sign-in.
@@ -172,4 +180,68 @@ def test_unsent_messages_and_drafts_outlive_an_upgrade(
     wait_until(lambda: "Soup, perhaps" in texts(ben, kitchen), "the draft as a message")
     reply = ben.get(f"/v1/conversations/{kitchen}")["last"]["message"]
     assert int(reply["replyTo"]) == question
+    assert not errors
+
+
+def test_keys_and_verifications_outlive_an_upgrade(
+    server: Server, site: Site, tabs: Tabs, own_folder: Path, keep: Keep
+) -> None:
+    """Ann sets up encryption with the client of 0.4.0, and never types her recovery phrase."""
+    released, port = own_folder / "released", free_port()
+    unpack_released_client(released, "2e0e595")
+    settings = PROXY.format(port=port, files=released, outage=own_folder / "no", server=server.url)
+    keep(Nginx(own_folder / "nginx", settings, port))
+    address = f"http://127.0.0.1:{port}/"
+    ann = Member(site)
+    bob, carl = (Keyholder(site, site.register(displayName=n)).set_up() for n in ("Bob", "Carl"))
+    with_bob, with_carl = ann.direct(bob), ann.direct(carl)
+
+    # With the released client, Ann writes to both and verifies Bob.
+    old = tabs.open(address)
+    enter(old, ann.name)
+    is_listed(old)
+    set_up(old)
+    assert old.evaluate(KEPT_APP) == (released / "app.js").read_text()
+    for name, contact, room in (("Carl", carl, with_carl), ("Bob", bob, with_bob)):
+        contact.renew(room)
+        contact.tell(room, f"Here is {name}")
+        open_conversation(old, name)
+        expect(message(old, f"Here is {name}")).to_be_visible()
+        write(old, f"Hello {name}")
+        expect(message(old, f"Hello {name}")).to_be_visible()
+    details = open_details(old)
+    press(old, "Compare safety numbers", "Mark as verified")
+    expect(details).to_contain_text(VERIFIED)
+    context = old.context
+    old.close()
+
+    # Only Ann's stored identity opens Bob's new key epoch, and only her pin shows Carl's change.
+    bob.renew(with_bob)
+    bob.tell(with_bob, "Meanwhile")
+    carl.set_up().renew(with_carl)
+    shutil.rmtree(released)
+    renew_worker(context.new_page(), address, site)
+
+    new = context.new_page()
+    errors: list[str] = []
+    new.on("pageerror", lambda error: errors.append(str(error)))
+    new.goto(address)
+    is_listed(new)
+    open_conversation(new, "Bob")
+    earlier = ["Here is Bob", "Hello Bob", "Meanwhile"]
+    for text in earlier:
+        expect(message(new, text)).to_be_visible()
+    write(new, "Still me")
+    expect(message(new, "Still me")).to_be_visible()
+    assert bob.texts(with_bob) == [*earlier, "Still me"]
+    bob.tell(with_bob, "Welcome back")
+    expect(message(new, "Welcome back")).to_be_visible()
+    details = open_details(new)
+    expect(details).to_contain_text(VERIFIED)
+
+    bob.set_up().renew(with_bob)
+    expect(bar(new)).to_contain_text("Bob's safety number changed.")
+    expect(details).not_to_contain_text(VERIFIED)
+    open_conversation(new, "Carl")
+    expect(bar(new)).to_contain_text("Carl's safety number changed.")
     assert not errors
