@@ -1,7 +1,7 @@
 import ChatImport
 import Testing
 
-/// The readers of JSON. `Tests/Outside/exports.py` has a whole export of each program.
+/// The readers of JSON. `Tests/Outside/support/exports.py` has a whole export of each program.
 @Suite struct ProgramTests {
     private let telegram = #"""
         {"name": "Леся", "type": "personal_chat", "id": 2, "messages": [

@@ -4,7 +4,7 @@ import Testing
 
 @testable import MediaPrivacy
 
-/// `Tests/Outside/test_locations.py` has files that real programs wrote.
+/// `Tests/Outside/files/test_locations.py` has files that real programs wrote.
 @Suite struct LocationFilterTests {
     /// The file after the filter, which gets it in pieces of random sizes.
     private func filtered(_ file: [UInt8], seed: UInt64) -> [UInt8] {

@@ -428,7 +428,7 @@ final class FakeNode: SocketPort, RegistrationPort, SignInPort, ProfilePort, Peo
         reply(answer, .success(FakeUpload(self, type: request.type)))
     }
 
-    // Tests/Outside/test_resumable.py tries these with a real node.
+    // Tests/Outside/files/test_resumable.py tries these with a real node.
     func createUpload(_: UploadRequest, by _: Identity, answer: @escaping Answer<UploadState>) {
         reply(answer, .failure(.diskIsFull))
     }

@@ -41,4 +41,4 @@ def test_a_shortened_manifest_costs_no_table(serve: Serve) -> None:
     options = ["--listen", "127.0.0.1:0", "--memory", "64"]
     said = magpie("serve", "--data", server.data, *options, status=1)
     assert hashes(server.data) == before, said
-    assert "damaged" in said
+    assert "manifest" in said and "db repair" in said
