@@ -8,7 +8,7 @@ import WebClient
 /// The web client's files as the gateway serves them.
 enum WebFiles {
     /// The files by path, with `/files.js`.
-    static let files = embedded.merging(["/files.js": list(embedded)]) { $1 }
+    static let files = embedded.merging(workerFiles(for: embedded)) { $1 }
 
     private static let embedded = Dictionary(
         uniqueKeysWithValues: EmbeddedFile.all.map {
@@ -25,8 +25,8 @@ enum WebFiles {
         named.withLock { named in
             if named.nodeURLs != nodeURLs {
                 let page = ["/index.html": page(naming: nodeURLs)]
-                let list = list(embedded.merging(page) { $1 })
-                named = (nodeURLs, page.merging(["/files.js": list]) { $1 })
+                let worker = workerFiles(for: embedded.merging(page) { $1 })
+                named = (nodeURLs, page.merging(worker) { $1 })
             }
             return named.files
         }
@@ -39,6 +39,18 @@ enum WebFiles {
             #"name="nodes" content="""#,
             with: #"name="nodes" content="\#(urls.joined(separator: " "))""#)
         return file("index.html", [UInt8](text.utf8))
+    }
+
+    /// The list of `files`, and the decrypting worker with that list's tag in a comment. Chromium
+    /// fails to renew a module worker of which only an import has changed.
+    private static func workerFiles(for files: [String: StaticFile]) -> [String: StaticFile] {
+        let (list, path) = (list(files), "/decrypting-worker.js")
+        guard let plain = files[path] else { preconditionFailure("the client has \(path)") }
+        // The worker looks for the listed tag inside the served one.
+        let worker = StaticFile(
+            bytes: ByteBuffer(string: String(buffer: plain.bytes) + "// \(list.tag)\n"), gzip: nil,
+            type: type(of: path), tag: plain.tag + list.tag)
+        return ["/files.js": list, path: worker]
     }
 
     /// `/files.js` names each of the other files with its tag. The service worker imports it to

@@ -116,6 +116,7 @@ def test_a_node_that_joins_is_accepted_without_a_restart(start_nodes: StartNodes
     """The service worker's list changes too, so that it renews the page and its policy."""
     first, second, _ = start_nodes().all
     url, before = f"http://127.0.0.1:{free_port()}", second.site.call("GET", "/files.js").body
+    old_worker = second.site.call("GET", "/decrypting-worker.js")
     assert not accepts(second.site, url)
     peer = f"127.0.0.1:{free_port()}"
     done = first.admin("add-node", "--node", "4", "--peer", peer, "--node-url", url)
@@ -124,6 +125,9 @@ def test_a_node_that_joins_is_accepted_without_a_restart(start_nodes: StartNodes
     page, after = second.site.call("GET", "/"), second.site.call("GET", "/files.js").body
     assert url in policy(second.site)["connect-src"] and url.encode() in page.body
     assert after != before and page.headers["ETag"].encode() in after
+    # Chromium cannot renew a module worker of which only an import has changed.
+    worker = second.site.call("GET", "/decrypting-worker.js")
+    assert worker.body != old_worker.body and worker.headers["ETag"] != old_worker.headers["ETag"]
 
 
 def test_a_page_can_read_that_a_node_is_starting(start_nodes: StartNodes) -> None:
