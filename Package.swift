@@ -293,8 +293,9 @@ folder(
         "magpie",
         [
             "Bytes", "Platform", "Secrets", "Outbound", "ChatModel", "ChatMedia", "ChatImport",
-            "Backup", "WireProtocol", "Gateway", "Relay", "NodeDirectory", "ClusterControl",
-            "MagpieServer", argumentParser, asyncHTTPClient, logging, nioCore, nioHTTP1, nioSSL,
+            "Backup", "WireProtocol", "Gateway", "Relay", "NodeCore", "NodeDirectory",
+            "ClusterControl", "MagpieServer", argumentParser, asyncHTTPClient, logging, nioCore,
+            nioHTTP1, nioSSL,
         ], links: ["mimalloc"], settings: unoptimized))
 
 folder(

@@ -130,9 +130,9 @@ enum House {
         ],
         "magpie": [
             "Platform", "Secrets", "Outbound", "ChatModel", "ChatMedia", "ChatImport", "Backup",
-            "WireProtocol", "Gateway", "Relay", "NodeDirectory", "ClusterControl", "MagpieServer",
-            "ArgumentParser", "AsyncHTTPClient", "Foundation", "Logging", "NIOCore", "NIOHTTP1",
-            "NIOSSL",
+            "WireProtocol", "Gateway", "Relay", "NodeCore", "NodeDirectory", "ClusterControl",
+            "MagpieServer", "ArgumentParser", "AsyncHTTPClient", "Foundation", "Logging", "NIOCore",
+            "NIOHTTP1", "NIOSSL",
         ],
         // Tools and Benchmarks
         "MagpieDump": [

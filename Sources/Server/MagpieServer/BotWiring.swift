@@ -1,6 +1,7 @@
 import ChatNode
 import Logging
 import NodeCore
+import NodeFeatures
 import Outbound
 import Platform
 import SlackAPI

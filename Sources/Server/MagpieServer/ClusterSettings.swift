@@ -1,6 +1,6 @@
 import ChatModel
 import Foundation
-import NodeCore
+package import NodeCore
 import PeerLink
 
 /// The `cluster` object of a configuration file.

@@ -1,6 +1,7 @@
 import ACME
 import ChatModel
 import ChatNode
+import ClusterControl
 import Gateway
 package import Logging
 import NIOCore

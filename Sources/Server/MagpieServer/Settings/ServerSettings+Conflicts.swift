@@ -1,4 +1,5 @@
 import ChatNode
+import NodeCore
 
 extension ServerSettings {
     private typealias Property = PartialKeyPath<ServerConfiguration>

@@ -1,6 +1,7 @@
 import Bytes
 package import ChatMedia
 import ChatNode
+import ClusterControl
 import Session
 import ShardStore
 

@@ -1,5 +1,7 @@
 import Bytes
 import ChatNode
+import ClusterControl
+import NodeCore
 
 /// `GET /admin/server`: how the server is, for operators who read neither logs nor metrics.
 package struct ServerSummary: Codable, Sendable {

@@ -2,6 +2,7 @@ import ArgumentParser
 import Bytes
 import ChatModel
 import MagpieServer
+import NodeCore
 import NodeDirectory
 import Platform
 

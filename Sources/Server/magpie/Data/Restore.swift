@@ -3,6 +3,7 @@ import Backup
 import Bytes
 import Foundation
 import MagpieServer
+import NodeCore
 import NodeDirectory
 import Platform
 

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Bytes
 import MagpieServer
+import NodeCore
 import NodeDirectory
 import Platform
 

@@ -1,6 +1,7 @@
 import Bytes
 import ChatNode
 import Foundation
+import NodeCore
 import Testing
 
 @testable import MagpieServer
