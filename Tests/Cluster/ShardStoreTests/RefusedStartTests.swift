@@ -12,11 +12,12 @@ import Testing
     private let disk = SimulatedFileSystem(seed: 1)
     private let rows: TreeModel
 
-    /// A first run that has made tables, and has dropped the log behind them.
+    /// A first run that has made tables, and has dropped the log behind them. Its manifest still
+    /// begins with an empty tree.
     init() throws {
-        let node = try StoreNode(disk, seed: 1)
+        let node = try StoreNode(disk, seed: 1, manifestBytes: 1 << 20)
         try node.settle()
-        for number in UInt64(1)...28 {
+        for number in UInt64(1)...60 {
             #expect(node.propose(ShardID(number % 3), number))
             try node.settle()
         }

@@ -133,7 +133,7 @@ final class StoreNode {
     init(
         _ disk: SimulatedFileSystem, seed: UInt64, tiny: Bool = true,
         segmentBytes: Int? = nil, shards: [ShardPlacement] = StoreNode.shards,
-        hasPeers: Bool = false,
+        hasPeers: Bool = false, manifestBytes: UInt64 = 2000,
         isOwn: (ReplicaID) -> Bool = { _ in false },
         accept: (RecoveredStore) throws -> Void = { _ in }
     ) throws {
@@ -146,7 +146,7 @@ final class StoreNode {
             tree.tableBytes = 800
             tree.levelZeroTables = 2
             tree.levelBaseBytes = 1500
-            tree.manifestBytes = 2000
+            tree.manifestBytes = manifestBytes
         }
         var options = ShardStoreOptions(tree: tree)
         options.replication.log = SegmentLogOptions(
