@@ -78,16 +78,37 @@ duration() {
     if [ "$1" -lt 60 ]; then echo "$1 s"; else echo "$(($1 / 60)) min $(($1 % 60)) s"; fi
 }
 
+# wrap_toolchain FOLDER: mirrors Swift's toolchain by links, with the scripts of Tools/lib/compilers as
+# its compilers. SwiftPM has no other way to give flags to one module of another package, and it
+# looks for the rest of the toolchain beside the compiler.
+wrap_toolchain() {
+    local real file
+    real=$(swiftc -print-target-info | sed -n 's|.*"runtimeResourcePath": "\(.*\)/lib/swift".*|\1|p')
+    [ -x "$real/bin/swiftc" ] || fail "swiftc does not say where its toolchain is: use Swift from swift.org"
+    if [ "$(readlink "$1/real")" != "$real" ]; then
+        rm -rf "$1"
+        mkdir -p "$1/bin"
+        ln -s "$real"/bin/* "$1/bin"
+        ln -s "$real"/{include,lib,libexec,share} "$1"
+        ln -s "$real" "$1/real"
+    fi
+    for file in "$root"/Tools/lib/compilers/*; do
+        cmp -s "$file" "$1/bin/${file##*/}" || cp --remove-destination "$file" "$1/bin"
+    done
+}
+
 # swift_in CONFIGURATION COMMAND ARGUMENT...: `swift build` or `swift test` with the project's flags.
 # All scripts pass the same ones, since SwiftPM compiles again when a flag changes.
 swift_in() {
-    local flags=(-c "$1")
+    local flags=(-c "$1") toolchain=$PWD/.build/toolchain
+    wrap_toolchain "$toolchain"
     # Debug information is most of a release program's size and much of its build's time.
     [ "$1" = debug ] || [ "${DEBUG_INFO:-}" = true ] || flags+=(-debug-info-format none)
     # Tests and programs share one build: optimized, with all assertions.
     [ "${TESTABLE:-}" != true ] || flags+=(--traits Testable)
     # SwiftPM plans anew for half a minute when a variable differs, so those of the scripts stay out.
-    env -u _ -u OLDPWD -u SHLVL -u SECONDS_BEFORE swift "$2" "${flags[@]}" "${@:3}"
+    env -u _ -u OLDPWD -u SHLVL -u SECONDS_BEFORE SWIFT_EXEC="$toolchain/bin/swiftc" CC="$toolchain/bin/clang" \
+        swift "$2" "${flags[@]}" "${@:3}"
 }
 
 # Says twice a minute that the build goes on, for as long as the script lives. The compiler is silent
