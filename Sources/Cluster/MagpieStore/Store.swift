@@ -25,8 +25,8 @@ public final class Store: Sendable {
     /// Tools use the tree to read further keyspaces, and to steer compaction.
     package let tree: Tree
     private let isOpen: Atomic<Bool> = Atomic(true)
-    /// Overlapping range deletes take quadratic room in a memtable, which can be frozen only between
-    /// log entries. So batches with many of them take turns, and never share an entry.
+    /// Overlapping range deletes take quadratic room in a memtable, which can be frozen only
+    /// between log entries. So batches with many of them take turns, and never share an entry.
     private let rangeDeleteTurn: Mutex<Void> = Mutex(())
     /// A checkpoint holds this mutex, so that ``close()`` waits for it.
     private let directory: Mutex<StoreDirectory>

@@ -131,8 +131,8 @@ final class StoreFiles: @unchecked Sendable {
         }
     }
 
-    /// Reads the log, and refuses a tree whose unlisted tables may hold what the log lacks. The tree
-    /// gets the blame, so that a node which is rebuilt sets these tables aside.
+    /// Reads the log, and refuses a tree whose unlisted tables may hold what the log lacks. The
+    /// tree gets the blame, so that a node which is rebuilt sets these tables aside.
     private static func readLog(
         _ fileSystem: any FileSystem, _ directory: String, _ tree: Tree,
         _ positions: [ShardPosition],
