@@ -40,7 +40,7 @@ enum House {
         ],
         "MagpieStore": [
             "Platform", "RecordLog", "LSMTree", "RaftCore", "Replication", "ClusterModel",
-            "ShardStore",
+            "ShardStore", "FoundationEssentials",
         ],
         // Chat
         "ChatModel": ["ClusterModel"],

@@ -32,8 +32,8 @@ struct StoreDirectory: Sendable {
             if let other = names.first, !names.contains("STORE") {
                 throw StoreError(
                     .wrongDirectory,
-                    "\(path) is not a store, since it holds '\(other)' but no file STORE: a new "
-                        + "store needs an empty directory")
+                    "\(path) holds '\(other)' but no file STORE: choose another directory, or, "
+                        + "if this was a store, restore that file")
             }
             return try Self.lock(path, files)
         }
@@ -66,7 +66,7 @@ struct StoreDirectory: Sendable {
             do {
                 try linkTables(target + "/tree")
             } catch {
-                try? files.removeAll(target + "/tree")
+                for name in ["/tree", "/LOCK"] { try? files.removeAll(target + name) }
                 guard let disk = DiskError.behind(error), disk.operation == "link",
                     !disk.isWaitedOut
                 else { throw error }

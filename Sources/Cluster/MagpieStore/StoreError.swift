@@ -1,8 +1,9 @@
+public import FoundationEssentials
 import Platform
 import ShardStore
 
 /// Why a call to a ``Store`` failed.
-public struct StoreError: Error, CustomStringConvertible {
+public struct StoreError: LocalizedError, CustomStringConvertible {
     /// A kind of failure. Later versions may add kinds, so this is not an enumeration.
     public struct Code: Hashable, Sendable, CustomStringConvertible {
         /// The name of the code.
@@ -28,6 +29,8 @@ public struct StoreError: Error, CustomStringConvertible {
     public let code: Code
     /// A message that names the file or the limit, and the remedy.
     public let description: String
+    /// The same message, for `localizedDescription`.
+    public var errorDescription: String? { description }
 
     init(_ code: Code, _ description: String) {
         self.code = code

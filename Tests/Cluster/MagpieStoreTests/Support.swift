@@ -16,7 +16,7 @@ func code(saying words: String, _ body: () throws -> Any?) -> StoreError.Code? {
         _ = try body()
         return nil
     } catch {
-        return "\(error)".contains(words) ? (error as? StoreError)?.code : nil
+        return error.localizedDescription.contains(words) ? (error as? StoreError)?.code : nil
     }
 }
 
