@@ -98,7 +98,7 @@ struct NodeOpening {
                 switch error {
                 case .log(let cause) where cause.isCorrupt:
                     try setAside(isTreeSound: true, "\(error)")
-                case .tree(let cause) where cause.isCorrupt:
+                case .tree(let cause) where cause.isCorrupt || cause.diskError?.reason == .notFound:
                     try setAside(isTreeSound: false, "\(error)")
                 default: throw error
                 }
