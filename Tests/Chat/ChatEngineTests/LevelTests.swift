@@ -50,6 +50,7 @@ import Testing
         "Random commands at a released level write what its release writes",
         arguments: [
             (.first, 2_216_387_867_057_945_496), (.discreet, 15_722_553_568_817_045_618),
+            (.careful, 11_951_062_622_685_189_212),
         ] as [(ShardLevel, UInt64)])
     func releasedAtRandom(level: ShardLevel, written: UInt64) throws {
         var world = World { $0.smallGroupMembers = 3 }
