@@ -43,9 +43,9 @@ final class Verifier: @unchecked Sendable {
 
     /// Begins a round, by default with the first blob, also when one is running.
     func begin(bytesPerSecond: UInt64, from saved: VerificationProgress = VerificationProgress()) {
-        site.report.withLock { $0.damagedFiles = 0 }
         // Reads would push the last handles of deleted volumes out of the cache.
         volumes.rescueDeletedVolumes()
+        site.report.withLock { $0.damagedFiles = volumes.takeRescuedCount() }
         volumes.reread()
         let isRunning = left != nil
         let hashes = site.blobs.hashes { $0 >= saved.next ?? $0 }

@@ -10,6 +10,7 @@ final class VolumeWatch: Sendable {
         Duration.seconds(10)...Duration.seconds(3_600)
 
     private let site: MediaSite
+    private let rescuedCount: Atomic<UInt64> = Atomic(0)
 
     init(_ site: MediaSite) { self.site = site }
 
@@ -53,6 +54,9 @@ final class VolumeWatch: Sendable {
         site.compare()
     }
 
+    /// How many files were in the volumes that were written again since the last call.
+    func takeRescuedCount() -> UInt64 { rescuedCount.exchange(0, ordering: .relaxed) }
+
     /// Returns false if something has failed.
     @discardableResult
     func rescueDeletedVolumes(onlyOpen: Bool = false) -> Bool {
@@ -66,7 +70,7 @@ final class VolumeWatch: Sendable {
                     site.compare()
                 } else {
                     site.hooks.notice("\(rescue.path) was gone; rewrote it from its open file")
-                    site.report.withLock { $0.damagedFiles += UInt64(rescue.blobCount) }
+                    rescuedCount.add(UInt64(rescue.blobCount), ordering: .relaxed)
                 }
             }
             return rescues.allSatisfy { $0.failure == nil }
