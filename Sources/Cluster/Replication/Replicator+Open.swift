@@ -1,6 +1,6 @@
 import Bytes
 package import Platform
-package import RaftCore
+import RaftCore
 package import RecordLog
 
 extension Replicator {
@@ -61,14 +61,6 @@ extension Replicator {
         replacedGroups.append(position)
         extents.release(position, through: LogIndex.max)
         (isErasing, endsSegment, isReleaseDue) = (true, true, true)
-    }
-
-    /// The entries of each group above its start, decided or not. For a node that is to go on
-    /// without its cluster.
-    package static func entries(
-        _ fileSystem: any FileSystem, _ directory: String, groups starts: [GroupStart]
-    ) throws(LogError) -> [GroupID: [Entry]] {
-        try RecoveredLog(fileSystem, directory, groups: starts).entries
     }
 }
 

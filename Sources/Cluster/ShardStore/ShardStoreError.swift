@@ -44,11 +44,6 @@ package enum ShardStoreError: DiskErrorCarrier, Sendable, CustomStringConvertibl
     }
 }
 
-extension LogError {
-    /// True when bytes that were durable can't be read.
-    package var isCorrupt: Bool { if case .corrupt = self { true } else { false } }
-}
-
 extension TreeError {
     /// True when bytes that were durable can't be read.
     package var isCorrupt: Bool { if case .corrupt = self { true } else { false } }
