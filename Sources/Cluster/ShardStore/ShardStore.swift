@@ -154,7 +154,7 @@ package final class ShardStore: Sendable {
             files: files, clock: clock, options: options, cluster: cluster, meters: meters,
             leadership: leadership,
             reports: reports, outlets: consensusOutlets(source, fetcher), events: events)
-        let watch = FileWatch(files, notice: events.damage) { [weak self] in
+        let watch = FileWatch(files, meters, notice: events.damage) { [weak self] in
             // A segment goes only when a cut has moved on from it.
             for shard in self?.owners.map.all ?? [] { self?.beat(shard) }
             _ = self?.run { _ = apply.cut() }
@@ -352,6 +352,9 @@ package final class ShardStore: Sendable {
 
     /// Has what was erased so far leave log and tables now, instead of within hours.
     package func purge() { applyBox.putCompletion(.purge) }
+
+    /// Whether the directory was moved or deleted, so that no start would find new writes.
+    package var isDirectoryGone: Bool { meters.isDirectoryGone.load(ordering: .relaxed) }
 
     /// How many entries have erased something since the start.
     package var erasureCount: UInt64 { meters.erasures.load(ordering: .relaxed) }

@@ -4,6 +4,8 @@ import Synchronization
 package final class StoreMeters: Sendable {
     /// See ``ShardStore/erasureCount``.
     let erasures: Atomic<UInt64> = Atomic(0)
+    /// See ``ShardStore/isDirectoryGone``.
+    let isDirectoryGone: Atomic<Bool> = Atomic(false)
     private let applied = Atomic<UInt64>(0)
     private let appliedEntries = Atomic<UInt64>(0)
     private let busy = Atomic<UInt64>(0)

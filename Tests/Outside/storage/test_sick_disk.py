@@ -5,6 +5,7 @@ import re
 import shutil
 import subprocess
 import tempfile
+import uuid
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -166,6 +167,16 @@ def test_a_cleaner_deletes_log_and_tables_of_a_running_node(one: Lived, end: str
     node.restart()
     one.chat.check(node.site)
     fresh.check(node.site)
+
+
+def test_a_node_without_its_directory_refuses_messages(one: Lived, own_folder: Path) -> None:
+    node, chat = one.reset(), one.chat
+    assert starts(node)
+    shutil.rmtree(node.data.rename(own_folder / "gone"))
+    await_log(node, "the data directory was moved or deleted")
+    message = {"cid": str(uuid.uuid4()), "text": "No start would find this"}
+    assert chat.ada.status("POST", f"/v1/conversations/{chat.room}/entries", message) == 503
+    assert texts(chat.ben, chat.room) == list(chat.sent)
 
 
 @pytest.mark.slow

@@ -12,6 +12,7 @@ final class FileWatch: Sendable {
     private static let looksPerRetry: Int = 12
 
     private let files: StoreFiles
+    private let meters: StoreMeters
     private let notice: @Sendable (String) -> Void
     private let flush: @Sendable () -> Void
     /// What has been said since the last retry.
@@ -19,10 +20,11 @@ final class FileWatch: Sendable {
 
     /// - Parameter flush: puts all applied entries into tables, so that the log can let them go.
     init(
-        _ files: StoreFiles, notice: @escaping @Sendable (String) -> Void,
+        _ files: StoreFiles, _ meters: StoreMeters, notice: @escaping @Sendable (String) -> Void,
         flush: @escaping @Sendable () -> Void
     ) {
         self.files = files
+        self.meters = meters
         self.notice = notice
         self.flush = flush
     }
@@ -43,6 +45,7 @@ final class FileWatch: Sendable {
     /// Returns at once. Log and tree do the work on their own lanes, before they close.
     func look() {
         files.replicator.rescueFiles { [self] rescue in
+            meters.isDirectoryGone.store(rescue.isDirectoryGone, ordering: .relaxed)
             if rescue.isDirectoryGone {
                 return warn(
                     "the data directory was moved or deleted while the node ran: put it back, or "

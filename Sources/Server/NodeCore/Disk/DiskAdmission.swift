@@ -30,13 +30,18 @@ package struct DiskAdmission: Sendable {
                 .readOnly, "what this changes is in a damaged table: see the server's log",
                 retryAfterMs: Self.fullRetryMs)
         }
-        if disk.takesAll { return nil }
+        if disk.takesAll, !disk.isDirectoryGone { return nil }
         if command.isAddition { return additionRefusal }
         return disk.room == .exhausted && command.needsRoom ? .diskIsFull : nil
     }
 
     /// Why users can't add anything now; nil when they can.
     package var additionRefusal: ServiceError? {
+        if disk.isDirectoryGone {
+            return ServiceError(
+                .unavailable, "the server's data directory is gone: see its log",
+                retryAfterMs: Self.fullRetryMs)
+        }
         if disk.takesAll { return nil }
         let report = disk.report
         if report.room != .ample { return inodeRefusal ?? .diskIsFull }

@@ -111,6 +111,9 @@ package final class DiskWatch: @unchecked Sendable {
     /// True while nothing is refused because of the disk. Any thread; cheap.
     package var takesAll: Bool { !isShort.load(ordering: .relaxed) }
 
+    /// See ``ShardStore/isDirectoryGone``. Any thread.
+    var isDirectoryGone: Bool { store.isDirectoryGone }
+
     /// Whether the search index may merge and rebuild. Any thread.
     package var hasRoomForSearch: Bool { room == .ample && report.fullSearchFolder == nil }
 
