@@ -94,15 +94,23 @@ extension Applier {
         guard let message = EncryptedMessage(encrypted) else {
             throw ServiceError(.invalidArgument, "encrypted: has a wrong length or version")
         }
+        _ = try message.number(ifUnder: newest)
+    }
+}
+
+extension EncryptedMessage {
+    /// The number of the newest key epoch. Throws unless the message may be written under it.
+    func number(ifUnder newest: NewestKeyEpoch?) throws -> UInt32 {
         guard let newest else {
             throw ServiceError(.staleKeyEpoch, "this conversation has no key epoch")
         }
-        guard newest.hash[...] == message.keyEpochHash else {
+        guard newest.hash[...] == keyEpochHash else {
             throw ServiceError(.staleKeyEpoch, "the newest key epoch is another: load it")
         }
         guard !newest.isStale else {
             throw ServiceError(.staleKeyEpoch, "the members have changed: begin a new key epoch")
         }
+        return newest.number
     }
 }
 

@@ -42,11 +42,34 @@ extension ChatQueries {
         else { throw ServiceError(.notFound, "no such conversation") }
         if head.keyEpoch?.hash == hash { return false }
         try view.check(record, signedBy: signer, head)
-        for member in record.members where try identity(of: member.user) != member.identity.bytes {
+        if let user = try outdatedMember(of: record) {
             throw ServiceError(
-                .staleKeyEpoch, "record: does not list the present identity of \(member.user)")
+                .staleKeyEpoch, "record: does not list the present identity of \(user)")
         }
         return true
+    }
+
+    /// The users whose keys open a message. Throws if one of them has replaced those keys, or if
+    /// the message does not name the newest key epoch.
+    package func readers(
+        of message: EncryptedMessage, by writer: UserID, in conversation: ConversationID
+    ) throws -> [UserID] {
+        guard let (head, member) = try place(of: writer, in: conversation), member.left == nil
+        else { throw ServiceError(.notFound, "no such conversation") }
+        if let refusal = try view.objection(toWriter: writer, member, in: conversation, head) {
+            throw refusal
+        }
+        let number = try message.number(ifUnder: head.keyEpoch)
+        let row = try view.row(
+            .conversations, KeySchema.keyEpoch(conversation, number), KeyEpochRow.self)
+        guard let record = row.flatMap({ KeyEpochRecord($0.record) }),
+            try outdatedMember(of: record) == nil
+        else { throw ServiceError(.staleKeyEpoch, "a member has new keys: begin a new key epoch") }
+        return record.members.map(\.user)
+    }
+
+    private func outdatedMember(of record: KeyEpochRecord) throws -> UserID? {
+        try record.members.first { try identity(of: $0.user) != $0.identity.bytes }?.user
     }
 
     /// The next key epochs that list the asker, and for a present member the newest; nil for

@@ -111,7 +111,7 @@ extension Closures {
     private func accountSteps(_ rows: OfflineRows) throws -> [Step] {
         var steps: [Step] = []
         let users = Set(accounts.keys).union(credentials.keys).union(devices.keys)
-        for user in users.union(eventsURLs.keys).sorted() {
+        for user in users.union(eventsURLs.keys).union(identities.keys).sorted() {
             guard let name = try name(of: user, rows) else { continue }
             func add(_ kind: String, _ perform: @escaping (inout Applier) throws -> Void) {
                 steps.append(
@@ -123,6 +123,12 @@ extension Closures {
             if let credential = credentials[user] {
                 add("new passwords") {
                     $0.rows.put(.accounts, KeySchema.credential(user), credential)
+                }
+            }
+            // Rows of earlier levels have no encrypted conversation, and no place for keys.
+            if let row = identities[user], try rows.level() >= .careful {
+                add("new encryption keys") {
+                    $0.rows.put(.accounts, KeySchema.identities(user), row)
                 }
             }
             if let url = eventsURLs[user] {

@@ -3,7 +3,8 @@ import ChatModel
 package import LSMTree
 
 /// The ways in that newer rows have closed and older rows still have open: a key, passwords,
-/// devices, rights, memberships and invitations. Going back to the older rows must not open them.
+/// devices, encryption keys, rights, memberships and invitations. Going back to the older rows must
+/// not open them.
 ///
 /// It holds only the differences. First ``expect(_:key:)`` the older rows that may have changed,
 /// then ``note(_:key:value:older:)`` the newer rows that stand in their place.
@@ -22,6 +23,7 @@ package struct Closures {
     private(set) var needsInvitation = false
     private(set) var accounts: [UserID: Account] = [:]
     private(set) var credentials: [UserID: [UInt8]] = [:]
+    private(set) var identities: [UserID: IdentitiesRow] = [:]
     /// Of bots whose events no longer go to the older URL; empty for none.
     private(set) var eventsURLs: [UserID: String] = [:]
     /// What deleted accounts are shown as.
@@ -97,6 +99,13 @@ package struct Closures {
         case .password: if try changesOlderAccount() { credentials[user] = Array(value) }
         case .device: devices[user]?.remove(Self.lastID(key))
         case .account: if try changesOlderAccount() { accounts[user] = try newer(Account.self) }
+        case .identities:
+            guard try changesOlderAccount() else { return }
+            let after: IdentitiesRow = try newer()
+            let known = try older.identities(user).items.map(\.identity.identity)
+            if let newest = after.items.first, !known.contains(newest.identity.identity) {
+                identities[user] = after
+            }
         case .eventsURL:
             guard try changesOlderAccount() else { return }
             let url = try newer(BotSettings.self).eventsURL

@@ -51,6 +51,8 @@ extension ShardLevel {
 
     /// Three nodes own a user's presence, and last seen times are written in batches.
     package var partitionsPresence: Bool { self >= .careful }
+    /// Every node compares the key epoch of a message with its members' present identities.
+    package var refusesReplacedKeys: Bool { self >= .sturdy }
 
     /// An empty batch takes a shard's time back to the leader's clock.
     var correctsTimeAhead: Bool { self >= .discreet }

@@ -34,19 +34,13 @@ package final class AccountChanges: Sendable {
         }
         shards.propose(inTurn: commands.map(Command.people), orRefuse: answer) { [self] in
             switch change {
-            case .setDisabled(true): afterLeases { answer(.success(())) }
-            case .delete, .endGuest: afterLeases { [self] in doChores(of: user, answer: answer) }
+            case .setDisabled(true): shards.afterLeases { answer(.success(())) }
+            case .delete, .endGuest:
+                shards.afterLeases { [self] in doChores(of: user, answer: answer) }
             case .setWriters: doChores(of: user, answer: answer)
             default: answer(.success(()))
             }
         }
-    }
-
-    private func afterLeases(_ job: @escaping @Sendable () -> Void) {
-        #if PlantedBugs
-            if PlantedBug.skipLeaseWait.isOn { return job() }
-        #endif
-        if shards.isAlone { job() } else { shards.later(after: AccountLeases.wait, job) }
     }
 
     /// Proposes what the rows ask for, round after round, until nothing is left but what is refused

@@ -1,13 +1,16 @@
+import Bytes
 package import ChatModel
+import NodeCore
 import Replication
 import Synchronization
 
-/// Lets a socket's sends into the log without reading whether its account is still open.
+/// Lets a socket's sends into the log without reading whether its account is still open, and lets
+/// encrypted ones rely on this node's copy of their readers' identities.
 ///
 /// An account and a conversation lie in different shards, so apply cannot check. A read barrier
 /// for each send would double its latency. Instead, one barrier on a shard vouches for all of its
-/// accounts for ``lengthMs``, and whoever closes an account in a cluster waits longer than that
-/// before answering. By then each node has either applied the change or has no lease.
+/// accounts for ``lengthMs``, and whoever closes an account or replaces its keys in a cluster waits
+/// longer than that before answering. By then each node has applied the change or has no lease.
 package final class AccountLeases: Sendable {
     static let lengthMs: Milliseconds = 2_000
     /// With room for clocks that run at different speeds.
@@ -57,5 +60,15 @@ package final class AccountLeases: Sendable {
             state.closed = state.closed.filter { nowMs < $0.value + 60_000 }
             return state.closed.keys.sorted()
         }
+    }
+}
+
+extension Shards {
+    /// Runs `job` once no node trusts accounts as they were before now.
+    func afterLeases(_ job: @escaping @Sendable () -> Void) {
+        #if PlantedBugs
+            if PlantedBug.skipLeaseWait.isOn { return job() }
+        #endif
+        if isAlone { job() } else { later(after: AccountLeases.wait, job) }
     }
 }

@@ -25,6 +25,8 @@ package final class ChangeLookUp: Sendable {
         var hasIdentity = false
         /// The bots among those whom the command may make members.
         var bots: [UserID] = []
+        /// The users whose identities an encrypted message was compared with.
+        var readers: [UserID] = []
     }
 
     private let names: Names
@@ -112,6 +114,11 @@ package final class ChangeLookUp: Sendable {
             }
         }
         if let content = message.change.content {
+            if let encrypted = content.encrypted.flatMap({ EncryptedMessage($0) }),
+                let conversation = message.conversation ?? found.pair
+            {
+                found.readers = try queries.readers(of: encrypted, by: user, in: conversation)
+            }
             found.media = try attachments.lookUp(
                 content.media, areEncrypted: content.encrypted != nil, for: user, queries)
             found.showsBlobs = !found.media.isEmpty

@@ -66,7 +66,7 @@ package final class Changes: ChangePort {
         _ answer: @escaping Answer<CommandResult>, done: @escaping @Sendable () -> Void
     ) {
         let (user, start) = (identity.user, attachments.beginLookUp())
-        find(request, user, freshness(for: request, identity)) { [self] result in
+        findWithPresentKeys(request, user, freshness(for: request, identity)) { [self] result in
             switch result {
             case .success(let found) where found.showsBlobs:
                 let command = lookUp.command(request, user, found)
@@ -99,18 +99,22 @@ package final class Changes: ChangePort {
 
     /// Whether the asker's account is open, as far as that is known without the rows.
     private func isKnownOpen(_ identity: Identity) -> Bool {
-        if identity.confirmed == nil, !shards.isAlone {
-            let (shard, nowMs) = (shards.shard(of: identity.user.slot), shards.monotonicMs)
-            let (holds, isRenewalDue) = leases.check(shard, nowMs: nowMs)
-            if isRenewalDue, let slots = shards.map.slots(of: shard, .accounts) {
-                shards.confirm(.of([slots.lowerBound])) { [leases] error in
-                    if error == nil { leases.renew(shard, from: nowMs) }
-                }
+        (identity.confirmed != nil || isLeased(identity.user.slot))
+            && !leases.wasClosed(identity.user)
+    }
+
+    /// Whether this node's copy of a slot's accounts can be trusted without a read barrier.
+    private func isLeased(_ slot: Slot) -> Bool {
+        if shards.isAlone { return true }
+        let (shard, nowMs) = (shards.shard(of: slot), shards.monotonicMs)
+        let (holds, isRenewalDue) = leases.check(shard, nowMs: nowMs)
+        if isRenewalDue, let slots = shards.map.slots(of: shard, .accounts) {
+            shards.confirm(.of([slots.lowerBound])) { [leases] error in
+                if error == nil { leases.renew(shard, from: nowMs) }
             }
-            // A child does not inherit the lease, which may have been renewed behind the split.
-            guard holds, shards.shard(of: identity.user.slot) == shard else { return false }
         }
-        return !leases.wasClosed(identity.user)
+        // A child does not inherit the lease, which may have been renewed behind the split.
+        return holds && shards.shard(of: slot) == shard
     }
 
     /// How new the rows must be for the first look-up.
@@ -146,6 +150,31 @@ package final class Changes: ChangePort {
         shards.propose(inTurn: blobs.map(Command.retireBlob), orRefuse: refused) { next(nil) }
     }
 
+    /// Runs the look-up, and repeats it behind a read barrier if it has compared identities that no
+    /// lease vouched for. Only the look-up tells whose identities matter, and a shard that has none
+    /// of them may be down.
+    private func findWithPresentKeys(
+        _ request: ChangeRequest, _ user: UserID, _ freshness: Freshness,
+        _ next: @escaping Answer<Found>
+    ) {
+        guard request.isEncrypted, !shards.isAlone else {
+            return find(request, user, freshness, next)
+        }
+        let leased = shards.map.dataShards.compactMap { shard -> ClosedRange<Slot>? in
+            guard let slots = shards.map.slots(of: shard, .accounts), isLeased(slots.lowerBound)
+            else { return nil }
+            return shards.map.slots(of: shard, .accounts)
+        }
+        let confirm: Answer<Found> = unlessRefused(next) { [self] found in
+            let unsure = found.readers.map(\.slot).filter { slot in
+                !leased.contains { $0.contains(slot) }
+            }
+            if unsure.isEmpty { return next(.success(found)) }
+            find(request, user, .of(unsure), next)
+        }
+        find(request, user, freshness, confirm)
+    }
+
     /// Runs the look-up. What it misses may only not have reached this node yet, so it tries once
     /// more behind a read barrier on all shards.
     private func find(
@@ -154,7 +183,8 @@ package final class Changes: ChangePort {
     ) {
         let isLastTry = freshness == .all || shards.isAlone
         let retry: Answer<Found> = { [self] result in
-            guard case .failure(let error) = result, error.code == .notFound, !isLastTry
+            guard case .failure(let error) = result, !isLastTry,
+                error.code == .notFound || request.isEncrypted && !error.isPassing
             else { return next(result) }
             find(request, user, .all, next)
         }

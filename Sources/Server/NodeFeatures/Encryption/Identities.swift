@@ -26,11 +26,20 @@ package final class Identities: IdentityPort {
             try checkRate(try queries.identityTimes(of: user))
             return true
         } then: { [self] isNew in
-            guard isNew else { return answer(.success(false)) }
+            guard isNew else { return confirm(new, isNew: false, answer) }
             shards.propose(.encryption(.addIdentity(user, new)), orRefuse: answer) { _ in
-                answer(.success(true))
+                self.confirm(new, isNew: true, answer)
             }
         }
+    }
+
+    /// Answers once no node takes messages for an earlier identity. Nodes of 0.4.0 would.
+    private func confirm(_ stored: OwnIdentity, isNew: Bool, _ answer: @escaping Answer<Bool>) {
+        if stored.version == 1 { return answer(.success(isNew)) }
+        guard shards.isAlone || shards.level.refusesReplacedKeys else {
+            return answer(.failure(.olderNodes))
+        }
+        shards.afterLeases { answer(.success(isNew)) }
     }
 
     func ownIdentities(of identity: Identity, answer: @escaping Answer<[OwnIdentity]>) {

@@ -127,7 +127,8 @@ enum ChatRowKind: UInt16, CaseIterable {
         case .grant: define("grant", .user, [], .row(Grant.self), .older)
         case .subscriptions:
             define("push subscriptions", .user, [], .row(SubscriptionsRow.self), .older)
-        case .identities: define("identities", .user, [], .row(IdentitiesRow.self), .older)
+        case .identities:
+            define("identities", .user, [], .row(IdentitiesRow.self), .newer(.identities))
         case .botSettings:
             define("bot settings", .user, [], .row(BotSettings.self), .newer(.eventsURL))
         case .feedHead: define("feed head", .user, [], .number("position"), .older)

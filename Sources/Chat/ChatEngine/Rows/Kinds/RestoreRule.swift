@@ -3,7 +3,7 @@ enum RestoreRule: Equatable {
     /// What a newer row can close or erase. ``Closures`` has a branch for each case.
     enum Closure: CaseIterable {
         case entry, groupRules, membership, block, deletion
-        case lastName, password, device, account, eventsURL
+        case lastName, password, device, account, eventsURL, identities
         case clusterKey, needForInvitation, invitation
     }
 
