@@ -7,6 +7,8 @@ extension Audit {
         switch request {
         case .deleteAccount(_, let erases):
             erases ? "account and messages deleted" : "account deleted"
+        case .secondFactor(.turnOn): "second factor turned on"
+        case .secondFactor(.turnOff): "second factor turned off"
         case .report: "report made"
         case .invite: "invitation made"
         case .revoke: "invitation revoked"
@@ -14,7 +16,7 @@ extension Audit {
         case .join(let group): "joined group \(group)"
         case .deleteConversation(let id): "deleted conversation \(id)"
         case .account, .findUsers, .friends, .blocks, .relate, .invitations, .groupInvitations,
-            .groups, .group, .visit, .setOwn:
+            .groups, .group, .visit, .setOwn, .secondFactor(.show):
             nil
         }
     }
@@ -23,6 +25,7 @@ extension Audit {
         switch request {
         case .change(let name, let change): "\(verb(for: change)) \(account(name))"
         case .resetPassword(let name): "reset the password of \(account(name))"
+        case .removeSecondFactor(let name): "remove the second factor of \(account(name))"
         case .invite(let terms):
             terms.isFirstAccount ? "make a link for the first account" : "make an invitation"
         case .revoke: "revoke an invitation"
@@ -83,6 +86,7 @@ extension Audit {
         case .letMembersInvite(let isOn): isOn ? "let members invite" : "let only operators invite"
         case .requireInvitation(let isOn):
             isOn ? "require an invitation" : "no longer require an invitation"
+        case .requireSecondFactor(let whom): "require a second factor of \(whom.name)"
         case .setDefaultGroup(let group, let isOn):
             "\(isOn ? "add" : "remove") default group \(group)"
         default: "change a setting"

@@ -2986,11 +2986,22 @@ nonisolated struct WireNewSession: Sendable {
   /// Clears the value of `device`. Subsequent reads from it will return its default value.
   mutating func clearDevice() {self._device = nil}
 
+  /// For an account with a second factor: the code from its app, or a spare code.
+  var code: String {
+    get {_code ?? String()}
+    set {_code = newValue}
+  }
+  /// Returns true if `code` has been explicitly set.
+  var hasCode: Bool {self._code != nil}
+  /// Clears the value of `code`. Subsequent reads from it will return its default value.
+  mutating func clearCode() {self._code = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
 
   fileprivate var _device: String? = nil
+  fileprivate var _code: String? = nil
 }
 
 nonisolated struct WireSignedIn: Sendable {
@@ -3016,6 +3027,9 @@ nonisolated struct WireSignedIn: Sendable {
   var websocketURL: String = String()
 
   var nodes: [WireNode] = []
+
+  /// The token can only set up a second factor, until that is done.
+  var needsSecondFactor: Bool = false
 
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -3987,6 +4001,11 @@ nonisolated struct WireAccount: @unchecked Sendable {
     set {_uniqueStorage()._openReports = newValue}
   }
 
+  var secondFactor: Bool {
+    get {_storage._secondFactor}
+    set {_uniqueStorage()._secondFactor = newValue}
+  }
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -4386,6 +4405,9 @@ nonisolated struct WireServerSettings: Sendable {
   /// Default groups may be missing, because a shard is down.
   var partial: Bool = false
 
+  /// Who must have a second factor: `operators` or `all`. Absent if nobody must.
+  var secondFactorRequired: String = String()
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -4520,6 +4542,16 @@ nonisolated struct WireServerSettingsPatch: Sendable {
   /// Clears the value of `invitationRequired`. Subsequent reads from it will return its default value.
   mutating func clearInvitationRequired() {self._invitationRequired = nil}
 
+  /// `nobody`, `operators` or `all`.
+  var secondFactorRequired: String {
+    get {_secondFactorRequired ?? String()}
+    set {_secondFactorRequired = newValue}
+  }
+  /// Returns true if `secondFactorRequired` has been explicitly set.
+  var hasSecondFactorRequired: Bool {self._secondFactorRequired != nil}
+  /// Clears the value of `secondFactorRequired`. Subsequent reads from it will return its default value.
+  mutating func clearSecondFactorRequired() {self._secondFactorRequired = nil}
+
   var unknownFields = SwiftProtobuf.UnknownStorage()
 
   init() {}
@@ -4528,6 +4560,71 @@ nonisolated struct WireServerSettingsPatch: Sendable {
   fileprivate var _addGroup: String? = nil
   fileprivate var _removeGroup: String? = nil
   fileprivate var _invitationRequired: Bool? = nil
+  fileprivate var _secondFactorRequired: String? = nil
+}
+
+nonisolated struct WireSecondFactor: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var on: Bool {
+    get {_on ?? false}
+    set {_on = newValue}
+  }
+  /// Returns true if `on` has been explicitly set.
+  var hasOn: Bool {self._on != nil}
+  /// Clears the value of `on`. Subsequent reads from it will return its default value.
+  mutating func clearOn() {self._on = nil}
+
+  var required: Bool {
+    get {_required ?? false}
+    set {_required = newValue}
+  }
+  /// Returns true if `required` has been explicitly set.
+  var hasRequired: Bool {self._required != nil}
+  /// Clears the value of `required`. Subsequent reads from it will return its default value.
+  mutating func clearRequired() {self._required = nil}
+
+  var spareCodesLeft: UInt32 {
+    get {_spareCodesLeft ?? 0}
+    set {_spareCodesLeft = newValue}
+  }
+  /// Returns true if `spareCodesLeft` has been explicitly set.
+  var hasSpareCodesLeft: Bool {self._spareCodesLeft != nil}
+  /// Clears the value of `spareCodesLeft`. Subsequent reads from it will return its default value.
+  mutating func clearSpareCodesLeft() {self._spareCodesLeft = nil}
+
+  /// While the factor is off: a new secret in Base32 to turn it on with.
+  var secret: String = String()
+
+  /// Only in the answer that turns the factor on.
+  var spareCodes: [String] = []
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
+
+  fileprivate var _on: Bool? = nil
+  fileprivate var _required: Bool? = nil
+  fileprivate var _spareCodesLeft: UInt32? = nil
+}
+
+nonisolated struct WireSecondFactorProof: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  var password: String = String()
+
+  var code: String = String()
+
+  /// Only for turning the factor on.
+  var secret: String = String()
+
+  var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  init() {}
 }
 
 /// An incoming webhook. `id` and `name` are those of its account.
@@ -8832,7 +8929,7 @@ nonisolated extension WireNewAccount: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension WireNewSession: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".NewSession"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}username\0\u{1}password\0\u{1}device\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}username\0\u{1}password\0\u{1}device\0\u{1}code\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -8843,6 +8940,7 @@ nonisolated extension WireNewSession: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 1: try { try decoder.decodeSingularStringField(value: &self.username) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.password) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self._device) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self._code) }()
       default: break
       }
     }
@@ -8862,6 +8960,9 @@ nonisolated extension WireNewSession: SwiftProtobuf.Message, SwiftProtobuf._Mess
     try { if let v = self._device {
       try visitor.visitSingularStringField(value: v, fieldNumber: 3)
     } }()
+    try { if let v = self._code {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 4)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -8869,6 +8970,7 @@ nonisolated extension WireNewSession: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.username != rhs.username {return false}
     if lhs.password != rhs.password {return false}
     if lhs._device != rhs._device {return false}
+    if lhs._code != rhs._code {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -8876,7 +8978,7 @@ nonisolated extension WireNewSession: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension WireSignedIn: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".SignedIn"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}device\0\u{1}token\0\u{3}expires_at_ms\0\u{3}websocket_url\0\u{1}nodes\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}device\0\u{1}token\0\u{3}expires_at_ms\0\u{3}websocket_url\0\u{1}nodes\0\u{3}needs_second_factor\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -8890,6 +8992,7 @@ nonisolated extension WireSignedIn: SwiftProtobuf.Message, SwiftProtobuf._Messag
       case 4: try { try decoder.decodeSingularUInt64Field(value: &self.expiresAtMs) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.websocketURL) }()
       case 6: try { try decoder.decodeRepeatedMessageField(value: &self.nodes) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.needsSecondFactor) }()
       default: break
       }
     }
@@ -8918,6 +9021,9 @@ nonisolated extension WireSignedIn: SwiftProtobuf.Message, SwiftProtobuf._Messag
     if !self.nodes.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.nodes, fieldNumber: 6)
     }
+    if self.needsSecondFactor != false {
+      try visitor.visitSingularBoolField(value: self.needsSecondFactor, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -8928,6 +9034,7 @@ nonisolated extension WireSignedIn: SwiftProtobuf.Message, SwiftProtobuf._Messag
     if lhs.expiresAtMs != rhs.expiresAtMs {return false}
     if lhs.websocketURL != rhs.websocketURL {return false}
     if lhs.nodes != rhs.nodes {return false}
+    if lhs.needsSecondFactor != rhs.needsSecondFactor {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -10328,7 +10435,7 @@ nonisolated extension WireRegistration: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension WireAccount: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".Account"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}disabled\0\u{1}operator\0\u{1}provider\0\u{3}may_invite\0\u{3}guest_until_ms\0\u{3}last_seen_visibility\0\u{3}who_may_write\0\u{3}who_may_add\0\u{1}devices\0\u{1}usage\0\u{3}open_reports\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}disabled\0\u{1}operator\0\u{1}provider\0\u{3}may_invite\0\u{3}guest_until_ms\0\u{3}last_seen_visibility\0\u{3}who_may_write\0\u{3}who_may_add\0\u{1}devices\0\u{1}usage\0\u{3}open_reports\0\u{3}second_factor\0")
 
   fileprivate class _StorageClass {
     var _user: WireUser? = nil
@@ -10343,6 +10450,7 @@ nonisolated extension WireAccount: SwiftProtobuf.Message, SwiftProtobuf._Message
     var _devices: UInt32? = nil
     var _usage: WireUsage? = nil
     var _openReports: UInt32 = 0
+    var _secondFactor: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -10365,6 +10473,7 @@ nonisolated extension WireAccount: SwiftProtobuf.Message, SwiftProtobuf._Message
       _devices = source._devices
       _usage = source._usage
       _openReports = source._openReports
+      _secondFactor = source._secondFactor
     }
   }
 
@@ -10395,6 +10504,7 @@ nonisolated extension WireAccount: SwiftProtobuf.Message, SwiftProtobuf._Message
         case 10: try { try decoder.decodeSingularUInt32Field(value: &_storage._devices) }()
         case 11: try { try decoder.decodeSingularMessageField(value: &_storage._usage) }()
         case 12: try { try decoder.decodeSingularUInt32Field(value: &_storage._openReports) }()
+        case 13: try { try decoder.decodeSingularBoolField(value: &_storage._secondFactor) }()
         default: break
         }
       }
@@ -10443,6 +10553,9 @@ nonisolated extension WireAccount: SwiftProtobuf.Message, SwiftProtobuf._Message
       if _storage._openReports != 0 {
         try visitor.visitSingularUInt32Field(value: _storage._openReports, fieldNumber: 12)
       }
+      if _storage._secondFactor != false {
+        try visitor.visitSingularBoolField(value: _storage._secondFactor, fieldNumber: 13)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -10464,6 +10577,7 @@ nonisolated extension WireAccount: SwiftProtobuf.Message, SwiftProtobuf._Message
         if _storage._devices != rhs_storage._devices {return false}
         if _storage._usage != rhs_storage._usage {return false}
         if _storage._openReports != rhs_storage._openReports {return false}
+        if _storage._secondFactor != rhs_storage._secondFactor {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -11109,7 +11223,7 @@ nonisolated extension WireReports: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension WireServerSettings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ServerSettings"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}members_may_invite\0\u{3}default_groups\0\u{3}invitation_required\0\u{1}partial\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}members_may_invite\0\u{3}default_groups\0\u{3}invitation_required\0\u{1}partial\0\u{3}second_factor_required\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -11121,6 +11235,7 @@ nonisolated extension WireServerSettings: SwiftProtobuf.Message, SwiftProtobuf._
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.defaultGroups) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.invitationRequired) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.partial) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.secondFactorRequired) }()
       default: break
       }
     }
@@ -11143,6 +11258,9 @@ nonisolated extension WireServerSettings: SwiftProtobuf.Message, SwiftProtobuf._
     if self.partial != false {
       try visitor.visitSingularBoolField(value: self.partial, fieldNumber: 4)
     }
+    if !self.secondFactorRequired.isEmpty {
+      try visitor.visitSingularStringField(value: self.secondFactorRequired, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -11151,6 +11269,7 @@ nonisolated extension WireServerSettings: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.defaultGroups != rhs.defaultGroups {return false}
     if lhs.invitationRequired != rhs.invitationRequired {return false}
     if lhs.partial != rhs.partial {return false}
+    if lhs.secondFactorRequired != rhs.secondFactorRequired {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -11300,7 +11419,7 @@ nonisolated extension WireRetentionDelay: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension WireServerSettingsPatch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   static let protoMessageName: String = _protobuf_package + ".ServerSettingsPatch"
-  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}members_may_invite\0\u{3}add_group\0\u{3}remove_group\0\u{3}invitation_required\0")
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}members_may_invite\0\u{3}add_group\0\u{3}remove_group\0\u{3}invitation_required\0\u{3}second_factor_required\0")
 
   mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -11312,6 +11431,7 @@ nonisolated extension WireServerSettingsPatch: SwiftProtobuf.Message, SwiftProto
       case 2: try { try decoder.decodeSingularStringField(value: &self._addGroup) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self._removeGroup) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self._invitationRequired) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self._secondFactorRequired) }()
       default: break
       }
     }
@@ -11334,6 +11454,9 @@ nonisolated extension WireServerSettingsPatch: SwiftProtobuf.Message, SwiftProto
     try { if let v = self._invitationRequired {
       try visitor.visitSingularBoolField(value: v, fieldNumber: 4)
     } }()
+    try { if let v = self._secondFactorRequired {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 5)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -11342,6 +11465,101 @@ nonisolated extension WireServerSettingsPatch: SwiftProtobuf.Message, SwiftProto
     if lhs._addGroup != rhs._addGroup {return false}
     if lhs._removeGroup != rhs._removeGroup {return false}
     if lhs._invitationRequired != rhs._invitationRequired {return false}
+    if lhs._secondFactorRequired != rhs._secondFactorRequired {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireSecondFactor: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".SecondFactor"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}on\0\u{1}required\0\u{3}spare_codes_left\0\u{1}secret\0\u{3}spare_codes\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBoolField(value: &self._on) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self._required) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self._spareCodesLeft) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.secret) }()
+      case 5: try { try decoder.decodeRepeatedStringField(value: &self.spareCodes) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._on {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._required {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._spareCodesLeft {
+      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 3)
+    } }()
+    if !self.secret.isEmpty {
+      try visitor.visitSingularStringField(value: self.secret, fieldNumber: 4)
+    }
+    if !self.spareCodes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.spareCodes, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireSecondFactor, rhs: WireSecondFactor) -> Bool {
+    if lhs._on != rhs._on {return false}
+    if lhs._required != rhs._required {return false}
+    if lhs._spareCodesLeft != rhs._spareCodesLeft {return false}
+    if lhs.secret != rhs.secret {return false}
+    if lhs.spareCodes != rhs.spareCodes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WireSecondFactorProof: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  static let protoMessageName: String = _protobuf_package + ".SecondFactorProof"
+  static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}password\0\u{1}code\0\u{1}secret\0")
+
+  mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.password) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.code) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.secret) }()
+      default: break
+      }
+    }
+  }
+
+  func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.password.isEmpty {
+      try visitor.visitSingularStringField(value: self.password, fieldNumber: 1)
+    }
+    if !self.code.isEmpty {
+      try visitor.visitSingularStringField(value: self.code, fieldNumber: 2)
+    }
+    if !self.secret.isEmpty {
+      try visitor.visitSingularStringField(value: self.secret, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  static func ==(lhs: WireSecondFactorProof, rhs: WireSecondFactorProof) -> Bool {
+    if lhs.password != rhs.password {return false}
+    if lhs.code != rhs.code {return false}
+    if lhs.secret != rhs.secret {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -119,6 +119,8 @@ package enum WireSchema: String, Sendable {
     case retentionPolicy = "RetentionPolicy"
     case retentionDelay = "RetentionDelay"
     case serverSettingsPatch = "ServerSettingsPatch"
+    case secondFactor = "SecondFactor"
+    case secondFactorProof = "SecondFactorProof"
     case webhook = "Webhook"
     case webhooks = "Webhooks"
     case newWebhook = "NewWebhook"
@@ -771,7 +773,8 @@ package enum WireSchema: String, Sendable {
             {"type":"object","properties":{\#
             "username":{"type":"string"},\#
             "password":{"type":"string"},\#
-            "device":{"type":"string"}\#
+            "device":{"type":"string"},\#
+            "code":{"type":"string","description":"For an account with a second factor: the code from its app, or a spare code."}\#
             }}
             """#
         case .signedIn:
@@ -782,7 +785,8 @@ package enum WireSchema: String, Sendable {
             "token":{"type":"string"},\#
             "expiresAtMs":{"type":"string","format":"uint64","pattern":"^[0-9]{1,20}$"},\#
             "websocketUrl":{"type":"string"},\#
-            "nodes":{"type":"array","items":{"$ref":"#/components/schemas/Node"}}\#
+            "nodes":{"type":"array","items":{"$ref":"#/components/schemas/Node"}},\#
+            "needsSecondFactor":{"type":"boolean","description":"The token can only set up a second factor, until that is done."}\#
             }}
             """#
         case .ticket:
@@ -1054,7 +1058,8 @@ package enum WireSchema: String, Sendable {
             "whoMayAdd":{"$ref":"#/components/schemas/Circle"},\#
             "devices":{"type":"integer","minimum":0,"maximum":4294967295},\#
             "usage":{"$ref":"#/components/schemas/Usage","description":"Absent in lists."},\#
-            "openReports":{"type":"integer","minimum":0,"maximum":4294967295,"description":"Only for operators: how many reports are open, up to 1,000. Absent in lists."}\#
+            "openReports":{"type":"integer","minimum":0,"maximum":4294967295,"description":"Only for operators: how many reports are open, up to 1,000. Absent in lists."},\#
+            "secondFactor":{"type":"boolean"}\#
             }}
             """#
         case .accounts:
@@ -1161,7 +1166,8 @@ package enum WireSchema: String, Sendable {
             "membersMayInvite":{"type":"boolean"},\#
             "defaultGroups":{"type":"array","items":{"$ref":"#/components/schemas/Group"}},\#
             "invitationRequired":{"type":"boolean","description":"Newcomers need an invitation, also where the setting `registration` is `open`."},\#
-            "partial":{"type":"boolean","description":"Default groups may be missing, because a shard is down."}\#
+            "partial":{"type":"boolean","description":"Default groups may be missing, because a shard is down."},\#
+            "secondFactorRequired":{"type":"string","description":"Who must have a second factor: `operators` or `all`. Absent if nobody must."}\#
             }}
             """#
         case .retentionPolicy:
@@ -1188,7 +1194,26 @@ package enum WireSchema: String, Sendable {
             "membersMayInvite":{"type":"boolean"},\#
             "addGroup":{"type":"string"},\#
             "removeGroup":{"type":"string"},\#
-            "invitationRequired":{"type":"boolean"}\#
+            "invitationRequired":{"type":"boolean"},\#
+            "secondFactorRequired":{"type":"string","description":"`nobody`, `operators` or `all`."}\#
+            }}
+            """#
+        case .secondFactor:
+            #"""
+            {"type":"object","properties":{\#
+            "on":{"type":"boolean"},\#
+            "required":{"type":"boolean"},\#
+            "spareCodesLeft":{"type":"integer","minimum":0,"maximum":4294967295},\#
+            "secret":{"type":"string","description":"While the factor is off: a new secret in Base32 to turn it on with."},\#
+            "spareCodes":{"type":"array","items":{"type":"string"},"description":"Only in the answer that turns the factor on."}\#
+            }}
+            """#
+        case .secondFactorProof:
+            #"""
+            {"type":"object","properties":{\#
+            "password":{"type":"string"},\#
+            "code":{"type":"string"},\#
+            "secret":{"type":"string","description":"Only for turning the factor on."}\#
             }}
             """#
         case .webhook:

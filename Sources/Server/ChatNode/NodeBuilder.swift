@@ -80,8 +80,9 @@ final class NodeBuilder {
     private lazy var plans = PlanRunner(shards: shards, work: quotas.work)
     private lazy var invitations = Invitations(clock: seams.clock, random: random)
     private lazy var people = People(
-        plans: plans, invitations: invitations, profiles: profiles, shards: shards, names: names,
-        quotas: quotas, random: random)
+        plans: plans, invitations: invitations, profiles: profiles,
+        secondFactors: SecondFactors(shards: shards, passwords: passwords, random: random),
+        shards: shards, names: names, quotas: quotas, random: random)
     lazy var reportCopies = ReportCopies(shards: shards)
     private lazy var operators = OperatorCalls(
         plans: plans, invitations: invitations, accounts: accounts, passwords: passwords,

@@ -40,7 +40,9 @@ struct AdminRequestTests {
         ]
         let people: [OperatorRequest] = [
             .accounts(Listing(query: name, cursor: "a+b", limit: 7)), .account(name),
-            .resetPassword(name), .invite(first), .invite(guests), .invite(Invitation.Terms()),
+            .resetPassword(name), .removeSecondFactor(name),
+            .settings([.requireSecondFactor(.all)]),
+            .invite(first), .invite(guests), .invite(Invitation.Terms()),
             .invitations(Listing()), .revoke(InvitationID(high: 3, low: 4)), .reports(Listing()),
             .report(ReportID(high: 5, low: 6)), .eraseReported(ReportID(high: 5, low: 6)),
             .invitation(InvitationID(high: 3, low: 4)),

@@ -188,6 +188,10 @@ final class FakeNode: SocketPort, RegistrationPort, SignInPort, ProfilePort, Peo
         }
     }
 
+    func authenticateForSetUp(token: String, answer: @escaping Answer<Identity>) {
+        authenticate(.token(token), reading: nil, answer: answer)
+    }
+
     func updateProfile(
         _ identity: Identity, _ request: ProfileRequest, answer: @escaping Answer<UserView>
     ) {

@@ -139,6 +139,14 @@ import Testing
         case .subscriptions: (KeySchema.subscriptions(user), subscriptions.encoded())
         case .identities: (KeySchema.identities(user), identities.encoded())
         case .botSettings: (KeySchema.botSettings(user), bot.encoded())
+        case .secondFactor:
+            (
+                KeySchema.secondFactor(user),
+                SecondFactorRow(
+                    secretNumber: 1, secret: secret, spareHashes: [secret], usedSteps: [9],
+                    failures: 2, failedAtMs: ms
+                ).encoded()
+            )
         case .feedHead: (KeySchema.feedHead(user), number)
         case .feed: (KeySchema.feed(user, group), FeedRow(head: 7, m: 5, change: 9).encoded())
         case .feedIndex: (KeySchema.feedIndex(user, 9, group), [])
@@ -181,6 +189,7 @@ import Testing
         case .invitationUses: (code.bytes + user.bytes, [])
         case .reports: (cid.bytes, report.encoded())
         case .membersMayInvite, .invitationRequired: ([], [])
+        case .secondFactorRequired: ([], UInt64(2).encoded())
         case .subjects: (other.bytes, user.encoded())
         case .retentionPolicy: ([], RetentionPolicy(maximum: hour).encoded())
         case .retentionDelay: ([], RetentionDelay(meanwhile: .init(), untilMs: ms).encoded())

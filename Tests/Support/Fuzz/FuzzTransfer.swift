@@ -32,11 +32,14 @@ enum FuzzTransfer {
                 ImportTraces.Question(
                     key: "k", peer: "l", members: [Samples.id(1)],
                     messages: [Samples.importedMessage.author])),
+            .dismiss(Samples.id(5), [Samples.id(1)], heirs: [Samples.id(2)], sparesAdded: true),
+            .readmit(Samples.id(5), [Samples.id(1)], by: Samples.id(2)),
         ]
         let importAnswers: [ImportAnswer] = [
             .done, .person(Samples.id(1), username: "anna", Samples.id(8)),
             .conversation(Samples.id(5)), .lacking([Samples.id(6)]), .usernames(["anna", nil]),
             .traces(nil), .traces(ImportTraces(conversation: Samples.id(5))),
+            .dismissed([Samples.id(1)]),
         ]
         let manifest = BackupAnswer.begun(pin: 7, origin).encoded().dropFirst(2) + [0, 0, 0, 0]
         let erasures: [UInt8] = [1, 1, 2, 3, 4, 5, 6, 7, 8, 0, 0]

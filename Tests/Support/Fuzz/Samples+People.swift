@@ -24,6 +24,14 @@ extension Samples {
         ]
     }
 
+    static var secondFactorCommands: [PeopleCommand] {
+        let changes: [SecondFactorChange] = [
+            .turnOn(secret: [1, 2], step: 300, spareHashes: [[3], [4]], by: id(2)),
+            .signIn(.step(300, secretNumber: 1), id(2), name: "web"), .turnOff(.hash([3])), .remove,
+        ]
+        return changes.map { .secondFactor(id(1), $0) } + [.server(.requireSecondFactor(.all))]
+    }
+
     private static var people: [PeopleCommand] {
         let new = NewAccount(
             user: id(1), name: "anna", displayName: "Anna", credential: [], device: id(2),

@@ -23,6 +23,7 @@ package enum Samples {
             + [.setGroupProfile(conversation: id(5), by: id(1), profile)] + keepingCommands
             + encryptionCommands + [.setLastSeenBatch([LastSeenRow(user: id(1), atMs: 300)])]
             + programCommands + catchingUpCommands.map(Command.people) + splitCommands
+            + secondFactorCommands.map(Command.people)
     }
 
     private static var splitCommands: [Command] {

@@ -32,6 +32,14 @@ extension Applier {
     mutating func openDevice(
         _ user: UserID, _ device: DeviceID, name: String
     ) throws -> CommandResult {
+        // The factor may have been turned on while the node was checking the password.
+        if level >= .sturdy, try rows.secondFactor(user).isOn { throw ServiceError.codeIsMissing }
+        return try addDevice(user, device, name: name)
+    }
+
+    mutating func addDevice(
+        _ user: UserID, _ device: DeviceID, name: String
+    ) throws -> CommandResult {
         _ = try activeProfile(user)
         try checkName(name, "device")
         var others: [(id: DeviceID, row: DeviceRow)] = []

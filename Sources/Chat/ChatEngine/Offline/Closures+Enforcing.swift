@@ -88,6 +88,11 @@ extension Closures {
                     try $0.require(.people(.server(.requireInvitation(true))))
                 })
         }
+        if let requirement {
+            let kind = "the need for a second factor" + (try Self.olderReleases(rows))
+            steps.append(
+                Step(kind: kind, subject: "", shard: ShardMap.meta) { $0.require(requirement) })
+        }
         if !invitations.isEmpty {
             let subject = "\(invitations.count)"
             steps.append(
@@ -100,6 +105,11 @@ extension Closures {
         return steps
     }
 
+    /// Rows of an earlier level keep a second factor too, but their own release never looks at it.
+    private static func olderReleases(_ rows: OfflineRows) throws -> String {
+        try rows.level() < .sturdy ? " (releases before 0.5.0 ask only for the password)" : ""
+    }
+
     /// An account that was deleted later is gone by now, or comes back as it was.
     private func name(of user: UserID, _ rows: OfflineRows) throws -> String? {
         guard accounts[user]?.isDeleted != true, let shown = try rows.queries.user(user),
@@ -110,7 +120,8 @@ extension Closures {
 
     private func accountSteps(_ rows: OfflineRows) throws -> [Step] {
         var steps: [Step] = []
-        let users = Set(accounts.keys).union(credentials.keys).union(devices.keys)
+        let users = Set(accounts.keys).union(credentials.keys).union(devices.keys).union(
+            secondFactors.keys)
         for user in users.union(eventsURLs.keys).union(identities.keys).sorted() {
             guard let name = try name(of: user, rows) else { continue }
             func add(_ kind: String, _ perform: @escaping (inout Applier) throws -> Void) {
@@ -129,6 +140,11 @@ extension Closures {
             if let row = identities[user], try rows.level() >= .careful {
                 add("new encryption keys") {
                     $0.rows.put(.accounts, KeySchema.identities(user), row)
+                }
+            }
+            if let row = secondFactors[user] {
+                add("second factors" + (try Self.olderReleases(rows))) {
+                    $0.rows.put(.accounts, KeySchema.secondFactor(user), row)
                 }
             }
             if let url = eventsURLs[user] {

@@ -24,6 +24,8 @@ package struct Closures {
     private(set) var accounts: [UserID: Account] = [:]
     private(set) var credentials: [UserID: [UInt8]] = [:]
     private(set) var identities: [UserID: IdentitiesRow] = [:]
+    private(set) var secondFactors: [UserID: SecondFactorRow] = [:]
+    private(set) var requirement: SecondFactorRequirement?
     /// Of bots whose events no longer go to the older URL; empty for none.
     private(set) var eventsURLs: [UserID: String] = [:]
     /// What deleted accounts are shown as.
@@ -106,6 +108,11 @@ package struct Closures {
             if let newest = after.items.first, !known.contains(newest.identity.identity) {
                 identities[user] = after
             }
+        case .secondFactor:
+            if try changesOlderAccount() { secondFactors[user] = try newer(SecondFactorRow.self) }
+        case .needForSecondFactor:
+            let after: UInt64 = try newer()
+            if try after > older.row(.meta, Array(key)) ?? 0 { requirement = .init(stored: after) }
         case .eventsURL:
             guard try changesOlderAccount() else { return }
             let url = try newer(BotSettings.self).eventsURL

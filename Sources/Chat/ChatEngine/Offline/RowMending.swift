@@ -23,6 +23,7 @@ package struct RowMending {
         try mendStamps()
         try mendShardTables()
         try mendAccounts()
+        try noteLostSecondFactors()
         try mendConversations()
         try mendBlocks()
         let choices = [ShardTable.invitations, .reports, .defaultGroups, .retentionPolicy]
@@ -139,6 +140,23 @@ package struct RowMending {
                 "the state of the accounts of \(disabled.joined(separator: ", ")): they are "
                     + "disabled until 'magpie admin user enable'")
         }
+    }
+
+    /// No other row tells who had a second factor, so this names all who may have lost theirs.
+    private mutating func noteLostSecondFactors() throws {
+        let (queries, gaps) = (rows.queries, gaps)
+        var names: [String] = []
+        try rows.scanPartitions(.accounts) { (user: UserID) in
+            let key = KeySchema.secondFactor(user)
+            guard gaps.touch(.accounts, key), try queries.view.get(.accounts, key) == nil,
+                try queries.credential(user) != nil, let name = try queries.user(user)?.username
+            else { return }
+            names.append(name)
+        }
+        guard !names.isEmpty, try rows.level() >= .sturdy else { return }
+        losses.append(
+            "perhaps the second factor of \(names.joined(separator: ", ")): if there was one, "
+                + "the password alone opens the account until it is set up again")
     }
 
     /// Makes a profile for each name in the directory that has none, and returns these names.

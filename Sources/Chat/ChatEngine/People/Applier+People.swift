@@ -28,6 +28,7 @@ extension Applier {
         case .moveMentionCursor(_, let cursor): try move(cursor)
         case .delete(let conversation, let user): try delete(conversation, by: user)
         case .purge(let conversation, let seq): try purge(conversation, upTo: seq)
+        case .secondFactor(let user, let change): return try perform(change, of: user)
         }
         return .done
     }
@@ -101,6 +102,14 @@ extension Applier {
     private mutating func setPassword(
         _ user: UserID, _ account: Account, _ credential: [UInt8], keeping device: DeviceID?
     ) throws {
+        try requirePassword(account, of: user, at: device)
+        rows.put(.accounts, KeySchema.credential(user), credential)
+        try signOut(user, keeping: device)
+        try forgiveWrongCodes(of: user)
+    }
+
+    /// Throws unless the account signs in with a password, and the device is still signed in.
+    func requirePassword(_ account: Account, of user: UserID, at device: DeviceID?) throws {
         guard account.kind == .password else {
             let whose = account.program == nil ? "guests and the provider's accounts" : "programs"
             throw ServiceError(.conflict, "\(whose) have no password")
@@ -109,11 +118,9 @@ extension Applier {
         if let device, try rows.get(.accounts, KeySchema.device(user, device)) == nil {
             throw ServiceError(.unauthenticated, "this device was signed out")
         }
-        rows.put(.accounts, KeySchema.credential(user), credential)
-        try signOut(user, keeping: device)
     }
 
-    private mutating func signOut(_ user: UserID, keeping kept: DeviceID? = nil) throws {
+    mutating func signOut(_ user: UserID, keeping kept: DeviceID? = nil) throws {
         for (device, _) in try rows.devices(user) where device != kept { try revoke(user, device) }
         try setGrant(user, nil)
     }
@@ -139,6 +146,7 @@ extension Applier {
         rows.delete(.accounts, KeySchema.credential(user))
         // Earlier levels must write the same rows as their releases did.
         if level >= .careful { rows.delete(.accounts, KeySchema.identities(user)) }
+        if level >= .sturdy { rows.delete(.accounts, KeySchema.secondFactor(user)) }
         rows.delete(.presence, KeySchema.lastSeen(user))
         move(user, in: .guests, from: account.guestUntilMs, to: nil)
         account.status = .deleted

@@ -21,6 +21,9 @@ extension Applier {
         case .requireInvitation(let isOn):
             guard level >= .careful else { throw ServiceError.olderNodes }
             set(ShardTable.invitationRequired.key(), isOn)
+        case .requireSecondFactor(let requirement):
+            guard level >= .sturdy else { throw ServiceError.olderNodes }
+            require(requirement)
         case .setDefaultGroup(let group, let isOn):
             let others = try rows.defaultGroups().filter { $0 != group }
             guard !isOn || others.count < Self.defaultGroupsMax else {

@@ -26,9 +26,11 @@ extension ChatQueries {
         guard let profile: ProfileRow = try view.row(.accounts, KeySchema.profile(user)),
             let shown = try self.user(user)
         else { return nil }
-        return AccountView(
+        var found = AccountView(
             user: shown, account: try account(user), isLastSeenVisible: profile.isLastSeenVisible,
             mayInvite: try mayInvite(user), devices: try view.devices(user).count)
+        found.hasSecondFactor = try view.secondFactor(user).isOn
+        return found
     }
 
     /// All accounts that are not deleted, for operators.

@@ -29,7 +29,8 @@ extension ChatQueries {
     }
 
     /// A device's subscription, unless it has ended: by its time, by a new key of the cluster,
-    /// with a guest's stay, or because the device was not used for as long as a token lasts.
+    /// with a guest's stay, or because the device was not used for as long as a token lasts. It
+    /// rests while its account lacks a required second factor.
     package func subscription(
         _ user: UserID, _ device: DeviceID, nowMs: Milliseconds
     ) throws -> PushSubscription? {
@@ -37,6 +38,7 @@ extension ChatQueries {
             subscription.expiresAtMs ?? .max > nowMs,
             try view.account(user).guestUntilMs ?? .max > nowMs,
             try subscription.keyNumber == view.clusterKey()?.number ?? 0,
+            try !needsSecondFactor(user),
             let row: DeviceRow = try view.row(.accounts, KeySchema.device(user, device))
         else { return nil }
         // A use is noted once a day.

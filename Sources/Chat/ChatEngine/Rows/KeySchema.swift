@@ -190,6 +190,7 @@ package enum KeySchema {
     static func subscriptions(_ user: UserID) -> [UInt8] { key(user, .subscriptions) }
     static func identities(_ user: UserID) -> [UInt8] { key(user, .identities) }
     static func botSettings(_ user: UserID) -> [UInt8] { key(user, .botSettings) }
+    static func secondFactor(_ user: UserID) -> [UInt8] { key(user, .secondFactor) }
 
     static func feedHead(_ user: UserID) -> [UInt8] { key(user, .feedHead) }
     static func list(_ user: UserID) -> [UInt8] { key(user, .feed) }

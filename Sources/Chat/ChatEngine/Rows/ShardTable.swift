@@ -52,6 +52,7 @@ enum ShardTable: UInt8, CaseIterable {
     case reportCopies = 33
     /// One row, while newcomers need one.
     case invitationRequired = 34
+    case secondFactorRequired = 36
 
     var definition: RowDefinition {
         switch self {
@@ -85,6 +86,7 @@ enum ShardTable: UInt8, CaseIterable {
         case .retentionDelay: define([], .row(RetentionDelay.self), .older)
         case .reportCopies: define([.time("endMs"), .id("report")], .empty, .older)
         case .invitationRequired: define([], .empty, .newer(.needForInvitation))
+        case .secondFactorRequired: define([], .number("ofWhom"), .newer(.needForSecondFactor))
         }
     }
 

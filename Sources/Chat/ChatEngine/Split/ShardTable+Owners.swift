@@ -18,7 +18,7 @@ extension ShardTable {
         case .usage, .pushCursor, .mentionCursor, .splits: nil
         case .invitations, .invitationMakers, .invitationEnds, .invitationUses, .reports,
             .membersMayInvite, .defaultGroups, .subjects, .retentionPolicy, .retentionDelay,
-            .reportCopies, .invitationRequired:
+            .reportCopies, .invitationRequired, .secondFactorRequired:
             nil
         }
     }

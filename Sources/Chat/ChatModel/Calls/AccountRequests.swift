@@ -68,8 +68,14 @@ package struct SignInRequest: Equatable, Sendable {
     /// Whose tries are counted together: an IPv4 address or the network of an IPv6 one. Empty when
     /// nothing tells clients apart, as behind a proxy that does not say for whom it asks.
     package var network: String
+    /// A one-time code or a spare code as typed, for an account with a second factor.
+    package var code: String?
 
-    package init(username: String, password: String, deviceName: String, network: String = "") {
+    package init(
+        username: String, password: String, code: String? = nil, deviceName: String,
+        network: String = ""
+    ) {
+        self.code = code
         self.username = username
         self.password = password
         self.deviceName = deviceName

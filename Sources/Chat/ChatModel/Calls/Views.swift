@@ -331,6 +331,8 @@ package struct SignedIn: Equatable, Sendable {
     package var token: String
     /// When it ends.
     package var expiresAtMs: Milliseconds
+    /// The token can only set up a second factor, until that is done.
+    package var needsSecondFactor: Bool = false
 
     package init(user: UserView, device: DeviceID, token: String, expiresAtMs: Milliseconds) {
         self.user = user

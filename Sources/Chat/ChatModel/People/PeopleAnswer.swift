@@ -4,6 +4,7 @@ package enum PeopleAnswer: Equatable, Sendable {
     case account(AccountView)
     case accounts(ListView<AccountView>)
     case password(username: String, String)
+    case secondFactor(SecondFactorView)
     case users(ListView<UserView>)
     case friends(ListView<RelationView>)
     case invitation(InvitationView)
@@ -17,7 +18,7 @@ package enum PeopleAnswer: Equatable, Sendable {
     case reports(ListView<ReportView>)
     case settings(
         membersMayInvite: Bool, needsInvitation: Bool = false, defaultGroups: [GroupView],
-        isPartial: Bool = false)
+        isPartial: Bool = false, secondFactor: SecondFactorRequirement = .nobody)
     case retention(ServerRetention)
 }
 
@@ -37,6 +38,7 @@ package struct AccountView: Equatable, Sendable {
     package var usage: Usage?
     /// How many reports wait for an operator; 0 for other accounts, and in lists.
     package var openReports = 0
+    package var hasSecondFactor: Bool = false
 
     package init(
         user: UserView, account: Account, isLastSeenVisible: Bool, mayInvite: Bool, devices: Int

@@ -33,11 +33,13 @@ package enum PeopleCommand: Equatable, Sendable {
     /// Does the next step of that, which blanks entries up to a seq, or with 0 dismisses members.
     /// Partition: the conversation.
     case purge(ConversationID, upTo: EntrySequence)
+    /// Needs ``ShardLevel/sturdy``. Partition: the user.
+    case secondFactor(UserID, SecondFactorChange)
 
     var slot: Slot {
         switch self {
         case .admit(let new, _): new.user.slot
-        case .account(let user, _): user.slot
+        case .account(let user, _), .secondFactor(let user, _): user.slot
         case .join(_, let admission, _): admission.conversation.slot
         case .relate(let conversation, _, _, _), .setOwn(let conversation, _, _),
             .eraseMessages(let conversation, _), .leave(let conversation, _, _),
@@ -81,6 +83,7 @@ package enum PeopleCommand: Equatable, Sendable {
                 Slot(rawValue: UInt16(slot)), try MentionCursor(from: &reader))
         case 13: self = .delete(try reader.readID(), by: try reader.readID())
         case 14: self = .purge(try reader.readID(), upTo: try reader.readVarint())
+        case 15: self = .secondFactor(try reader.readID(), try SecondFactorChange(from: &reader))
         default: throw .invalid(offset: reader.offset - 1, what: "people command")
         }
     }
@@ -101,6 +104,7 @@ package enum PeopleCommand: Equatable, Sendable {
         case .moveMentionCursor: 12
         case .delete: 13
         case .purge: 14
+        case .secondFactor: 15
         }
     }
 
@@ -134,6 +138,9 @@ package enum PeopleCommand: Equatable, Sendable {
         case .purge(let conversation, let seq):
             writer.write(id: conversation)
             writer.write(varint: seq)
+        case .secondFactor(let user, let change):
+            writer.write(id: user)
+            change.write(to: &writer)
         case .server(let change): change.write(to: &writer)
         case .leave(let group, let user, let heirs):
             writer.write(id: group)

@@ -2,6 +2,7 @@
 package enum PeopleRequest: Equatable, Sendable {
     case account
     case deleteAccount(password: String, erasesMessages: Bool)
+    case secondFactor(SecondFactorRequest)
     case findUsers(Listing)
     case friends(Listing)
     case blocks(Listing)
@@ -27,6 +28,7 @@ package enum OperatorRequest: Equatable, Sendable {
     case account(String)
     case change(String, AccountChange)
     case resetPassword(String)
+    case removeSecondFactor(String)
     case invite(Invitation.Terms)
     case invitations(Listing)
     case revoke(InvitationID)

@@ -22,6 +22,8 @@ package enum ServerChange: Equatable, Sendable {
     case expireReportCopies
     /// Whether an open server asks for invitations. Needs ``ShardLevel/careful``.
     case requireInvitation(Bool)
+    /// Needs ``ShardLevel/sturdy``.
+    case requireSecondFactor(SecondFactorRequirement)
 
     init(from reader: inout ByteReader) throws(DecodeError) {
         switch try reader.readByte() {
@@ -40,6 +42,7 @@ package enum ServerChange: Equatable, Sendable {
                 try RetentionPolicy(from: &reader), byMs: try reader.readVarint())
         case 12: self = .expireReportCopies
         case 13: self = .requireInvitation(try reader.readFlag())
+        case 14: self = .requireSecondFactor(try reader.readCase())
         default: throw .invalid(offset: reader.offset - 1, what: "server change")
         }
     }
@@ -59,6 +62,7 @@ package enum ServerChange: Equatable, Sendable {
         case .delayRetention: 11
         case .expireReportCopies: 12
         case .requireInvitation: 13
+        case .requireSecondFactor: 14
         }
     }
 
@@ -80,6 +84,7 @@ package enum ServerChange: Equatable, Sendable {
             report.write(to: &writer)
         case .closeReport(let id): writer.write(id: id)
         case .expireReportCopies: break
+        case .requireSecondFactor(let requirement): writer.write(requirement.rawValue)
         case .letMembersInvite(let isOn), .requireInvitation(let isOn): writer.write(flag: isOn)
         case .setDefaultGroup(let group, let isOn):
             writer.write(id: group)

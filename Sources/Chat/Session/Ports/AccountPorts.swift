@@ -23,6 +23,8 @@ package protocol SignInPort: Sendable {
     /// Its read barrier also covers `scope`, so that the question that follows needs none.
     func authenticate(
         _ proof: AuthProof, reading scope: ReadScope?, answer: @escaping Answer<Identity>)
+    /// Also accepts the token of an account that lacks a required second factor.
+    func authenticateForSetUp(token: String, answer: @escaping Answer<Identity>)
 }
 
 /// Shows users, and changes the asker's profile.

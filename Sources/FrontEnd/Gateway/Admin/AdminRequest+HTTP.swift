@@ -104,6 +104,7 @@ extension AdminRequest {
             call("DELETE", user(name), ["eraseMessages": "\(erasesMessages)"])
         case .change(let name, let change): call("POST", "\(user(name))/\(action(change))")
         case .resetPassword(let name): call("POST", "\(user(name))/reset-password")
+        case .removeSecondFactor(let name): call("POST", "\(user(name))/remove-second-factor")
         case .handOver(let name): call("POST", "\(user(name))/invite")
         case .invite(let terms) where terms.isFirstAccount: call("POST", "first-account")
         case .invite(let terms): call("POST", "invites", body: HTTPBodyEncoder.terms(terms))

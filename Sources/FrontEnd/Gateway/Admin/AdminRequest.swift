@@ -86,7 +86,8 @@ package enum AdminRequest: Equatable, Sendable {
             .token
         case .server, .startBackup, .addUser, .people(.accounts), .people(.account),
             .people(.change),
-            .people(.resetPassword), .people(.invite), .people(.invitations), .people(.revoke),
+            .people(.resetPassword), .people(.removeSecondFactor), .people(.invite),
+            .people(.invitations), .people(.revoke),
             .people(.reports), .people(.closeReport), .people(.settings),
             .people(.retention(.none)), .people(.exempt), .retention(.forecast):
             .account

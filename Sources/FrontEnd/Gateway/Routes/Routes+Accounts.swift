@@ -152,7 +152,7 @@ extension Routes {
     @Sendable private func refresh(
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
-        let identity = try await identity(request)
+        let identity = try await identityForSetUp(request)
         return session(
             request, context, .ok, try await answer { node.signIns.refresh(identity, answer: $0) })
     }
@@ -172,7 +172,7 @@ extension Routes {
     @Sendable private func signOut(
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
-        let identity = try await identity(request)
+        let identity = try await identityForSetUp(request)
         try await audited("signed out", by: identity, context) {
             try await answer { node.signIns.signOut(identity, device: identity.device, answer: $0) }
         }

@@ -100,6 +100,10 @@ extension Routes {
 
     private var moderationCalls: [Call] {
         [
+            operate(.post, "/admin/users/:name/remove-second-factor") {
+                .removeSecondFactor($1.name)
+            }
+            .named("removeSecondFactor", .operators, takes: [], gives: [.ok(.account)]),
             operate(.get, "/admin/reports/:report") { .report(try $1.identifier("report")) }
                 .named("showReport", .operators, takes: [], gives: [.ok(.report)]),
             operate(.delete, "/admin/reports/:report/message") {

@@ -27,7 +27,7 @@ struct Routes: Sendable {
         let table = [
             accountCalls, userCalls, conversationCalls, searchCalls, mediaCalls, resumableCalls,
             peopleCalls, providerCalls, pushCalls, adminUserCalls, healthCalls, clusterCalls,
-            transferCalls, encryptionCalls, programCalls, slackCalls,
+            transferCalls, encryptionCalls, programCalls, slackCalls, secondFactorCalls,
         ].flatMap(\.self)
         var methods: [(path: RouterPath, methods: [HTTPRequest.Method])] = []
         for call in table + [documentCall(table)] {
@@ -134,9 +134,7 @@ struct Routes: Sendable {
     func identity(_ request: Request, reading scope: ReadScope = .slots([])) async throws
         -> Identity
     {
-        guard let token = Self.bearerToken(request) else {
-            throw ServiceError(.unauthenticated, "Authorization: Bearer TOKEN is missing")
-        }
+        let token = try Self.requiredToken(request)
         return try await answer {
             node.signIns.authenticate(.token(token), reading: scope, answer: $0)
         }
@@ -150,6 +148,13 @@ struct Routes: Sendable {
         let id: Identifier<Kind>? = try? context.identifier(name)
         let identity = try await identity(request, reading: .slots(id.map { [$0.slot] } ?? []))
         return (identity, try id ?? context.identifier(name))
+    }
+
+    static func requiredToken(_ request: Request) throws(ServiceError) -> String {
+        guard let token = bearerToken(request) else {
+            throw ServiceError(.unauthenticated, "Authorization: Bearer TOKEN is missing")
+        }
+        return token
     }
 
     /// The token of `Authorization: Bearer TOKEN`.

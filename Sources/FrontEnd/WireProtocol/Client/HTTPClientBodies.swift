@@ -18,6 +18,7 @@ package enum HTTPBodyEncoder {
     /// `POST /v1/sessions`.
     package static func session(_ body: SignInRequest, _ encoding: WireEncoding) -> [UInt8] {
         var wire = WireNewSession()
+        if let code = body.code { wire.code = code }
         wire.username = body.username
         wire.password = body.password
         if !body.deviceName.isEmpty { wire.device = body.deviceName }
@@ -120,11 +121,13 @@ package enum HTTPAnswerDecoder {
         _ bytes: [UInt8], _ encoding: WireEncoding
     ) throws(ServiceError) -> SignedInAnswer {
         let wire = try FieldReader.parse(WireSignedIn.self, bytes, encoding, what: "answer")
+        var session = SignedIn(
+            user: try WireViews.user(wire.user),
+            device: try FieldReader.identifier(wire.device, "device"), token: wire.token,
+            expiresAtMs: wire.expiresAtMs)
+        session.needsSecondFactor = wire.needsSecondFactor
         return SignedInAnswer(
-            session: SignedIn(
-                user: try WireViews.user(wire.user),
-                device: try FieldReader.identifier(wire.device, "device"), token: wire.token,
-                expiresAtMs: wire.expiresAtMs),
+            session: session,
             websocketURL: wire.websocketURL, nodes: wire.nodes.map(WireViews.node))
     }
 

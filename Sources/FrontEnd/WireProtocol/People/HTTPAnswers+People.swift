@@ -24,6 +24,7 @@ extension HTTPAnswerEncoder {
         switch answer {
         case .done: return WireDone()
         case .account(let view): return account(view)
+        case .secondFactor(let view): return secondFactor(view)
         case .invitation(let view): return invite(view, base)
         case .report(let view): return report(view)
         case .group(let view): return group(view)
@@ -72,14 +73,24 @@ extension HTTPAnswerEncoder {
             wire.partial = list.isPartial
             return wire
         case .retention(let view): return retention(view)
-        case .settings(let membersMayInvite, let needsInvitation, let groups, let isPartial):
+        case .settings(
+            let membersMayInvite, let needsInvitation, let groups, let isPartial, let whom):
             var wire = WireServerSettings()
             wire.membersMayInvite = membersMayInvite
             wire.invitationRequired = needsInvitation
             wire.defaultGroups = groups.map(group)
             wire.partial = isPartial
+            if whom != .nobody { wire.secondFactorRequired = whom.name }
             return wire
         }
+    }
+
+    private func secondFactor(_ view: SecondFactorView) -> WireSecondFactor {
+        var wire = WireSecondFactor()
+        (wire.on, wire.required) = (view.isOn, view.isRequired)
+        (wire.secret, wire.spareCodes) = (view.secret, view.spareCodes)
+        wire.spareCodesLeft = UInt32(clamping: view.spareCodesLeft)
+        return wire
     }
 
     private func retention(_ view: ServerRetention) -> WireRetentionPolicy {
@@ -110,6 +121,7 @@ extension HTTPAnswerEncoder {
         wire.devices = UInt32(clamping: view.devices)
         if let usage = view.usage { wire.usage = WireUsage(usage) }
         wire.openReports = UInt32(clamping: view.openReports)
+        wire.secondFactor = view.hasSecondFactor
         return wire
     }
 

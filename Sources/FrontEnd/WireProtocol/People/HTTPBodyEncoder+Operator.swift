@@ -27,6 +27,7 @@ extension HTTPBodyEncoder {
             switch change {
             case .letMembersInvite(let isOn): wire.membersMayInvite = isOn
             case .requireInvitation(let isOn): wire.invitationRequired = isOn
+            case .requireSecondFactor(let whom): wire.secondFactorRequired = whom.name
             case .setDefaultGroup(let group, true): wire.addGroup = group.description
             case .setDefaultGroup(let group, false): wire.removeGroup = group.description
             default: preconditionFailure("this change is not one of the server's settings")

@@ -14,6 +14,7 @@ package struct AccountAnswer: Sendable {
     package let isOperator: Bool
     /// Whether it signs in with OpenID Connect.
     package let usesProvider: Bool
+    package let hasSecondFactor: Bool
     /// When a guest's stay ends; nil for members.
     package let guestUntilMs: Milliseconds?
     /// How many devices are signed in.
@@ -26,7 +27,7 @@ package struct AccountAnswer: Sendable {
         user = try WireViews.user(wire.user)
         (isDisabled, isOperator, usesProvider) = (wire.disabled, wire.operator, wire.provider)
         guestUntilMs = wire.hasGuestUntilMs ? wire.guestUntilMs : nil
-        devices = wire.devices
+        (devices, hasSecondFactor) = (wire.devices, wire.secondFactor)
         usage = wire.hasUsage ? wire.usage.usage : nil
     }
 }
@@ -76,6 +77,7 @@ package struct SettingsAnswer: Sendable {
     package let membersMayInvite: Bool
     /// Whether newcomers need an invitation, also where the settings say `open`.
     package let needsInvitation: Bool
+    package let secondFactor: SecondFactorRequirement
     /// The groups that new accounts join.
     package let defaultGroups: [GroupView]
     /// Whether groups may be missing, because a shard is down.
@@ -85,6 +87,7 @@ package struct SettingsAnswer: Sendable {
         let wire = try parse(WireServerSettings.self, json) { $0.hasMembersMayInvite }
         membersMayInvite = wire.membersMayInvite
         needsInvitation = wire.invitationRequired
+        secondFactor = SecondFactorRequirement(name: wire.secondFactorRequired) ?? .nobody
         isPartial = wire.partial
         defaultGroups = try wire.defaultGroups.map { group throws(ServiceError) in
             GroupView(

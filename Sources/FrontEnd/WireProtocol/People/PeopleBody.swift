@@ -47,6 +47,15 @@ package struct PeopleBody: Sendable {
         return .deleteAccount(password: wire.password, erasesMessages: wire.eraseMessages)
     }
 
+    /// `PUT` or `DELETE /v1/me/second-factor`.
+    package func secondFactor(isOn: Bool) throws(ServiceError) -> SecondFactorRequest {
+        let wire = try parse(WireSecondFactorProof.self)
+        let code = try FieldReader.text(wire.code, "code", max: limits.nameBytes)
+        return isOn
+            ? .turnOn(password: wire.password, secret: wire.secret, code: code)
+            : .turnOff(password: wire.password, code: code)
+    }
+
     /// `POST /v1/invites`.
     package func terms() throws(ServiceError) -> Invitation.Terms {
         let wire = try parse(WireInvite.self)
@@ -118,6 +127,12 @@ package struct PeopleBody: Sendable {
         if wire.hasMembersMayInvite { changes.append(.letMembersInvite(wire.membersMayInvite)) }
         if wire.hasInvitationRequired {
             changes.append(.requireInvitation(wire.invitationRequired))
+        }
+        if wire.hasSecondFactorRequired {
+            guard let requirement = SecondFactorRequirement(name: wire.secondFactorRequired) else {
+                throw FieldReader.refusal("secondFactorRequired", "is nobody, operators or all")
+            }
+            changes.append(.requireSecondFactor(requirement))
         }
         return changes
     }

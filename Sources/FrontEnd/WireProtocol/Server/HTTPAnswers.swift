@@ -21,6 +21,7 @@ package struct HTTPAnswerEncoder: Sendable {
         wire.device = signedIn.device.description
         wire.token = signedIn.token
         wire.expiresAtMs = signedIn.expiresAtMs
+        wire.needsSecondFactor = signedIn.needsSecondFactor
         wire.websocketURL = websocketURL
         wire.nodes = nodes.map(writer.node)
         return encode(wire)

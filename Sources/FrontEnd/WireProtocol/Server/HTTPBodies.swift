@@ -28,6 +28,8 @@ package enum HTTPBodyDecoder {
         try needCredentials(wire.username, wire.password)
         return SignInRequest(
             username: wire.username, password: wire.password,
+            code: wire.hasCode
+                ? try FieldReader.text(wire.code, "code", max: limits.nameBytes) : nil,
             deviceName: try FieldReader.text(wire.device, "device", max: limits.nameBytes))
     }
 

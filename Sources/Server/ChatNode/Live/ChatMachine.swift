@@ -53,6 +53,7 @@ final class ChatMachine: StateMachine, PresenceAudience, EventAudience, @uncheck
     /// Counts changes of relations and departures, for those who read rights on another lane.
     let relationChanges = Atomic<Int>(0)
     var hub = Hub()
+    private var secondFactors: SecondFactorSweep = SecondFactorSweep()
     var busyConversations = BusyConversations()
     let presence: PresenceStore
     let presenceBarrier: PresenceBarrier
@@ -272,6 +273,9 @@ final class ChatMachine: StateMachine, PresenceAudience, EventAudience, @uncheck
         // A busy event loop drops events.
         dismissSignedOut(
             leases.recentlyClosed(nowMs: Self.moment(clock).nowMs).filter(hub.isOnline))
+        for user in secondFactors.next(tree.snapshot(), online: onlineUsers) {
+            hub.publish(SharedEvent(.closed(.tokenExpired)), to: user)
+        }
         flow.tick()
         reviews.tick()
         presence.tick()

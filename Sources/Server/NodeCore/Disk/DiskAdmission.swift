@@ -127,7 +127,7 @@ extension PeopleCommand {
             .server(.report):
             true
         case .account, .relate, .setOwn, .eraseMessages, .server, .leave, .nameOwner,
-            .eraseReported, .indexMentions, .moveMentionCursor, .delete, .purge:
+            .eraseReported, .indexMentions, .moveMentionCursor, .delete, .purge, .secondFactor:
             false
         }
     }

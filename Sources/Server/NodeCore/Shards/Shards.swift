@@ -266,6 +266,8 @@ package final class Shards: Sendable {
     /// lane when it could not be proposed.
     package func propose(_ command: Command, answer: @escaping Answer<CommandResult>) {
         switch command {
+        case .people(.secondFactor), .people(.server(.requireSecondFactor)):
+            if !level.hasSecondFactors { return refuse(answer, .olderNodes) }
         case .people, .push, .retention, .imported:
             if !level.hasPeopleCommands { return refuse(answer, .olderNodes) }
         case .program: if !level.hasPrograms { return refuse(answer, .olderNodes) }

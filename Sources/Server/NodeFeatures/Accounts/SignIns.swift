@@ -34,7 +34,7 @@ package final class SignIns: SignInPort {
         tokens = Tokens(key: signingKey)
     }
 
-    /// Checks a password and signs a new device in.
+    /// Checks a password, and a code if the account has a second factor, and signs a new device in.
     package func signIn(_ request: SignInRequest, answer: @escaping Answer<SignedIn>) {
         let known = names.users(request.username)
         let name = names.newUser(request.username)
@@ -43,10 +43,10 @@ package final class SignIns: SignInPort {
             return shards.refuse(answer, .tooManyTries)
         }
         shards.read(shards.fresh(known), for: .network(network), orRefuse: answer) {
-            queries -> (UserID, [UInt8]?) in
+            queries -> (UserID, [UInt8]?, SecondFactorSecret?) in
             let user = try known.first { try queries.user($0) != nil } ?? name
-            return (user, try queries.credential(user))
-        } then: { [self] user, credential in
+            return (user, try queries.credential(user), try queries.secondFactorSecret(of: user))
+        } then: { [self] user, credential, secret in
             passwords.onHashLane(for: .network(network), orRefuse: answer) { [self] in
                 // The try counts before the check, so that tries that wait together count singly.
                 guard tries.countTry(name, from: network, nowMs: shards.wallMs) else {
@@ -57,13 +57,27 @@ package final class SignIns: SignInPort {
                 }
                 tries.forgive(name, from: network)
                 let device = DeviceID(hash: random.bytes(16))
-                let command = Command.openDevice(
-                    user: user, device: device, name: limits.shownName(request.deviceName))
+                guard let command = command(for: request, of: user, device, secret) else {
+                    return shards.refuse(answer, .codeIsMissing)
+                }
                 shards.propose(command, orRefuse: answer) { [self] _ in
                     confirm(credential, of: user, device, answer: answer)
                 }
             }
         }
+    }
+
+    /// The command that adds the device; nil if a code is needed and missing.
+    private func command(
+        for request: SignInRequest, of user: UserID, _ device: DeviceID,
+        _ secret: SecondFactorSecret?
+    ) -> Command? {
+        let name = limits.shownName(request.deviceName)
+        guard let secret else { return .openDevice(user: user, device: device, name: name) }
+        let code = TypedCode(request.code ?? "")
+        if code.isEmpty { return nil }
+        let proof = code.proof(under: secret, nowMs: shards.wallMs)
+        return .people(.secondFactor(user, .signIn(proof, device, name: name)))
     }
 
     /// A password that was replaced while it was being checked lets nobody in.
@@ -120,6 +134,18 @@ package final class SignIns: SignInPort {
     package func authenticate(
         _ proof: AuthProof, reading scope: ReadScope?, answer: @escaping Answer<Identity>
     ) {
+        authenticate(proof, reading: scope, isForSetUp: false, answer: answer)
+    }
+
+    /// The same for an account that may still lack a required second factor.
+    package func authenticateForSetUp(token: String, answer: @escaping Answer<Identity>) {
+        authenticate(.token(token), reading: .slots([]), isForSetUp: true, answer: answer)
+    }
+
+    private func authenticate(
+        _ proof: AuthProof, reading scope: ReadScope?, isForSetUp: Bool,
+        answer: @escaping Answer<Identity>
+    ) {
         let nowMs = shards.wallMs
         let identity =
             switch proof {
@@ -152,6 +178,11 @@ package final class SignIns: SignInPort {
                 }
                 throw ServiceError(.unauthenticated, "this device was signed out")
             }
+            if !isForSetUp, try queries.needsSecondFactor(identity.user) {
+                // On a socket, a denied permission would say that the account is closed.
+                let refusal = ServiceError.secondFactorIsRequired
+                throw scope == nil ? ServiceError(.unauthenticated, refusal.detail) : refusal
+            }
             if isNews { noteUse(of: identity) }
             var identity = identity
             identity.confirmed = scope
@@ -181,9 +212,11 @@ package final class SignIns: SignInPort {
             guard let view = try queries.user(user) else { throw ServiceError.noUser }
             let expiresAtMs = min(latestMs, try queries.account(user).guestUntilMs ?? .max)
             let identity = Identity(user: user, device: device, expiresAtMs: expiresAtMs)
-            return SignedIn(
+            var signedIn = SignedIn(
                 user: view, device: device, token: tokens.token(for: identity),
                 expiresAtMs: expiresAtMs)
+            signedIn.needsSecondFactor = try queries.needsSecondFactor(user)
+            return signedIn
         }
     }
 }

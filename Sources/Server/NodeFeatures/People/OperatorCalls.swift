@@ -49,6 +49,14 @@ package final class OperatorCalls: OperatorPort {
             return try plan(change, of: try queries.user(named: name, names).id, by: asker)
         case .resetPassword(let name):
             return resetPassword(of: try queries.user(named: name, names))
+        case .removeSecondFactor(let name):
+            let user = try queries.user(named: name, names).id
+            if user == asker {
+                throw ServiceError(.conflict, "turn your own second factor off with its code")
+            }
+            return .change([.secondFactor(user, .remove)]) { [quota] in
+                try $0.accountAnswer(user, quota)
+            }
         case .invite(let terms): return try invitations.invite(terms, by: asker, queries)
         case .invitations(let listing):
             let nowMs = shards.wallMs
@@ -113,6 +121,9 @@ package final class OperatorCalls: OperatorPort {
         for case .requireInvitation in changes where !shards.level.requiresInvitations {
             throw ServiceError.olderNodes
         }
+        for case .requireSecondFactor in changes where !shards.level.hasSecondFactors {
+            throw ServiceError.olderNodes
+        }
         try queries.prefetch(queries.defaultGroups()) { try queries.group($0, asker: nil) }
         var closed: [ConversationID] = []
         for case .setDefaultGroup(let group, true) in changes {
@@ -131,7 +142,7 @@ package final class OperatorCalls: OperatorPort {
             return .settings(
                 membersMayInvite: try queries.membersMayInvite(),
                 needsInvitation: try queries.needsInvitation(), defaultGroups: groups.values,
-                isPartial: groups.isPartial)
+                isPartial: groups.isPartial, secondFactor: try queries.secondFactorRequirement())
         }
     }
 

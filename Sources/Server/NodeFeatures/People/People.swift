@@ -9,18 +9,21 @@ package final class People: PeoplePort {
     private let plans: PlanRunner
     private let invitations: Invitations
     private let profiles: Profiles
+    private let secondFactors: SecondFactors
     private let shards: Shards
     private let names: Names
     private let quotas: Quotas
     private let random: any RandomSource
 
     package init(
-        plans: PlanRunner, invitations: Invitations, profiles: Profiles, shards: Shards,
+        plans: PlanRunner, invitations: Invitations, profiles: Profiles,
+        secondFactors: SecondFactors, shards: Shards,
         names: Names, quotas: Quotas, random: any RandomSource
     ) {
         self.plans = plans
         self.invitations = invitations
         self.profiles = profiles
+        self.secondFactors = secondFactors
         self.shards = shards
         self.names = names
         self.quotas = quotas
@@ -59,6 +62,7 @@ package final class People: PeoplePort {
                     answer($0.map { .done })
                 }
             }
+        case .secondFactor(let asked): return try secondFactors.plan(asked, by: identity, queries)
         case .findUsers(let listing):
             try queries.refuseGuest(user)
             return .answer(.users(try queries.users(listing, asker: user, names)))

@@ -7,7 +7,7 @@ extension Admin {
     /// `magpie admin settings`: the choices that are kept with the data, not in the settings file.
     struct Settings: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Show or change who may join and invite, and the groups of new accounts.",
+            abstract: "Show or change who may join and invite, and who needs a second factor.",
             discussion: """
                 Changes hold at once on all nodes. For all other settings see 'magpie config'.
 
@@ -15,6 +15,7 @@ extension Admin {
                   magpie admin settings
                   magpie admin settings --members-may-invite yes
                   magpie admin settings --add-group ID
+                  magpie admin settings --second-factor-required operators
                 """)
 
         enum Choice: String, CaseIterable, ExpressibleByArgument {
@@ -25,6 +26,9 @@ extension Admin {
 
         @Option(help: "Whether newcomers need an invitation, even if 'registration' is open.")
         var invitationRequired: Choice?
+
+        @Option(help: "Who can do nothing until they have set up a second factor.")
+        var secondFactorRequired: SecondFactorRequirement?
 
         @Option(
             help: "The id of an open group for new accounts to join.",
@@ -43,11 +47,19 @@ extension Admin {
                 addGroup.map { .setDefaultGroup($0, true) },
                 membersMayInvite.map { .letMembersInvite($0 == .yes) },
                 invitationRequired.map { .requireInvitation($0 == .yes) },
+                secondFactorRequired.map { .requireSecondFactor($0) },
             ]
             try await target.show(
                 SettingsAnswer.self, .people(.settings(changes.compactMap(\.self))))
         }
     }
+}
+
+extension SecondFactorRequirement: ExpressibleByArgument {
+    /// The words for `--help`.
+    package static var allValueStrings: [String] { allCases.map(\.name) }
+
+    package init?(argument: String) { self.init(name: argument) }
 }
 
 extension SettingsAnswer: ShownAnswer {
@@ -56,6 +68,7 @@ extension SettingsAnswer: ShownAnswer {
         return labelled([
             "members may invite": membersMayInvite ? "yes" : "no",
             "invitation required": needsInvitation ? "yes" : nil,
+            "second factor": secondFactor == .nobody ? nil : "required of \(secondFactor.name)",
         ])
             + (groups.isEmpty ? ["no group"] : groups).flatMap {
                 labelled(["new accounts join": $0])

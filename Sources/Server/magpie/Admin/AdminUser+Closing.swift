@@ -3,13 +3,14 @@ import ChatModel
 import Gateway
 import WireProtocol
 
-// The commands that take something from an account. Release 0.3.0 ran them all without a terminal.
+// The commands that take something from an account. Those of 0.3.0 run without a terminal.
 extension Admin.User {
     struct ResetPassword: DestroyingCommand {
         static let configuration = CommandConfiguration(
             abstract: "Give an account a new password, and sign its devices out.",
             discussion: """
-                Prints the password, only this once. The account's invitations are revoked.
+                Prints the password, only this once. The account's invitations are revoked. A \
+                second factor stays: see 'remove-second-factor'.
 
                 Example:
                   magpie admin user reset-password bea
@@ -29,6 +30,36 @@ extension Admin.User {
                 perform: {
                     try await account.target.show(
                         PasswordAnswer.self, .people(.resetPassword(account.name)))
+                })
+        }
+    }
+
+    struct RemoveSecondFactor: DestroyingCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Turn an account's second factor off, and sign its devices out.",
+            discussion: """
+                Use it for somebody who has lost both their authenticator app and their spare \
+                codes. Make sure first that the person who asks owns the account.
+
+                Example:
+                  magpie admin user remove-second-factor bea
+                """)
+        @OptionGroup var account: Named
+        @OptionGroup var consent: Consent
+
+        func survey() async throws -> Destruction {
+            let held = try await Holdings(of: account)
+            guard held.account.hasSecondFactor else {
+                throw CommandFailure("\(held.name) has no second factor")
+            }
+            return Destruction(
+                losses: ["The password alone will open the account of \(held.name)."]
+                    + held.devices,
+                question: "Remove the second factor?", keepsOutputClean: true,
+                perform: {
+                    try await account.target.change(
+                        .people(.removeSecondFactor(account.name)),
+                        saying: "\(account.name) has no second factor now")
                 })
         }
     }

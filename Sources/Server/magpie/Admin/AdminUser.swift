@@ -17,6 +17,7 @@ extension Admin {
             subcommands: [
                 List.self, Show.self, Add.self, ResetPassword.self, SignOut.self, Disable.self,
                 Enable.self, Delete.self, MakeAdmin.self, RemoveAdmin.self, Invite.self,
+                RemoveSecondFactor.self,
             ])
     }
 }
@@ -182,7 +183,7 @@ extension AccountAnswer: ShownAnswer {
             "user": user.username.nonEmpty, "name": user.displayName.nonEmpty, "id": user.id,
             "role": role, "state": state, "guest until": guestUntilMs.map(shownTime),
             "signs in with": usesProvider ? "OpenID Connect" : nil, "devices": devices,
-            "files": files,
+            "second factor": hasSecondFactor ? "on" : nil, "files": files,
         ]) + missing("files", if: usage?.isPartial == true)
     }
 }

@@ -42,6 +42,7 @@ enum ChatRowKind: UInt16, CaseIterable {
     case subscriptions = 0x0305
     case identities = 0x0306
     case botSettings = 0x0307
+    case secondFactor = 0x0308
 
     case feedHead = 0x0400
     case feed = 0x0401
@@ -131,6 +132,8 @@ enum ChatRowKind: UInt16, CaseIterable {
             define("identities", .user, [], .row(IdentitiesRow.self), .newer(.identities))
         case .botSettings:
             define("bot settings", .user, [], .row(BotSettings.self), .newer(.eventsURL))
+        case .secondFactor:
+            define("second factor", .user, [], .row(SecondFactorRow.self), .newer(.secondFactor))
         case .feedHead: define("feed head", .user, [], .number("position"), .older)
         case .feed: define("feed", .user, [.id("conversation")], .row(FeedRow.self), .older)
         case .feedIndex:

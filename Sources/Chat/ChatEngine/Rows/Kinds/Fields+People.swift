@@ -96,6 +96,16 @@ extension IdentitiesRow.Item: FieldRecord {
     }
 }
 
+extension SecondFactorRow: FieldRecord {
+    var fields: Fields {
+        [
+            "isOn": isOn, "secretNumber": secretNumber, "secret": secret.asSecret,
+            "spareCodes": spareHashes.count, "usedSteps": usedSteps,
+            "failures": failures, "failedAtMs": failedAtMs.asTime,
+        ]
+    }
+}
+
 extension BotSettings: FieldRecord {
     var fields: Fields {
         ["eventsURL": eventsURL?.asSecret, "commands": commands.map(\.asText), "socket": socket]

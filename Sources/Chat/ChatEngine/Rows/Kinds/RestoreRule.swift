@@ -3,8 +3,8 @@ enum RestoreRule: Equatable {
     /// What a newer row can close or erase. ``Closures`` has a branch for each case.
     enum Closure: CaseIterable {
         case entry, groupRules, membership, block, deletion
-        case lastName, password, device, account, eventsURL, identities
-        case clusterKey, needForInvitation, invitation
+        case lastName, password, device, account, eventsURL, identities, secondFactor
+        case clusterKey, needForInvitation, needForSecondFactor, invitation
     }
 
     /// The older row stands, unless enforcing the closure of another kind changes it.

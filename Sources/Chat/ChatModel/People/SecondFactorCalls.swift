@@ -1,0 +1,45 @@
+/// Which accounts with a password must have a second factor. A later case is stricter.
+package enum SecondFactorRequirement: UInt8, CaseIterable, Sendable {
+    case nobody, operators, all
+
+    /// Its word in the protocol and on the command line.
+    package var name: String { "\(self)" }
+
+    package init?(name: String) {
+        guard let found = Self.allCases.first(where: { $0.name == name }) else { return nil }
+        self = found
+    }
+}
+
+/// What a user asks about their second factor. Passwords and codes are as typed.
+package enum SecondFactorRequest: Equatable, Sendable {
+    case show
+    case turnOn(password: String, secret: String, code: String)
+    case turnOff(password: String, code: String)
+}
+
+/// A second factor, as its owner sees it.
+package struct SecondFactorView: Equatable, Sendable {
+    package var isOn: Bool = false
+    package var isRequired: Bool = false
+    package var spareCodesLeft: Int = 0
+    /// A new random secret in Base32 while the factor is off. The server does not keep it.
+    package var secret: String = ""
+    /// The spare codes, only in the answer that turns the factor on.
+    package var spareCodes: [String] = []
+
+    package init() {}
+}
+
+extension ServiceError {
+    /// For a right password without a code.
+    package static let codeIsMissing: ServiceError = ServiceError(
+        .permissionDenied,
+        "code: this account also needs the code from its authenticator app, or a spare code")
+    /// The one answer to a wrong, used or late code.
+    package static let wrongCode: ServiceError = ServiceError(
+        .permissionDenied, "code: is wrong, used or too late; take the next one from the app")
+    /// For the token of an account that lacks a required second factor.
+    package static let secondFactorIsRequired: ServiceError = ServiceError(
+        .permissionDenied, "second factor: this server requires one; set it up in the web client")
+}

@@ -1,0 +1,22 @@
+import ChatEngine
+import ChatModel
+import LSMTree
+
+/// Finds the users whose sockets must close because they lack a required second factor.
+///
+/// A new requirement, a new operator and a factor that is turned off all lead there, also through a
+/// snapshot. So the sweep goes round all who are online, a bounded number at each tick.
+struct SecondFactorSweep {
+    private static let usersPerTick: Int = 500
+    private var rest: ArraySlice<UserID> = []
+
+    mutating func next(_ rows: Snapshot, online: () -> [UserID]) -> [UserID] {
+        let queries = ChatQueries(rows)
+        guard (try? queries.secondFactorRequirement()) != .nobody else { return [] }
+        if rest.isEmpty { rest = online()[...] }
+        defer { rest = rest.dropFirst(Self.usersPerTick) }
+        return rest.prefix(Self.usersPerTick).filter {
+            (try? queries.needsSecondFactor($0)) == true
+        }
+    }
+}
