@@ -28,7 +28,8 @@ struct User: AsyncParsableCommand {
               unlock              text
               encrypt, plain      conversation; for encrypt, optionally users
               add, remove, share  conversation, user
-              approve             conversation: agrees to all questions; answers with users
+              questions           conversation: answers with the users whom they are about
+              approve             the same, and agrees to all of them
               number, verify      user: the safety number as text, in the answer or the order
 
             Example:
@@ -47,6 +48,9 @@ struct User: AsyncParsableCommand {
 
     @Option(help: "Its password.")
     var password: String
+
+    @Option(help: "The code of its second factor, if it has one.")
+    var code: String?
 
     @Option(help: ArgumentHelp("Keep unanswered messages here.", valueName: "DIR"))
     var outbox: String?
@@ -79,11 +83,12 @@ struct User: AsyncParsableCommand {
         do {
             guard let keys else {
                 return try await ChatClient.signIn(
-                    urls: urls, username: name, password: password, authority: authority,
+                    urls: urls, username: name, password: password, code: code,
+                    authority: authority,
                     outbox: store)
             }
             return try await ChatClient.signIn(
-                urls: urls, username: name, password: password, authority: authority,
+                urls: urls, username: name, password: password, code: code, authority: authority,
                 outbox: store, encryption: FileEncryptionStore(directory: keys))
         } catch {
             guard let waitMs = error.retryAfterMs, retries > 0 else {

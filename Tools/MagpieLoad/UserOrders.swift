@@ -51,9 +51,9 @@ struct UserOrders {
         case "plain": try await client.writeWithoutEncryption(in: room)
         case "add": try await client.addMember(user, to: room)
         case "remove": try await client.removeMember(user, from: room)
-        case "approve":
+        case "questions", "approve":
             let questions = try await client.questions(in: room)
-            try await client.approve(questions)
+            if order.order == "approve" { try await client.approve(questions) }
             answer.users = questions.map(\.user)
         case "number": answer.text = try await client.safetyNumber(with: user)
         case "verify": try await client.verify(user, safetyNumber: text)

@@ -158,21 +158,25 @@ public final class ChatClient: Sendable {
         }
     }
 
-    /// Signs in. `url` and `authority` are as for registering.
+    /// Signs in. `url` and `authority` are as for registering. An account with a second factor
+    /// needs `code`: the present one from its authenticator app, or a spare code.
     public static func signIn(
-        url: String, username: String, password: String, authority: String? = nil
+        url: String, username: String, password: String, code: String? = nil,
+        authority: String? = nil
     ) async throws(ChatError) -> ChatClient {
-        try await signIn(urls: [url], username: username, password: password, authority: authority)
+        try await signIn(
+            urls: [url], username: username, password: password, code: code, authority: authority)
     }
 
     /// Signs in at the first of `urls` that answers, and sends what the user has left in `outbox`.
     public static func signIn(
-        urls: [String], username: String, password: String, authority: String? = nil,
+        urls: [String], username: String, password: String, code: String? = nil,
+        authority: String? = nil,
         outbox: (any OutboxStore)? = nil
     ) async throws(ChatError) -> ChatClient {
         try await enter(urls: urls, authority: authority, outbox: outbox) { api in
             try await api.signIn(
-                SignInRequest(username: username, password: password, deviceName: ""))
+                SignInRequest(username: username, password: password, code: code, deviceName: ""))
         }
     }
 
@@ -196,6 +200,7 @@ public final class ChatClient: Sendable {
         let records = try await entrance.openStore()
         do {
             let answer = try await call(APIClient(entrance.router, .binary))
+            if answer.session.needsSecondFactor { throw ServiceError.secondFactorIsRequired }
             return await ChatClient(entrance, answer, records: records, makeEncryption: encryption)
         } catch {
             await entrance.close()
@@ -419,11 +424,16 @@ public final class ChatClient: Sendable {
     }
 
     /// Tells the others that everything up to `seq` was read. Lost when the client isn't connected.
+    /// The mark stops before an unread message that was locked, since retention could erase it.
     public func markRead(_ seq: UInt64, in conversation: String) throws(ChatError) {
+        let last = encryption?.lastReadable(in: try id(conversation, "conversation")) ?? .max
+        if last > 0 { try markRead(includingLocked: min(seq, last), in: conversation) }
+    }
+
+    /// The same for a user who has chosen to give up the locked messages up to `seq`.
+    public func markRead(includingLocked seq: UInt64, in conversation: String) throws(ChatError) {
         let room: ConversationID = try id(conversation, "conversation")
-        guard encryption?.maySendMarks(in: room) ?? true else { return }
-        connection.notify(
-            .mark([MarkRequest(conversation: room, delivered: nil, read: seq)]))
+        connection.notify(.mark([MarkRequest(conversation: room, delivered: nil, read: seq)]))
     }
 
     /// Delivers what comes after `seq` without holes, also what came while the client was away.

@@ -30,12 +30,13 @@ extension ChatClient {
 
     /// Signs in. The other arguments are those of a client without encryption.
     public static func signIn(
-        urls: [String], username: String, password: String, authority: String? = nil,
+        urls: [String], username: String, password: String, code: String? = nil,
+        authority: String? = nil,
         outbox: (any OutboxStore)? = nil, encryption: any EncryptionStore
     ) async throws(ChatError) -> ChatClient {
         try await enter(urls, authority, outbox, encryption) {
             try await $0.signIn(
-                SignInRequest(username: username, password: password, deviceName: ""))
+                SignInRequest(username: username, password: password, code: code, deviceName: ""))
         }
     }
 

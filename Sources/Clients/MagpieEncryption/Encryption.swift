@@ -131,8 +131,8 @@ final class Encryption<Files: FileEncrypting>: ClientEncryption {
         try await keeper.isEncrypted(conversation)
     }
 
-    func maySendMarks(in conversation: ConversationID) -> Bool {
-        device.seemsUnlocked || !memory.hasSeenEncryption(in: conversation)
+    func lastReadable(in conversation: ConversationID) -> EntrySequence {
+        device.seemsUnlocked || !memory.hasSeenEncryption(in: conversation) ? .max : 0
     }
 
     func prepare(_ request: MessageRequest, _ draft: inout Draft) async throws -> MessageRequest {

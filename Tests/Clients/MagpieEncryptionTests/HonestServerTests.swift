@@ -17,7 +17,7 @@ import Testing
         let pair = try await Pair()
         let second = try pair.bob.another()
         #expect(try await second.warnings() == [.locked, .locked])
-        #expect(!second.encryption.maySendMarks(in: room))
+        #expect(second.encryption.lastReadable(in: room) == 0)
         #expect(await code { try await second.send("three") } == "locked")
         #expect(await code { try await second.encryption.unlock("no") } == "invalid_argument")
         #expect(
@@ -25,7 +25,7 @@ import Testing
         try await second.encryption.unlock(pair.bob.phrase)
         try await second.send("three")
         #expect(try await second.restarted().texts() == ["one", "two", "three"])
-        #expect(second.encryption.maySendMarks(in: room))
+        #expect(second.encryption.lastReadable(in: room) == .max)
     }
 
     @Test("new keys lock other devices, renew at once, and their phrase opens all history")

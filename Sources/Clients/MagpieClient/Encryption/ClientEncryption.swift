@@ -11,8 +11,8 @@ package protocol ClientEncryption: Sendable {
     func check(_ files: [ChatFile], for conversation: ConversationID) throws(ChatError)
     /// Whether nothing plain may go to the server for this conversation.
     func isEncrypted(_ conversation: ConversationID) async throws -> Bool
-    /// False where a read mark could let a message expire that this device cannot show.
-    func maySendMarks(in conversation: ConversationID) -> Bool
+    /// How far a read mark may go without letting a message expire that this device cannot show.
+    func lastReadable(in conversation: ConversationID) -> EntrySequence
     /// A send or an edit as it may go out right now: encrypted, unless its conversation is plain.
     /// Files that had to be uploaded anew are noted in `draft` for the next try.
     func prepare(_ request: MessageRequest, _ draft: inout Draft) async throws -> MessageRequest
