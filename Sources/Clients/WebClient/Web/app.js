@@ -61,6 +61,7 @@ class App {
     link.addEventListener("ready", () => this.connected());
     link.addEventListener("offline", ({ detail }) => this.disconnected(detail));
     link.addEventListener("stopped", ({ detail }) => this.banner(detail));
+    link.addEventListener("needsFactor", () => this.demandFactor());
     addEventListener("hashchange", () => takeInvitation() && this.offerInvitation());
     addEventListener(
       "beforeunload",
@@ -170,6 +171,12 @@ class App {
     this.bannerTimer ??= setTimeout(show, BANNER_MS);
     this.repaint();
     this.isServing = isRefused && navigator.onLine && (await isReady(nodes.current));
+  }
+
+  demandFactor() {
+    attempt(async () =>
+      (await withWords(() => import("./people/factor/demand.js"))).demandInSession(this),
+    );
   }
 
   banner(text, addresses = []) {

@@ -22,7 +22,10 @@ const isText = ({ key, ctrlKey, altKey, metaKey }) =>
 
 // Whether text would be lost because the focus is in no field, while the message box is in sight.
 const isStray = ({ target }) =>
-  !target.closest?.("input, textarea, select") && !openDialogs().length && $("text").offsetParent;
+  !target.closest?.("input, textarea, select") &&
+  !openDialogs().length &&
+  !$("chat").inert &&
+  $("text").offsetParent;
 
 // Whether a field needs Alt with an arrow. On a Mac these keys move the cursor by paragraphs, or
 // select with Shift, so they are free only once the cursor stands at that end of the text. Only the
@@ -46,7 +49,7 @@ export function listenToKeys({ pane, list, commands }) {
     const isCommand = event.ctrlKey || event.metaKey;
     const isPlain = !isCommand && !altKey && !event.target.closest("input, textarea");
     const step = altKey && !isCommand && { ArrowDown: 1, ArrowUp: -1 }[key];
-    if (event.defaultPrevented || openDialogs().length) return;
+    if (event.defaultPrevented || openDialogs().length || $("chat").inert) return;
     if (step && needsArrow(event.target, step)) return;
     if (step > 0 && shiftKey) attempt(() => list.openNextUnread());
     else if (step && !shiftKey) list.step(step);

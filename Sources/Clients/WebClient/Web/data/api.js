@@ -37,6 +37,7 @@ const REASONS = {
 export class Problem extends Failure {
   status; // It is 0 if there was no HTTP answer.
   code;
+  subject; // The server's explanation begins with this and a colon, as "password".
   retryAfterMs;
 
   // Without a body, the answer is a proxy's.
@@ -47,7 +48,9 @@ export class Problem extends Failure {
     const detail = body?.detail && sentence(body.detail);
     super(!detail ? reason : language === "en" ? detail : `${reason} (${detail})`);
     this.status = status;
-    this.code = code;
+    this.subject = body?.detail?.match(/^([\w ]+): /)?.[1];
+    // This refusal ends once the account has a second factor, so it must not count as final.
+    this.code = this.subject === "second factor" ? "needs_factor" : code;
     this.retryAfterMs = Number(body?.retryAfterMs || 0);
   }
 }
@@ -63,7 +66,7 @@ export const unreachable = () =>
 
 // Whether the same request may succeed later.
 export const isPassing = ({ code }) =>
-  ["offline", "unavailable", "no_quorum", "rate_limited"].includes(code);
+  ["offline", "unavailable", "no_quorum", "rate_limited", "needs_factor"].includes(code);
 
 // One pattern for ids on plain http too, where crypto.randomUUID is missing.
 export function uuid() {

@@ -7,7 +7,7 @@ import { uuid } from "./api.js";
 import { Failure, ignoreExpected, messageOf } from "./failure.js";
 import { offline, Socket } from "./socket.js";
 
-const EVENTS = ["ready", "frame", "pong", "offline", "denied", "stopped"];
+const EVENTS = ["ready", "frame", "pong", "offline", "denied", "stopped", "needsFactor"];
 const ANSWER_MS = 25_000;
 
 export class Link extends EventTarget {

@@ -1,7 +1,8 @@
 // The WebSocket session: auth with resume, heartbeat, answers by id, and reconnect with full
 // jitter. Emits "ready"; "frame" for everything that is no answer; "pong"; "offline" when the
 // connection is lost, with whether it was refused before the server had said a word; "denied" when
-// the token is no longer good; "stopped" when coming back by itself would not help.
+// the token is no longer good; "stopped" when coming back by itself would not help; "needsFactor"
+// when the account must first set up a second factor, after which only `wake` connects again.
 import { t } from "../parts/words.js";
 import { Problem } from "./api.js";
 import { bytesOf } from "./draft.js";
@@ -33,6 +34,7 @@ export class Socket extends EventTarget {
   isGreeted = false;
   isReady = false;
   isClosed = false;
+  needsFactor = false;
   wake;
   unplugged;
   moved;
@@ -45,7 +47,7 @@ export class Socket extends EventTarget {
     this.homing = nodes.goHome(home);
     this.resume = resume;
     this.wake = () => {
-      if (!this.isReady && this.timer) this.connect();
+      if (!this.isReady && (this.timer || this.needsFactor)) this.connect();
     };
     this.unplugged = () => {
       if (this.isReady) this.drop();
@@ -65,6 +67,7 @@ export class Socket extends EventTarget {
   async connect() {
     clearTimeout(this.timer);
     this.timer = null;
+    this.needsFactor = false;
     await this.homing;
     this.isExpected = await nodes.check();
     if (this.isClosed) return;
@@ -116,6 +119,7 @@ export class Socket extends EventTarget {
       this.beat();
     } catch (error) {
       ignoreExpected(error);
+      if (error.code === "needs_factor") this.needsFactor = true;
       if (error.code === "unauthenticated") this.deny(t("pleaseSignInAgain"));
       else if (error.code !== "offline" && this.ws) this.drop();
     }
@@ -183,6 +187,7 @@ export class Socket extends EventTarget {
       reject(offline());
     }
     if (this.isClosed) return;
+    if (this.needsFactor) return this.emit("needsFactor");
     if (code === 4500) return this.deny(t("pleaseSignInAgain"));
     if (code === 4501) return this.deny(t("accountIsDisabled"));
     if (code === 4502) return this.deny(t("deviceWasSignedOut"));

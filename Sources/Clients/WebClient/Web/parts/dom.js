@@ -8,7 +8,7 @@ export const hasKeyboard = !matchMedia("(pointer: coarse)").matches;
 export const isLookedAt = () =>
   !document.hidden &&
   document.hasFocus() &&
-  !document.querySelector("#viewer[open], #pages[open], #search[open]");
+  !document.querySelector("#viewer[open], #pages[open], #search[open], #chat[inert]");
 export const classes = (...names) => names.filter(Boolean).join(" ");
 
 // An element with properties and children; text is always text, never markup. Falsy children are

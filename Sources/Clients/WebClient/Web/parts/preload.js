@@ -7,6 +7,7 @@ import "../chat/style.js";
 import "../encryption/screens/style.js";
 import "../inbox/style.js";
 import "../emoji/style.js";
+import "../people/factor/style.js";
 import { ignoreExpected } from "../data/failure.js";
 import { startPainter } from "../data/look.js";
 import { loadEmoji } from "../emoji/catalog.js";

@@ -47,6 +47,11 @@ export async function showSettings({ store, push, exit }, first) {
       label: t("password"),
       make: (again) => password(store, again),
     },
+    hasPassword(store) && {
+      icon: "qr",
+      label: t("secondFactor"),
+      make: async (again) => (await import("./factor/page.js")).factorPage(store, again),
+    },
     !store.me.guest &&
       (store.mayEncrypt || store.encryption) && {
         icon: "lock",

@@ -92,6 +92,7 @@ export class Welcome {
     // An imported one, whose user name is fixed.
     const account = way === SIGN_UP && this.invitation?.account;
     this.way = way;
+    this.codeStep?.end();
     if (account || form.username.readOnly)
       [form.username.value, form.displayName.value] = [
         account?.username || "",
@@ -150,6 +151,12 @@ export class Welcome {
     $("auth-forgotten").hidden = !isKnown || Boolean(empty);
   }
 
+  async askForCode(problem) {
+    const { CodeStep } = await withWords(() => import("./factor/step.js"));
+    this.codeStep ??= new CodeStep(this.form);
+    this.codeStep.ask(problem);
+  }
+
   async submit() {
     const { api, form, way, invitation } = this;
     const isNew = way !== SIGN_IN;
@@ -164,19 +171,26 @@ export class Welcome {
       .call("POST", way.path, {
         ...body,
         device: deviceName(),
-        ...(isNew && { invite: invitation?.code }),
+        ...(isNew ? { invite: invitation?.code } : { code: this.codeStep?.code }),
       })
       .catch((problem) => {
+        if (problem.subject === "code") return this.askForCode(problem);
         const words = {
           unauthenticated: t("wrongPassword"),
           conflict: way === SIGN_UP && t("nameIsTaken", { name: body.username }),
         };
         throw new Failure(words[problem.code] || messageOf(problem));
       });
+    if (!answer) return;
     const session = keep(answer, form.stay.checked);
     // Somebody who had an account is asked next whether they want to join the group.
     if (isNew || !invitation?.conversation) forgetInvitation();
     api.token = answer.token;
+    this.codeStep?.end();
+    if (answer.needsSecondFactor) {
+      const { demandAtSignIn } = await withWords(() => import("./factor/demand.js"));
+      await demandAtSignIn(api, answer.user, body.password);
+    }
     const first = isNew && invitation && (await this.invited.arrive(api, invitation));
     if (first) history.replaceState(null, "", addressOf(first));
     form.password.value = form.displayName.value = "";

@@ -17,7 +17,9 @@ export function accountsPage(store) {
     const changed = (now) => (now ? node.replaceWith(accountRow(now)) : node.remove());
     const node = row(
       personHead(account.user, () => showAccount(store, account.user.id, changed)),
-      tag(stateOf(account)),
+      tag(
+        [stateOf(account), account.secondFactor && t("secondFactor")].filter(Boolean).join(" · "),
+      ),
     );
     return node;
   };
@@ -95,6 +97,15 @@ export async function showAccount({ api, me }, id, changed) {
     hasOwnSignIn &&
       !provider &&
       action(ask, "key", t("resetPassword"), t("resetQuestion", named), [t("resetEffect")], reset),
+    account.secondFactor &&
+      action(
+        warn,
+        "qr",
+        t("removeFactor"),
+        t("removeFactorQuestion", named),
+        [t("removeFactorEffect")],
+        post("remove-second-factor"),
+      ),
     !user.bot &&
       devices &&
       action(
@@ -156,6 +167,7 @@ export async function showAccount({ api, me }, id, changed) {
     [
       stateOf(account),
       provider && t("signsInThroughTheOrganisation"),
+      account.secondFactor && t("hasSecondFactor"),
       guestUntilMs && t("until", { when: momentOf(guestUntilMs) }),
       !user.bot && t("deviceCount", { count: devices }),
       usageOf(account),

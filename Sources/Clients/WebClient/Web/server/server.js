@@ -13,6 +13,7 @@ import { accountsPage } from "./accounts.js";
 import { BackupRow } from "./backup.js";
 import { loadPlot } from "./load.js";
 import { reportsPage } from "./reports.js";
+import { requirementPage } from "./requirement.js";
 import { reportsBadge } from "./waiting.js";
 
 const MODES = {
@@ -33,6 +34,7 @@ export function showServer(store) {
       make: () => reportsPage(store),
     },
     { icon: "add", label: t("newcomers"), make: (again) => newcomers(store, again) },
+    { icon: "qr", label: t("secondFactor"), make: () => requirementPage(store.api) },
     { icon: "bot", label: t("bots"), make: () => botsPage(store) },
     { icon: "plug", label: t("webhooks"), make: () => allWebhooksPage(store) },
   ]);
