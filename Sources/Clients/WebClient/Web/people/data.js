@@ -1,12 +1,12 @@
 // The user's data: taking a copy of it, and deleting the account.
 import { withQuery } from "../data/api.js";
-import { Failure } from "../data/failure.js";
+import { Failure, ignoreExpected } from "../data/failure.js";
 import { nodes } from "../data/nodes.js";
-import { checkbox, field, textButton } from "../parts/controls.js";
+import { avatar, button, checkbox, field, head, row, rows, textButton } from "../parts/controls.js";
 import { toast, warn } from "../parts/dialog.js";
 import { el } from "../parts/dom.js";
 import { save } from "../parts/save.js";
-import { sizeOf, t } from "../parts/words.js";
+import { sizeOf, t, withWords } from "../parts/words.js";
 
 // For a call that the user's password must prove.
 export function blamePassword(problem) {
@@ -35,15 +35,38 @@ export function usageOf({ usage }) {
     : t("filesTake", { used });
 }
 
-export const dataPage = (store, exit) => [
-  usageOf(store.account),
-  t("downloadNote"),
-  textButton(t("downloadMyData"), () => download(store.api), "go"),
-  el("h3", {}, t("deleteAccount")),
-  ...deletion(store, exit),
-];
+// The server's archive has nothing of an encrypted conversation, so the device exports each one.
+function exportRow(store, c) {
+  const name = store.titleOf(c);
+  const run = async () =>
+    (await withWords(() => import("../encryption/export.js"), "encryption")).exportDecrypted(
+      store,
+      c,
+    );
+  return row(
+    head(avatar(store.faceOf(c)), name),
+    button({ class: "btn", ariaLabel: t("exportNamed", { name }) }, run, t("export")),
+  );
+}
 
-function deletion(store, exit) {
+export async function dataPage(store, exit) {
+  // The page knows only some of the groups that the user has left.
+  if (store.hadEncryption) await store.loadList(true).catch(ignoreExpected);
+  const encrypted = store.sorted().filter((c) => c.encryption || (c.isEncrypted && c.m));
+  const hasEncrypted = encrypted.length > 0;
+  return [
+    usageOf(store.account),
+    t("downloadNote"),
+    hasEncrypted && el("p", { class: "notice" }, t("archiveLacksEncrypted")),
+    textButton(t("downloadMyData"), () => download(store.api), "go"),
+    hasEncrypted && el("h3", {}, t("encryptedConversations")),
+    hasEncrypted && rows(...encrypted.map((c) => exportRow(store, c))),
+    el("h3", {}, t("deleteAccount")),
+    ...deletion(store, exit, hasEncrypted),
+  ];
+}
+
+function deletion(store, exit, hasEncrypted) {
   if (store.account.operator) {
     return [t("operatorsStay")];
   }
@@ -59,7 +82,12 @@ function deletion(store, exit) {
         .catch(blamePassword);
     warn(
       t("deleteYourAccount"),
-      [t("thisCannotBeUndone"), proof, erases],
+      [
+        t("thisCannotBeUndone"),
+        hasEncrypted && el("p", { class: "notice" }, t("exportEncryptedFirst")),
+        proof,
+        erases,
+      ],
       () => exit.after(remove, t("yourAccountWasDeleted")),
       t("delete"),
     );
