@@ -6,6 +6,7 @@ import { $, arrange, classes, el, plain, refill, say } from "../parts/dom.js";
 import { t } from "../parts/words.js";
 import { commandHits, conversationHits, groupHit, messageHit, personHit } from "./hits.js";
 import { Query } from "./query.js";
+import { Scope } from "./scope.js";
 
 const KINDS = {
   all: t("all"),
@@ -44,10 +45,15 @@ export class Box {
       people: [],
       groups: [], // These are open, and the user is not in them.
       isFinding: false, // The server has yet to answer with people and groups.
+      isPrivate: false, // The text is or was meant for an encrypted conversation.
       query: new Query(store),
     });
     $("search-close").onclick = () => $("search").close();
     $("search").onclick = ({ target }) => target === $("search") && $("search").close();
+    $("query").onbeforeinput = ({ target: { selectionStart, selectionEnd, value }, inputType }) => {
+      const isAllReplaced = selectionEnd - selectionStart === value.length;
+      if (isAllReplaced && inputType.startsWith("insert")) this.isPrivate = false;
+    };
     $("query").oninput = () => this.changed(PAUSE_MS);
     $("query").onkeydown = (event) => this.key(event);
     $("search-in").onclick = () => {
@@ -99,16 +105,21 @@ export class Box {
     const { text, kind } = this;
     const has = ["all", "people", "messages"].includes(kind) ? [] : [kind];
     Object.assign(this, { active: null, isEnterDue: false });
+    // An edit may break or remove in: and leave the words. They stay private until all of the text
+    // is replaced, or until in: names only plain conversations.
+    const scope = new Scope(this.store, text);
+    if (scope.isGiven || !text) this.isPrivate = !scope.isPlain;
+    const { isPrivate, sort, where } = this;
     this.query.ask(
       kind !== "people" &&
-        (text || has.length > 0) && { q: text, has, sort: this.sort, conversation: this.where?.id },
+        (text || has.length > 0) && { q: text, has, sort, conversation: where?.id, isPrivate },
       afterMs,
     );
     clearTimeout(this.timer);
     const fits = (name) => text && plain(name).includes(plain(text));
     this.people = this.people.filter((user) => fits(`${user.displayName} ${user.username}`));
     this.groups = this.groups.filter((group) => fits(group.title));
-    this.isFinding = Boolean(text) && this.wantsPeople && !this.store.me.guest;
+    this.isFinding = Boolean(text) && !isPrivate && this.wantsPeople && !this.store.me.guest;
     if (this.isFinding) this.timer = setTimeout(() => this.findPlaces(text), afterMs);
     $("found").scrollTop = 0;
     $("query").focus();

@@ -1,12 +1,34 @@
-// Chooses who searches: the server, or in one encrypted conversation the device.
-import { withWords } from "../parts/words.js";
+// Chooses who searches: the server, or for encrypted conversations the device.
+import { t, withWords } from "../parts/words.js";
+import { Scope } from "./scope.js";
 
-export async function searchMessages(store, fields) {
-  if (!fields.conversation || !store.at(fields.conversation).isEncrypted)
+let sent = ""; // The server got this query last.
+let hasLeftGroups = false;
+
+const onDevice = () => withWords(() => import("./device.js"), "encryption");
+const nothing = (...notes) => ({ hits: [], cursor: null, atLeast: 0, notes });
+
+// The page knows only some of the groups that the user has left.
+async function scopeOf(store, query) {
+  const scope = new Scope(store, query);
+  if (scope.isPlain || scope.isKnown || (hasLeftGroups && store.isListed)) return scope;
+  await Promise.all([store.isListed || store.loadAll(), store.loadList(true)]);
+  hasLeftGroups = true;
+  return new Scope(store, query);
+}
+
+// Takes the fields of `store.search`. With `isPrivate`, a query without in: goes nowhere.
+export async function searchMessages(store, { isPrivate, ...fields }) {
+  const here = fields.conversation && store.at(fields.conversation);
+  if (here?.isEncrypted) return (await onDevice()).searchEach(store, [here], fields, "");
+  const scope = await scopeOf(store, fields.q ?? "");
+  if (isPrivate && !scope.isGiven) return nothing(t("wordsAreHeld"));
+  if (scope.isPlain) {
+    sent = fields.q ?? "";
     return store.search(fields);
-  const { searchOnDevice } = await withWords(
-    () => import("../encryption/search/search.js"),
-    "encryption",
-  );
-  return searchOnDevice(store, fields);
+  }
+  if (!scope.isKnown) return nothing(t("inIsUnknown"), t("hintIn"));
+  if (!scope.conversations.length) return nothing();
+  const { searchEach } = await onDevice();
+  return searchEach(store, scope.conversations, { ...fields, q: scope.rest }, sent);
 }
