@@ -9,6 +9,18 @@ extension ChatQueries {
         try view.imported(conversation, cid)
     }
 
+    /// Those of `users` who are members. With `beforeLastImport`, only those who were already when
+    /// the last imported message came.
+    package func present(
+        _ users: [UserID], in group: ConversationID, beforeLastImport: Bool
+    ) throws -> [UserID] {
+        let lastSeq = beforeLastImport ? try view.imports(group)?.lastSeq ?? 0 : EntrySequence.max
+        try prefetch(in: group, users) { try view.member(group, $0) }
+        return try users.filter { user in
+            try view.member(group, user).map { $0.joinedSeq <= lastSeq } ?? false
+        }
+    }
+
     /// Marks behind a run of imported messages, for those members who have nothing unread before.
     package func marks(
         of members: [UserID], pastImported run: (first: ClientMessageID, last: ClientMessageID),

@@ -17,6 +17,11 @@ package enum ImportRequest: Equatable, Sendable {
     case usernames([String])
     /// Looks for what an earlier import has left. It changes nothing.
     case traces(ImportTraces.Question)
+    /// These leave a group, as far as they are in it. An owner hands it to the first of the heirs.
+    /// With `sparesAdded`, those stay who have joined since its last imported message.
+    case dismiss(ConversationID, [UserID], heirs: [UserID], sparesAdded: Bool)
+    /// An owner of a group adds these, also if they have been members before.
+    case readmit(ConversationID, [UserID], by: UserID)
 
     /// Most keys in one request.
     package static let keysMax = 200
@@ -42,6 +47,11 @@ package enum ImportRequest: Equatable, Sendable {
                     try (0..<reader.readCount(max: Self.keysMax)).map { _ in try reader.readText() }
                 )
             case 7: .traces(try ImportTraces.Question(from: &reader))
+            case 8:
+                .dismiss(
+                    try reader.readID(), try reader.readIDs(), heirs: try reader.readIDs(),
+                    sparesAdded: try reader.readFlag())
+            case 9: .readmit(try reader.readID(), try reader.readIDs(), by: try reader.readID())
             default: throw DecodeError.invalid(offset: 0, what: "import request")
             }
         }
@@ -80,6 +90,17 @@ package enum ImportRequest: Equatable, Sendable {
         case .traces(let question):
             writer.write(UInt8(7))
             question.write(to: &writer)
+        case .dismiss(let group, let users, let heirs, let sparesAdded):
+            writer.write(UInt8(8))
+            writer.write(id: group)
+            writer.write(ids: users)
+            writer.write(ids: heirs)
+            writer.write(flag: sparesAdded)
+        case .readmit(let group, let users, let owner):
+            writer.write(UInt8(9))
+            writer.write(id: group)
+            writer.write(ids: users)
+            writer.write(id: owner)
         }
         return writer.bytes
     }
@@ -96,6 +117,8 @@ package enum ImportAnswer: Equatable, Sendable {
     case usernames([String?])
     /// Nil when there is no such conversation.
     case traces(ImportTraces?)
+    /// Those who have left.
+    case dismissed([UserID])
 
     /// Throws ``DecodeError`` when the bytes are no answer.
     package init(decoding bytes: [UInt8]) throws {
@@ -115,6 +138,7 @@ package enum ImportAnswer: Equatable, Sendable {
                     })
             case 5: .traces(try ImportTraces(from: &reader))
             case 6: .traces(nil)
+            case 7: .dismissed(try reader.readIDs())
             default: throw DecodeError.invalid(offset: 0, what: "import answer")
             }
         }
@@ -143,6 +167,9 @@ package enum ImportAnswer: Equatable, Sendable {
         case .traces(let traces):
             writer.write(UInt8(traces == nil ? 6 : 5))
             traces?.write(to: &writer)
+        case .dismissed(let users):
+            writer.write(UInt8(7))
+            writer.write(ids: users)
         }
         return writer.bytes
     }

@@ -57,6 +57,19 @@ package final class Imports: ImportPort {
                 let id = try conversation(of: question, queries)
                 return .traces(try id.flatMap { try queries.traces(of: question, in: $0) })
             }
+        case .dismiss(let group, let users, let heirs, let sparesAdded):
+            shards.read(shards.fresh(group), for: .node, orRefuse: answer) {
+                try $0.present(users, in: group, beforeLastImport: sparesAdded)
+            } then: { [self] leaving in
+                let commands = leaving.map { Command.people(.leave(group, $0, heirs: heirs)) }
+                shards.propose(inTurn: commands, orRefuse: answer) {
+                    answer(.success(.dismissed(leaving)))
+                }
+            }
+        case .readmit(let group, let users, let owner):
+            let command = Command.changeMembers(
+                conversation: group, by: owner, users: users, role: .member)
+            shards.propose(command, orRefuse: answer) { _ in answer(.success(.done)) }
         }
     }
 
