@@ -8,7 +8,7 @@ import ChatText
 /// read from the middle. So messages wait in a `Spool`, and only their times and places are sorted.
 final class Collector {
     /// Where a message comes in its conversation.
-    fileprivate struct Rank: Comparable {
+    struct Rank: Comparable {
         let atMs: UInt64
         let start: UInt64
 
@@ -21,8 +21,10 @@ final class Collector {
     final class Draft {
         /// Keys of messages that the export pins outside the message itself.
         var pinned: Set<String> = []
+        var roster: Roster = Roster()
         fileprivate var isInOrder = false
-        fileprivate var places: [(atMs: UInt64, bytes: Range<UInt64>)] = []
+        /// An author is an index into the collector's `people`.
+        fileprivate var places: [(atMs: UInt64, bytes: Range<UInt64>, author: Int)] = []
         fileprivate var keys: Set<UInt64> = []
         /// Of each author's last message.
         fileprivate var authors: [String: Rank] = [:]
@@ -34,9 +36,12 @@ final class Collector {
         fileprivate var shells: [Range<UInt64>] = []
         private var repeats: [String: Int] = [:]
 
+        /// The keys of those who have written or reacted so far.
+        var people: Set<String> { reactors.union(authors.keys) }
+
         /// The key of the one person who has written or reacted so far, if there is only one.
         var onlyPerson: String? {
-            let all = reactors.union(authors.keys)
+            let all = people
             return all.count == 1 ? all.first : nil
         }
 
@@ -45,6 +50,20 @@ final class Collector {
 
         fileprivate func rank(_ atMs: UInt64, _ bytes: Range<UInt64>) -> Rank {
             Rank(atMs: isInOrder ? 0 : atMs, start: bytes.lowerBound)
+        }
+
+        /// How many messages come before a rank, once `places` are sorted.
+        fileprivate func place(of wanted: Rank) -> Int {
+            var (low, high) = (0, places.count)
+            while low < high {
+                let middle = (low + high) / 2
+                if rank(places[middle].atMs, places[middle].bytes) < wanted {
+                    low = middle + 1
+                } else {
+                    high = middle
+                }
+            }
+            return low
         }
 
         /// `key`, with a number if it is taken.
@@ -56,6 +75,8 @@ final class Collector {
     }
 
     let files: ExportFiles
+    /// See ``Export/sharesHistory``.
+    var sharesHistory: Bool = false
 
     private let prefix: String
     private let each: (Item) throws -> Void
@@ -64,6 +85,8 @@ final class Collector {
     private var numbers: [String: Int] = [:]
     private var unnamed: Set<String> = []
     private var inactive: Set<String> = []
+    private var closed: Set<String> = []
+    private var guests: Set<String> = []
     private var announced: Set<String> = []
     private var openDrafts = 0
     /// Where the reader is, and what the export says there.
@@ -77,14 +100,19 @@ final class Collector {
         self.each = each
     }
 
+    /// The keys of the people whom no conversation has referred to.
+    var bystanders: [String] { people.map(\.key).filter { !announced.contains($0) } }
+
     /// The key of the person `id`. The first name sticks; `fallback` serves until there is one.
     @discardableResult
     func person(
         _ id: String, name: String? = nil, username: String? = nil, fallback: String? = nil,
-        isActive: Bool = true
+        isActive: Bool = true, isClosed: Bool = false, isGuest: Bool = false
     ) -> String {
         let key = prefix + id
-        if !isActive { inactive.insert(key) }
+        if !isActive || isClosed { inactive.insert(key) }
+        if isClosed { closed.insert(key) }
+        if isGuest { guests.insert(key) }
         let name = name?.trimmed.nonEmpty
         if let number = numbers[key] {
             if let name, !announced.contains(key), unnamed.remove(key) != nil {
@@ -176,6 +204,11 @@ final class Collector {
         return draft
     }
 
+    /// Where a notice stands that the reader has just met.
+    func position(in draft: Draft, atMs: UInt64) -> Roster.Position {
+        Roster.Position(rank: draft.rank(atMs, spool.end..<spool.end), atMs: atMs)
+    }
+
     /// Of messages with the same key, the first counts. One that consists only of missing files is
     /// kept as their `fileNames` if replies, reactions or a pin need it.
     func add(_ message: Message, to draft: Draft, fileNames: [String] = []) throws {
@@ -194,7 +227,7 @@ final class Collector {
         if let target = message.replyTo { draft.answered.insert(Self.hash(target)) }
         for reaction in message.reactions { draft.reactors.formUnion(reaction.by) }
         draft.mentioned.formUnion(resolve(message.text).mentions.map(\.person))
-        draft.places.append((message.atMs, bytes))
+        draft.places.append((message.atMs, bytes, numbers[message.author] ?? 0))
         let rank = draft.rank(message.atMs, bytes)
         draft.authors[message.author] = max(rank, draft.authors[message.author] ?? rank)
     }
@@ -213,8 +246,7 @@ final class Collector {
     }
 
     /// Hands on the conversation and its messages. Its key gets the program's prefix here.
-    /// `exporter` joins a group in which only bots and closed accounts took part.
-    func finish(_ draft: Draft, as conversation: Conversation, exporter: String? = nil) throws {
+    func finish(_ draft: Draft, as conversation: Conversation) throws {
         defer {
             openDrafts -= 1
             if openDrafts == 0 { spool.removeAll() }
@@ -222,19 +254,21 @@ final class Collector {
         enter(conversation.title.nonEmpty ?? conversation.key)
         try admitNeededShells(to: draft)
         if draft.places.isEmpty { return try omit(.emptyConversation) }
-        let conversation = complete(conversation, with: draft, exporter)
+        draft.places = draft.places.sorted {
+            draft.rank($0.atMs, $0.bytes) < draft.rank($1.atMs, $1.bytes)
+        }
+        let conversation = complete(conversation, with: draft)
         let named = draft.mentioned.union(draft.reactors).union(draft.authors.keys)
         for key in conversation.members + named.sorted() {
             guard announced.insert(key).inserted, let number = numbers[key] else { continue }
             people[number].isActive = !inactive.contains(key)
+            people[number].isGuest = guests.contains(key)
             try each(.person(people[number]))
         }
         try each(.conversation(conversation))
-        let places = draft.places.sorted {
-            draft.rank($0.atMs, $0.bytes) < draft.rank($1.atMs, $1.bytes)
-        }
-        for place in places {
+        for (index, place) in draft.places.enumerated() {
             var message = try spool.message(at: place.bytes)
+            message.place = index
             (message.text, message.mentionPlaces) = resolve(message.text)
             message.reactions = Self.merge(message.reactions)
             message.isFarewell =
@@ -247,38 +281,92 @@ final class Collector {
         }
     }
 
-    /// Where the export lists a group's members, nobody else may go on reading it.
-    private func complete(_ conversation: Conversation, with draft: Draft, _ exporter: String?)
-        -> Conversation
-    {
+    private func complete(_ conversation: Conversation, with draft: Draft) -> Conversation {
         var whole = conversation
         let listed = Set(conversation.members)
         var members = listed.union(draft.authors.keys)
         if whole.isDirect, listed.count == 2, members.subtracting(listed).isSubset(of: inactive) {
             members = listed
-        } else if whole.isDirect || listed.isEmpty {
+        } else if whole.isDirect || !draft.roster.isListed {
             members.formUnion(draft.reactors)
-        } else {
-            whole.former = members.subtracting(listed)
         }
-        if let exporter, !whole.isDirect, members.isSubset(of: inactive) {
-            members.insert(exporter)
-        }
+        whole.members = members.sorted()
         whole.isDirect = whole.isDirect && members.count == 2
         if whole.isNotes, members.count == 1 { whole.becomeDirect() }
+        if !whole.isDirect {
+            let isPrivate = conversation.isDirect || conversation.isNotes
+            seat(in: &whole, from: draft, listed: listed, isPrivate: isPrivate)
+        }
         whole.key = prefix + whole.key
         whole.earlier = whole.earlier.map { earlier in
             Conversation.Earlier(key: prefix + earlier.key, pair: earlier.pair.map { prefix + $0 })
         }
-        whole.members = members.sorted()
-        whole.owner = whole.owner.flatMap {
-            members.contains($0) && !whole.former.contains($0) && !inactive.contains($0) ? $0 : nil
+        if let owner = whole.owner, !members.contains(owner) || !mayOwn(owner, whole) {
+            whole.owner = nil
         }
         whole.title =
             whole.title.trimmed.nonEmpty
             ?? whole.members.compactMap { numbers[$0].map { people[$0].name } }.sorted().prefix(8)
             .joined(separator: ", ")
         return whole
+    }
+
+    private func mayOwn(_ key: String, _ group: Conversation) -> Bool {
+        !group.former.contains(key) && !inactive.contains(key) && !guests.contains(key)
+    }
+
+    /// Decides who is still in a group, and what each member may read. A group `isPrivate` if it is
+    /// a private chat in which others than its `listed` people have written.
+    private func seat(
+        in group: inout Conversation, from draft: Draft, listed: Set<String>, isPrivate: Bool
+    ) {
+        var roster = draft.roster
+        if sharesHistory { roster.hidesHistory = false }
+        group.isListed = roster.isListed
+        let events = self.events(in: draft)
+        func outcome(_ key: String) -> Roster.Outcome {
+            // Only a list shows that a guest is still let in.
+            let isOut = roster.isListed ? !listed.contains(key) : guests.contains(key)
+            let counted = isOut && isPrivate ? [] : events[key, default: []]
+            return roster.outcome(for: key, counted, isGone: isOut || closed.contains(key))
+        }
+        // Somebody must be able to read a channel in which only the channel itself wrote.
+        if let exporter = roster.exporter, !isPrivate, !group.members.contains(exporter),
+            outcome(exporter).isPresent,
+            group.members.allSatisfy({ inactive.contains($0) || !outcome($0).isPresent })
+        {
+            group.members = (group.members + [exporter]).sorted()
+        }
+        for key in group.members {
+            let found = outcome(key)
+            if !found.isPresent { group.former.insert(key) }
+            if found.stays != Conversation.whole { group.stays[key] = found.stays }
+            group.doubts += found.doubts
+        }
+        group.doubts = group.doubts.distinct
+        group.departed = roster.gone.union(events.keys).subtracting(group.members)
+            .filter { !outcome($0).isPresent }
+    }
+
+    /// Each person's notices and messages, in order. Without notices, the last message is enough.
+    private func events(in draft: Draft) -> [String: [Roster.Event]] {
+        var events: [String: [Roster.Event]] = [:]
+        let notices = draft.roster.isListed ? [:] : draft.roster.notices
+        for (key, all) in notices {
+            events[key] = all.sorted { $0.position.rank < $1.position.rank }.map {
+                Roster.Event(
+                    place: draft.place(of: $0.position.rank), atMs: $0.position.atMs, notice: $0)
+            }
+        }
+        let noticed = Set(notices.keys.compactMap { numbers[$0] })
+        for (index, one) in draft.places.enumerated() where noticed.contains(one.author) {
+            events[people[one.author].key]?.append(Roster.Event(place: index, atMs: one.atMs))
+        }
+        for (key, rank) in draft.authors where notices[key] == nil {
+            events[key] = [Roster.Event(place: draft.place(of: rank), atMs: rank.atMs)]
+        }
+        // The sort is stable, so a notice stays before the message whose place it has.
+        return events.mapValues { $0.sorted { $0.place < $1.place } }
     }
 
     private func resolve(_ text: String) -> (text: String, mentions: [Mention]) {

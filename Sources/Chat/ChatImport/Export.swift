@@ -11,6 +11,8 @@ package struct Export: Sendable {
     package var assumptions: [String] { whatsApp?.assumptions ?? [] }
     /// Whether day and month could be swapped, so that the caller should ask for a `DateOrder`.
     package var isDateOrderGuessed: Bool { whatsApp?.isDateOrderGuessed ?? false }
+    /// Whether members may also read what was said before they came, and while they were away.
+    package var sharesHistory: Bool = false
 
     private let files: ExportFiles
     private let documents: [String]
@@ -39,9 +41,13 @@ package struct Export: Sendable {
     /// order of the file, others oldest first. People come once, before the first conversation that
     /// refers to them. Omissions come at any time. Each call reads the export anew and yields the
     /// same items.
-    package func read(_ each: (Item) throws -> Void) throws {
+    ///
+    /// - Returns: the keys of the people whom the export knows, but no conversation refers to.
+    @discardableResult
+    package func read(_ each: (Item) throws -> Void) throws -> [String] {
         try withoutActuallyEscaping(each) { each in
             let out = Collector(program: program, files: files, each: each)
+            out.sharesHistory = sharesHistory
             switch program {
             case .whatsApp: try whatsApp.map { try WhatsAppReader($0, timeZone, out).read() }
             case .telegram: try TelegramReader(documents[0], timeZone, out).read()
@@ -49,6 +55,7 @@ package struct Export: Sendable {
             case .mattermost: try MattermostReader(documents[0], out).read()
             case .discord: try DiscordReader(out: out).read(documents)
             }
+            return out.bystanders
         }
     }
 

@@ -18,6 +18,8 @@ package struct Person: Equatable, Sendable {
     package var username: String?
     /// False for bots and closed accounts, which nobody is to take over.
     package var isActive = true
+    /// The other program let them see only the conversations that they were added to.
+    package var isGuest: Bool = false
 }
 
 /// A chat, channel or group with at least one message.
@@ -32,12 +34,26 @@ package struct Conversation: Equatable, Sendable {
     package var isDirect = false
     /// Keys of people. Everyone who wrote is among them, but for bots in a private chat.
     package var members: [String] = []
-    /// Those of them who wrote, and whom the export does not list as members any more.
+    /// Those of them who are gone: they left, were removed, or their account is closed.
     package var former: Set<String> = []
+    /// The places of the messages that a member may read, unless that is ``whole``. The last stay
+    /// of a present member ends at `Int.max`.
+    package var stays: [String: [Range<Int>]] = [:]
+    /// Whether the export lists all present members, so that everybody else is gone.
+    package var isListed: Bool = false
+    /// Keys of people who left and are not among `members`. An earlier export may have had them.
+    package var departed: Set<String> = []
+    /// The same for people whom the export knows only by a name.
+    package var departedNames: Set<String> = []
+    /// Sentences about people who count as gone, although the export may mean somebody else.
+    package var doubts: [String] = []
     /// The present member who created it, if the export says so.
     package var owner: String?
     /// How release 0.3.0 knew it, if that may have been under another key or as another kind.
     package var earlier: Earlier?
+
+    /// The stays of somebody who may read everything.
+    package static let whole: [Range<Int>] = [0..<Int.max]
 
     /// Whether the export says that its one member writes to nobody else.
     var isNotes = false
@@ -80,6 +96,8 @@ package struct Message: Equatable, Sendable {
     package var isPinned = false
     /// It is the last one of a former member.
     package var isFarewell = false
+    /// How many messages of its conversation come before it.
+    package var place: Int = 0
 
     /// The text with other names in its mentions. `name` gets a person's key; nil changes nothing.
     package func text(naming name: (String) -> String?) -> String {

@@ -15,11 +15,13 @@ final class Spool {
         self.memoryLimit = memoryLimit
     }
 
+    /// Where the next message will begin.
+    var end: UInt64 { written + UInt64(tail.count) }
+
     /// Returns the message's place. Its `mentionPlaces` are not kept.
     func append(_ message: Message) throws -> Range<UInt64> {
-        let start = written + UInt64(tail.count)
+        let start = end
         write(message)
-        let end = written + UInt64(tail.count)
         if tail.count > memoryLimit { try spill() }
         return start..<end
     }

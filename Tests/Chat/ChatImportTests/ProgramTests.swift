@@ -159,6 +159,7 @@ import Testing
         #expect(chat.authors == ["cy", "cy", "bo", "CI"])
         #expect(chat.messages.map(\.isFarewell) == [false, true, false, true])
         let channel = chat.conversations[0]
+        #expect(channel.stays["mattermost:al"] == [] && channel.former.contains("mattermost:al"))
         #expect(channel.owner == "mattermost:bo" && !channel.members.contains("mattermost:di"))
         #expect(chat.people.values.filter { !$0.isActive }.map(\.name).sorted() == ["CI", "al"])
     }

@@ -52,7 +52,7 @@ struct DiscordReader {
             !out.names(of: author).contains(where: { name == $0 || name.hasPrefix($0 + "#") })
         else { return }
         let partner = out.person(
-            "partner/\(conversation.key)", name: name, isActive: !Self.closedName.matches(name))
+            "partner/\(conversation.key)", name: name, isClosed: Self.closedName.matches(name))
         conversation.members = [author, partner]
         conversation.becomeDirect()
     }
@@ -79,6 +79,9 @@ struct DiscordReader {
         else { return try out.omit(unreadable: entry) }
         let type = entry["type"].text ?? "Default"
         guard Self.spoken.contains(type) else {
+            if ["RecipientAdd", "RecipientRemove"].contains(type) {
+                noteMembers(entry, atMs: atMs, in: draft)
+            }
             return try out.omit(type == "Call" ? .call : type == "46" ? .poll : .systemLine)
         }
         // Exports of the same channel may overlap.
@@ -110,6 +113,22 @@ struct DiscordReader {
         try out.add(message, to: draft, fileNames: names)
     }
 
+    /// Only group chats and threads have these notices. They mention the person who came or went.
+    private func noteMembers(_ entry: JSON, atMs: UInt64, in draft: Collector.Draft) {
+        let position = out.position(in: draft, atMs: atMs)
+        let isArrival = entry["type"].text == "RecipientAdd"
+        if let subject = entry["mentions"].array.first.flatMap(person) {
+            return draft.roster.note(isArrival ? .arrival : .departure, of: subject, at: position)
+        }
+        if isArrival { return }
+        let doubt =
+            "Message \(entry["id"].text ?? "") does not say who was removed. All who wrote only "
+            + "before it count as gone."
+        for key in draft.people {
+            draft.roster.note(.possibleDeparture, of: key, at: position, doubt: doubt)
+        }
+    }
+
     private func person(_ user: JSON) -> String? {
         guard let id = user["id"].text else { return nil }
         let (name, isBot) = (user["name"].text, user["isBot"].isTrue)
@@ -117,8 +136,8 @@ struct DiscordReader {
         let isHook = isBot && user["discriminator"].integer ?? 0 == 0
         return out.person(
             isHook ? "\(id)/\(name ?? "")" : id, name: user["nickname"].text ?? name,
-            username: name,
-            isActive: !isBot && id != Self.closedID && !Self.closedName.matches(name ?? ""))
+            username: name, isActive: !isBot,
+            isClosed: id == Self.closedID || Self.closedName.matches(name ?? ""))
     }
 
     /// Below a person's text, embeds are previews of its links; bots say everything in them.
@@ -144,7 +163,7 @@ struct DiscordReader {
         var text = text
         if text.utf8.contains(UInt8(ascii: "<")) {
             text = Self.references.replace(in: text) { groups in
-                groups[1].map { out.mention(out.person($0, isActive: $0 != Self.closedID)) }
+                groups[1].map { out.mention(out.person($0, isClosed: $0 == Self.closedID)) }
                     ?? groups[2]
             }
         }

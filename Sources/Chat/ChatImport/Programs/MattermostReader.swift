@@ -7,6 +7,7 @@ final class MattermostReader {
         var conversation: Conversation
         let draft: Collector.Draft
         var team: String?
+        var isPublic: Bool = false
 
         init(key: String, draft: Collector.Draft) {
             conversation = Conversation(key: key, title: "")
@@ -19,6 +20,10 @@ final class MattermostReader {
     private var channels: [String: Channel] = [:]
     private var teams: [String: String] = [:]
     private var usernames: Set<String> = []
+    /// The keys of each team's members.
+    private var teamMembers: [String: Set<String>] = [:]
+    /// Converters from other programs write users without their teams and channels.
+    private var hasMemberships: Bool = false
     private var place = ""
 
     init(_ path: String, _ out: Collector) {
@@ -45,7 +50,17 @@ final class MattermostReader {
             if teams.count > 1, let team = channel.team {
                 channel.conversation.title += " (\(teams[team] ?? team))"
             }
+            fillRoster(of: channel)
             try out.finish(channel.draft, as: channel.conversation)
+        }
+    }
+
+    /// Where nobody is listed in a public channel, its team could still read it.
+    private func fillRoster(of channel: Channel) {
+        let (draft, isEmpty) = (channel.draft, channel.conversation.members.isEmpty)
+        draft.roster.isListed = !isEmpty || hasMemberships && !channel.isPublic
+        if isEmpty, hasMemberships, let team = channel.team {
+            draft.roster.gone = draft.people.subtracting(teamMembers[team] ?? [])
         }
     }
 
@@ -56,25 +71,35 @@ final class MattermostReader {
             guard let channel = channel(entry["name"], in: entry["team"]) else { return }
             if let title = entry["display_name"].text { channel.conversation.title = title }
             channel.conversation.description = entry["purpose"].text ?? entry["header"].text ?? ""
-        case "user", "bot":
-            meet(entry, isActive: type == "user" && entry["delete_at"].integer ?? 0 == 0)
+            channel.isPublic = entry["type"].text == "O"
+        case "user", "bot": meet(entry, isBot: type == "bot")
         case "post": try read(thread: entry, in: channel(entry["channel"], in: entry["team"]))
         case "direct_post": try read(thread: entry, in: channel(of: entry["channel_members"]))
         default: break
         }
     }
 
-    private func meet(_ user: JSON, isActive: Bool) {
+    private func meet(_ user: JSON, isBot: Bool) {
         guard let username = user["username"].text else { return }
         usernames.insert(username)
         let full = ["first_name", "last_name"].compactMap { user[$0].text }.joined(separator: " ")
         let name = full.nonEmpty ?? user["nickname"].text ?? user["display_name"].text ?? username
-        let key = out.person(username, name: name, username: username, isActive: isActive)
-        for team in user["teams"].array {
+        let joined = user["teams"].array
+        let isGuest = ([user] + joined + joined.flatMap { $0["channels"].array }).contains {
+            $0["roles"].text?.split(separator: " ").contains { $0.hasSuffix("_guest") } == true
+        }
+        let isClosed = user["delete_at"].integer ?? 0 != 0
+        let key = out.person(
+            username, name: name, username: username, isActive: !isBot, isClosed: isClosed,
+            isGuest: isGuest)
+        if user["teams"].exists { hasMemberships = true }
+        for team in joined {
+            teamMembers[team["name"].text ?? "", default: []].insert(key)
             for membership in team["channels"].array {
                 guard let channel = channel(membership["name"], in: team["name"]) else { continue }
                 channel.conversation.members.append(key)
-                if isActive, membership["roles"].text?.contains("channel_admin") == true {
+                let isAdmin = membership["roles"].text?.contains("channel_admin") == true
+                if isAdmin, !isBot, !isClosed, !isGuest {
                     channel.conversation.owner = channel.conversation.owner ?? key
                 }
             }
@@ -124,6 +149,10 @@ final class MattermostReader {
             return nil
         }
         if let reason = Self.objection(to: post["type"].text ?? "") {
+            if let (change, name) = Self.change(in: post, by: user) {
+                let position = out.position(in: draft, atMs: atMs)
+                draft.roster.note(change, of: person(name), at: position)
+            }
             try out.omit(reason)
             return nil
         }
@@ -150,6 +179,18 @@ final class MattermostReader {
         }
         try out.add(message, to: draft, fileNames: files)
         return message.key
+    }
+
+    /// Who came or went, by their user name.
+    private static func change(in post: JSON, by user: String) -> (Roster.Change, String)? {
+        switch post["type"].text {
+        case "system_join_channel": (.arrival, user)
+        case "system_leave_channel": (.departure, user)
+        case "system_add_to_channel": post["props"]["addedUsername"].text.map { (.arrival, $0) }
+        case "system_remove_from_channel":
+            post["props"]["removedUsername"].text.map { (.departure, $0) }
+        default: nil
+        }
     }
 
     private static func objection(to type: String) -> Omission.Reason? {

@@ -13,6 +13,10 @@ final class SlackReader {
         "tombstone": .deleted, "message_deleted": .deleted, "message_changed": .earlierVersion,
         "huddle_thread": .call, "sh_room_created": .call,
     ]
+    private static let changes: [String?: Roster.Change] = [
+        "channel_join": .arrival, "group_join": .arrival, "channel_leave": .departure,
+        "group_leave": .departure,
+    ]
     private static let dayPattern = Pattern(#"^\d{4}-\d\d-\d\d\.json$"#)
 
     private static let misreadAdvice =
@@ -37,9 +41,11 @@ final class SlackReader {
         let roots = lists.map(\.folder).distinct
         for path in roots.flatMap({ [$0 + "users.json", $0 + "org_users.json"] }) {
             guard out.files.size(of: path) != nil else { continue }
-            try readArray(path) {
-                listed.insert($0["id"].text ?? "")
-                meet($0["id"].text, $0["profile"], account: $0)
+            try readArray(path) { user in
+                listed.insert(user["id"].text ?? "")
+                let isGuest = ["is_restricted", "is_ultra_restricted", "is_stranger"]
+                    .contains { user[$0].isTrue }
+                meet(user["id"].text, user["profile"], account: user, isGuest: isGuest)
             }
         }
         var channels: [(list: String, info: JSON)] = []
@@ -73,7 +79,7 @@ final class SlackReader {
     }
 
     @discardableResult
-    private func meet(_ id: String?, _ profile: JSON, account: JSON) -> String? {
+    private func meet(_ id: String?, _ profile: JSON, account: JSON, isGuest: Bool) -> String? {
         let name =
             profile["real_name"].text ?? account["real_name"].text ?? profile["display_name"].text
             ?? account["name"].text
@@ -81,9 +87,14 @@ final class SlackReader {
             out.person(
                 $0, name: name, username: account["name"].text,
                 fallback: $0 == "USLACKBOT" ? "Slackbot" : nil,
-                isActive: $0 != "USLACKBOT" && !account["is_bot"].isTrue
-                    && !account["deleted"].isTrue)
+                isActive: $0 != "USLACKBOT" && !account["is_bot"].isTrue,
+                isClosed: account["deleted"].isTrue, isGuest: isGuest)
         }
+    }
+
+    /// People of other organisations take part in shared channels, and are in no list of users.
+    private func isOutsider(_ id: String) -> Bool {
+        !listed.isEmpty && !listed.contains(id) && id != "USLACKBOT"
     }
 
     private func read(channel id: String, _ copies: [JSON], list: String, days: [Day]) throws {
@@ -95,10 +106,13 @@ final class SlackReader {
         var conversation = Conversation(
             key: id, title: "", isDirect: list == "dms.json",
             members: copies.flatMap { $0["members"].array }.compactMap(\.text).map {
-                out.person($0)
+                out.person($0, isGuest: isOutsider($0))
             },
             owner: info["creator"].text.map { out.person($0) })
         conversation.isNotes = conversation.isDirect && Set(conversation.members).count == 1
+        // Nobody is listed in some archived channels. Any full member could read a public one.
+        draft.roster.isListed =
+            !conversation.members.isEmpty || list == "groups.json" && info["members"].exists
         // Chats of several people have names like `mpdm-ann--bo--cy-1`.
         if !["dms.json", "mpims.json"].contains(list) {
             conversation.title = info["name"].text ?? ""
@@ -113,6 +127,12 @@ final class SlackReader {
         out.enter("\(day.path), message \(entry["ts"].text ?? "without ts")", entry, field: "text")
         let subtype = entry["subtype"].text
         guard Self.spoken.contains(subtype) else {
+            if let change = Self.changes[subtype], let user = entry["user"].text,
+                let atMs = Moment.seconds(entry["ts"].text)
+            {
+                let position = out.position(in: draft, atMs: atMs)
+                draft.roster.note(change, of: out.person(user), at: position)
+            }
             return try out.omit(Self.unspoken[subtype] ?? .systemLine)
         }
         guard let key = entry["ts"].text, let atMs = Moment.seconds(key),
@@ -136,7 +156,9 @@ final class SlackReader {
         for reaction in entry["reactions"].array {
             try out.react(
                 reaction["name"].text.flatMap(Emoji.named), code: reaction["name"].text,
-                by: reaction["users"].array.compactMap(\.text).map { out.person($0) },
+                by: reaction["users"].array.compactMap(\.text).map {
+                    out.person($0, isGuest: isOutsider($0))
+                },
                 count: reaction["count"].integer, to: &message)
         }
         try out.add(message, to: draft, fileNames: files.compactMap { $0["name"].text })
@@ -146,7 +168,9 @@ final class SlackReader {
         let profile = entry["user_profile"]
         let botName = entry["username"].text ?? entry["bot_profile"]["name"].text
         let user = entry["user"].text ?? entry["comment"]["user"].text
-        if let user, botName == nil { return meet(user, profile, account: profile) }
+        if let user, botName == nil {
+            return meet(user, profile, account: profile, isGuest: isOutsider(user))
+        }
         // An app may also post for a person, whom the list of users then names.
         if let user {
             return out.person(

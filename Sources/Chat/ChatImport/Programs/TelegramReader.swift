@@ -7,6 +7,7 @@ final class TelegramReader {
         var fields: [String: String] = [:]
         var draft: Collector.Draft?
         var owner: String?
+        var notices: TelegramNotices = TelegramNotices()
         var name = JSON([])
         /// The first two, which in a personal chat are the exporter and the partner.
         var authors: [String] = []
@@ -14,6 +15,10 @@ final class TelegramReader {
         var title: String { fields["name"] ?? (isNotes ? "Saved messages" : "") }
         var isNotes: Bool { fields["type"] == "saved_messages" }
         var isPersonal: Bool { ["personal_chat", "bot_chat"].contains(fields["type"]) }
+        /// Anybody can read the past of these. Elsewhere it depends on settings that no export has.
+        var showsHistory: Bool {
+            ["public_supergroup", "public_channel", "private_channel"].contains(fields["type"])
+        }
         var partner: String { "user" + (fields["id"] ?? "") }
     }
 
@@ -88,10 +93,12 @@ final class TelegramReader {
         let isChat = ["channel", "chat"].contains {
             id.hasPrefix($0) && Int(id.dropFirst($0.count)) != nil
         }
-        let isClosed = name.isNull || name.text == Self.deleted
-        return out.person(
+        let key = out.person(
             id, name: name.text, fallback: Self.deleted,
-            isActive: !(isBot || isChat || isClosed || bots.contains(id)))
+            isActive: !(isBot || isChat || bots.contains(id)),
+            isClosed: name.isNull || name.text == Self.deleted)
+        chat.notices.meet(key, as: name.text)
+        return key
     }
 
     private func readChatField(_ key: String, _ scanner: ByteScanner) throws {
@@ -123,10 +130,28 @@ final class TelegramReader {
                 conversation.members.append(
                     person(chat.partner, name: chat.name, isBot: chat.fields["type"] == "bot_chat"))
             }
+            draft.roster.isListed = conversation.members.count == 2
+        } else if chat.isNotes {
+            // Saved messages may stand under the names of those who first wrote them.
+            let own = out.person(account ?? chat.partner)
+            conversation.isNotes = true
+            draft.roster.isListed = account != nil || draft.people.contains(own)
+            if draft.roster.isListed, draft.people.count > 1 { conversation.members = [own] }
+        } else {
+            conversation.departedNames = fillRoster(of: draft)
         }
-        conversation.isNotes = chat.isNotes
-        let exporter = hasLeft ? nil : account.map { out.person($0) }
-        try out.finish(draft, as: conversation, exporter: exporter)
+        try out.finish(draft, as: conversation)
+    }
+
+    /// Returns the names of those who were removed in the end.
+    private func fillRoster(of draft: Collector.Draft) -> Set<String> {
+        let exporter = account.map { out.person($0) }
+        for key in draft.people.union([exporter].compactMap(\.self)) {
+            chat.notices.meet(key, as: out.names(of: key).first)
+        }
+        (draft.roster.exporter, draft.roster.hidesHistory) = (exporter, !chat.showsHistory)
+        if hasLeft, let exporter { draft.roster.gone.insert(exporter) }
+        return chat.notices.tell(&draft.roster)
     }
 
     private func read(_ entry: JSON, into draft: Collector.Draft) throws {
@@ -167,14 +192,28 @@ final class TelegramReader {
     }
 
     private func readService(_ entry: JSON, into draft: Collector.Draft) throws {
-        switch entry["action"].text {
-        case "pin_message": draft.pinned.insert(entry["message_id"].text ?? "")
-        case "phone_call", "group_call", "conference_call": try out.omit(.call)
-        case "create_group", "create_channel":
-            chat.owner = Self.peer(entry["actor_id"]).map { person($0, name: entry["actor"]) }
-            try out.omit(.systemLine)
-        default: try out.omit(.systemLine)
+        func meetActor() -> String? {
+            Self.peer(entry["actor_id"]).map { person($0, name: entry["actor"]) }
         }
+        let position = out.position(in: draft, atMs: time(entry, "date") ?? 0)
+        switch entry["action"].text {
+        case "pin_message":
+            draft.pinned.insert(entry["message_id"].text ?? "")
+            return
+        case "phone_call", "group_call", "conference_call": return try out.omit(.call)
+        case "create_group", "create_channel": chat.owner = meetActor()
+        case "change_creator":
+            let heirs = draft.people.filter { out.names(of: $0).first == entry["new_creator"].text }
+            chat.owner = heirs.count == 1 ? heirs.first : nil
+        case "invite_members", "remove_members":
+            let (actor, id) = (meetActor(), entry["id"].text ?? "without id")
+            let place = "\(chat.title), message \(id)"
+            chat.notices.add(entry, by: actor, at: position, place: place)
+        case "join_group_by_link", "join_group_by_request", "join_group_via_community":
+            if let actor = meetActor() { chat.notices.addArrival(of: actor, entry, at: position) }
+        default: break
+        }
+        try out.omit(.systemLine)
     }
 
     private func files(of entry: JSON) throws -> [Attachment] {

@@ -130,7 +130,7 @@ struct WhatsAppCast: Sendable {
     }
 
     /// Whether a text has the name as words of their own, outside quotes.
-    private static func tells(_ text: String, of name: String) -> Bool {
+    static func tells(_ text: String, of name: String) -> Bool {
         guard text.utf8.count < 1_000, let text = WhatsAppEntry.name(text) else { return false }
         return text.ranges(of: name).contains { range in
             let (before, after) = (text[..<range.lowerBound], text[range.upperBound...])

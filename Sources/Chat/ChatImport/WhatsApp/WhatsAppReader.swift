@@ -13,9 +13,11 @@ final class WhatsAppReader {
     private let out: Collector
     private var previous = 0
     private var keys = WhatsAppKeys()
+    private var notices: WhatsAppNotices
 
     init(_ survey: WhatsAppSurvey, _ timeZone: TimeZone, _ out: Collector) {
         (self.survey, self.timeZone, self.out) = (survey, timeZone, out)
+        notices = WhatsAppNotices(people: survey.cast.people)
     }
 
     func read() throws {
@@ -29,7 +31,40 @@ final class WhatsAppReader {
         }
         var conversation = survey.conversation
         conversation.members = survey.cast.people.keys.map(person)
+        draft.roster.hidesHistory = true
+        if notices.hasExporterLeft {
+            let doubt =
+                "The phone's owner has left the group, and the export does not say which author "
+                + "that is. Each author who may be the owner counts as gone."
+            let position = out.position(in: draft, atMs: 0)
+            for id in notices.possibleExporters {
+                draft.roster.note(.departure, of: person(id), at: position, doubt: doubt)
+            }
+        }
+        // Two authors make no private chat if one of them came or went.
+        let hasChanges = draft.roster.notices.values.joined().contains {
+            $0.change != .possibleDeparture
+        }
+        if hasChanges, conversation.title.isEmpty { conversation.isDirect = false }
         try out.finish(draft, as: conversation)
+    }
+
+    private func noteMembers(
+        _ text: String, of entry: WhatsAppEntry, mayBePasted: Bool, in draft: Collector.Draft
+    ) {
+        // A notice must not change how the times of messages are read.
+        let before = previous
+        defer { previous = before }
+        for finding in notices.read(text, mayBePasted: mayBePasted) {
+            let doubt =
+                "Line \(entry.line) is a notice that Magpie does not know, and "
+                + "\(survey.cast.people[finding.id] ?? "") writes nothing after it, so they count "
+                + "as gone: \(text.visible)"
+            draft.roster.note(
+                finding.change, of: person(finding.id),
+                at: out.position(in: draft, atMs: time(of: entry.header) ?? 0),
+                doubt: finding.change == .possibleDeparture ? doubt : nil)
+        }
     }
 
     /// People without a name in two chats are not namesakes.
@@ -45,6 +80,9 @@ final class WhatsAppReader {
         let key = keys.next(for: entry, exists: exists)
         let content = WhatsAppContent(entry, exists: exists)
         guard let author = survey.cast.author(of: entry, content) else {
+            // On Android, a label is the first half of a notice with a colon.
+            let text = entry.header.shape.hasSeconds ? entry.text : entry.whole
+            noteMembers(text, of: entry, mayBePasted: false, in: draft)
             let isKnown = [.call, .tooLarge].contains(content.omission)
             return try out.omit(isKnown ? content.omission ?? .systemLine : .systemLine)
         }
@@ -59,6 +97,9 @@ final class WhatsAppReader {
             )
         }
         try out.add(message, to: draft)
+        notices.noteMessage()
+        // An iPhone may write a notice under the name of somebody whom it does not mention.
+        if content.mark != nil { noteMembers(entry.text, of: entry, mayBePasted: true, in: draft) }
     }
 
     /// Anyone in a chat can type `taxes.pdf (file attached)`. So beside a lone text file, which may

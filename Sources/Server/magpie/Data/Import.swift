@@ -12,7 +12,8 @@ struct Import: DestroyingCommand {
             It recognises the program by itself. Each author gets an account, and a link to take \
             it over; --as gives an author's messages to an account that exists. Running it \
             again adds only what is new. An import cannot be undone; --dry-run needs no server, \
-            and says who and what would come. docs/operate/import.md says how to get each export.
+            and says what would come and who could read it. docs/operate/import.md says how to get \
+            each export.
 
             Examples:
               magpie import "WhatsApp Chat with Family.zip" --time-zone Europe/Berlin --dry-run
@@ -39,6 +40,9 @@ struct Import: DestroyingCommand {
 
     @Option(help: "Any word that keeps these authors and groups apart from namesakes elsewhere.")
     var scope: String?
+
+    @Flag(help: "Let members of WhatsApp and Telegram groups read what was said in their absence.")
+    var shareHistory: Bool = false
 
     @Flag(help: "List all that is left out, each with its place and its text.") var leftOut = false
     @OptionGroup var consent: Consent
@@ -67,10 +71,12 @@ struct Import: DestroyingCommand {
         var retention: [String] = []
         if let server { retention = try await Admin.Retention.limits(of: server) }
         let (export, survey, named) = try await Blocking.run { try read() }
+        let rights = ImportRights(survey.people, named: named)
+        for line in rights.warnings(survey, of: export.program) { print(line.escaped) }
         guard let server, let base else {
             if export.isDateOrderGuessed { print("The import itself will need --date-order.") }
             for line in survey.departures { print(line) }
-            survey.show(owners: named)
+            survey.show(owners: named, rights: rights)
             // Only a server could tell what else would be lost.
             throw ExitCode.success
         }
@@ -78,9 +84,16 @@ struct Import: DestroyingCommand {
             throw CommandFailure("its dates can be read both ways: give --date-order")
         }
         let authors = try await Blocking.run {
-            try ImportAccounts(survey.people, named: named, scope: scope, on: server)
+            try ImportAccounts(
+                survey.people, bystanders: survey.bystanders, named: named, scope: scope,
+                on: server)
         }
         var losses = survey.departures
+        if !authors.earlier.isEmpty, survey.showsDepartures {
+            losses.append(
+                "Members from an earlier import will leave a group if this export shows them as "
+                    + "gone, or does not list them.")
+        }
         if !retention.isEmpty {
             losses.append("This server erases old messages or files, imported ones too:")
             losses += retention.map { "  \($0)" }
@@ -96,7 +109,7 @@ struct Import: DestroyingCommand {
             losses: losses, question: "An import cannot be undone. Import?", unattended: .proceeds,
             perform: {
                 try await Blocking.run {
-                    let importer = Importer(export, survey, authors, to: server)
+                    let importer = Importer(export, survey, authors, rights, to: server)
                     defer { importer.showResult(base: base) }
                     try importer.run()
                 }
@@ -105,16 +118,12 @@ struct Import: DestroyingCommand {
 
     /// Reads the whole export, so that damage and wrong options show first. Blocks.
     private func read() throws -> (Export, ImportSurvey, named: [String: String]) {
-        let export = try Export(path: file, timeZone: zone ?? .current, dateOrder: dateOrder)
+        var export = try Export(path: file, timeZone: zone ?? .current, dateOrder: dateOrder)
+        export.sharesHistory = shareHistory
         let survey = try ImportSurvey(export, listsOmissions: leftOut)
         let named = try survey.owners(accounts)
         print("\(export.program.name): \(survey.summary)")
         for sentence in export.assumptions { print(sentence.escaped) }
-        for (title, members) in survey.unattended where members.allSatisfy({ named[$0] == nil }) {
-            print(
-                "Only bots, channels or closed accounts are in \(title.escaped). Give one of them "
-                    + "to an account with --as, or nobody can read it.")
-        }
         return (export, survey, named)
     }
 }

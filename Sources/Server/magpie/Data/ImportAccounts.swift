@@ -13,7 +13,9 @@ struct ImportAccounts {
     /// Authors who get the account of an earlier import, although `--as` does not name it.
     private(set) var known: [(name: String, username: String)] = []
     private(set) var newCount = 0
-    private(set) var invitations: [(name: String, username: String, code: InvitationID)] = []
+    private(set) var invitations: [(person: Person, username: String, code: InvitationID)] = []
+    /// The user names that earlier imports gave to the export's people, also to its bystanders.
+    private(set) var earlier: [String: String] = [:]
 
     private let authors: [Person]
     private let named: [String: String]
@@ -22,7 +24,8 @@ struct ImportAccounts {
 
     /// Checks `named`, the user names of `--as`, against the server, and changes nothing.
     init(
-        _ authors: [Person], named: [String: String], scope: String?, on server: OperatorAccess
+        _ authors: [Person], bystanders: [String], named: [String: String], scope: String?,
+        on server: OperatorAccess
     ) throws {
         (self.authors, self.named, self.scope, self.server) = (authors, named, scope, server)
         let wanted = try named.mapValues { name in
@@ -33,7 +36,9 @@ struct ImportAccounts {
                 throw CommandFailure("--as …=\(name): \(error)")
             }
         }
-        let bound = try server.usernames(of: authors.map { scoped($0.key) })
+        let keys = authors.map(\.key) + bystanders
+        let bound = try server.usernames(of: keys.map(scoped))
+        for (key, username) in zip(keys, bound) { earlier[key] = username }
         for case (let author, let username?) in zip(authors, bound) {
             if wanted[author.key] == nil {
                 known.append((author.name, username))
@@ -62,6 +67,24 @@ struct ImportAccounts {
         }
     }
 
+    /// Finds or makes the account that owns a group in which no member may. It gets no link. Each
+    /// group has its own, so that whoever takes it over gets no other.
+    func caretaker(of group: Conversation) throws -> (id: UserID, username: String) {
+        let request = ImportRequest.person(
+            key: caretakerKey(group), name: "Caretaker", wish: "caretaker", account: nil)
+        guard case .person(let id, let username, _) = try server.ask(import: request),
+            !username.isEmpty
+        else { throw CommandFailure("nobody is left who may own \(group.title.escaped)") }
+        return (id, username)
+    }
+
+    /// The user name of a group's caretaker, if it has ever had one.
+    func caretakerName(of group: Conversation) throws -> String? {
+        try server.usernames(of: [caretakerKey(group)])[0]
+    }
+
+    private func caretakerKey(_ group: Conversation) -> String { scoped("caretaker:" + group.key) }
+
     private mutating func add(_ person: Person) throws {
         let latin = person.name.applyingTransform(.toLatin, reverse: false)?
             .folding(options: .diacriticInsensitive, locale: nil)
@@ -76,6 +99,6 @@ struct ImportAccounts {
         accounts[person.key] = (id, username, person.isActive)
         guard let code else { return }
         newCount += 1
-        if person.isActive { invitations.append((person.name, username, code)) }
+        if person.isActive { invitations.append((person, username, code)) }
     }
 }

@@ -1,10 +1,20 @@
 import ChatModel
+import Foundation
+import Gateway
 import MagpieServer
+import Platform
 
 /// The calls of `magpie import`. They block.
 extension OperatorAccess {
     func ask(import request: ImportRequest) throws -> ImportAnswer {
         try ImportAnswer(decoding: patiently { try exchange("/admin/import", request.encoded()) })
+    }
+
+    /// Founds a conversation if it is new, and adds those who have never been its members.
+    func open(_ conversation: ImportedConversation, key: String) throws -> ConversationID {
+        guard case .conversation(let id) = try ask(import: .conversation(key: key, conversation))
+        else { throw Self.otherRelease }
+        return id
     }
 
     /// Nil when the server has no such conversation.
@@ -31,6 +41,30 @@ extension OperatorAccess {
             throw Self.otherRelease
         }
         return Set(lacking)
+    }
+
+    /// The present members of a conversation, by their ids.
+    func members(of id: ConversationID) throws -> [UserID: MemberFacts] {
+        var (members, cursor) = ([UserID: MemberFacts](), String?.none)
+        repeat {
+            let request = AdminRequest.inventory(.members(id, Listing(cursor: cursor, limit: 200)))
+            let body = try Blocking.wait { try await ask(request) }
+            let page = try JSONDecoder().decode(MemberList.self, from: body)
+            for member in page.members {
+                if let user = UserID(member.id) { members[user] = member }
+            }
+            cursor = page.cursor
+        } while cursor != nil
+        return members
+    }
+
+    /// Returns those who have left.
+    func dismiss(
+        _ users: [UserID], from group: ConversationID, heirs: [UserID], sparesAdded: Bool
+    ) throws -> [UserID] {
+        let request = ImportRequest.dismiss(group, users, heirs: heirs, sparesAdded: sparesAdded)
+        guard case .dismissed(let left) = try ask(import: request) else { throw Self.otherRelease }
+        return left
     }
 
     /// Asks with an empty batch, so that no file is uploaded for messages that would be refused.

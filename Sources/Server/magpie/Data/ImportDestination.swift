@@ -11,8 +11,11 @@ struct ImportDestination {
     /// The server's key for a group.
     private(set) var key: String
     private(set) var kind: ConversationKind
-    /// A direct conversation of 0.3.0, whose two people may not be those of today's reading.
-    private(set) var direct: ConversationID?
+    /// The group that an earlier import has made.
+    private(set) var group: ConversationID?
+    /// The direct conversation of an earlier import, with the keys of its two people. They may not
+    /// be those of today's reading.
+    private(set) var direct: (id: ConversationID, pair: [String])?
     private var messagePrefix: String
 
     /// `first` are the conversation's first messages.
@@ -26,8 +29,8 @@ struct ImportDestination {
         // The accounts of its two people keep a direct conversation apart.
         if source.isDirect, source.earlier == nil { return }
         let current = ImportTraces.Question(key: key, peer: nil, members: [], messages: [])
-        if try server.traces(current) != nil {
-            kind = .group
+        if let traces = try server.traces(current) {
+            (kind, group) = (.group, traces.conversation)
             return
         }
         let earlierKey = source.earlier?.key ?? source.key
@@ -35,21 +38,32 @@ struct ImportDestination {
         let members = source.members.filter { !accounts.isNamed($0) }.compactMap {
             accounts[$0]?.id
         }
+        func messages(under prefix: String) -> [Author] {
+            first.prefix(ImportChange.messagesMax).compactMap { message in
+                accounts[message.author].map {
+                    Author(user: $0.id, cid: Self.cid(prefix, message.key))
+                }
+            }
+        }
         var question = ImportTraces.Question(
             key: earlierKey, peer: nil, members: Array(members.prefix(Limits().membersPerCall)),
-            messages: first.prefix(ImportChange.messagesMax).compactMap { message in
-                accounts[message.author].map {
-                    Author(user: $0.id, cid: Self.cid(earlierKey, message.key))
-                }
-            })
+            messages: messages(under: earlierKey))
         if let traces = try server.traces(question),
             Self.isSame(traces, among: question.members.count, program, accounts.scope)
         {
             (key, kind, messagePrefix) = (earlierKey, .group, earlierKey)
-        } else if let pair = source.earlier?.pair, pair.count == 2 {
+            group = traces.conversation
+            return
+        }
+        var pairs = [(earlierKey, source.earlier?.pair ?? [])]
+        // Two authors of WhatsApp pass for a private chat until a notice shows a group.
+        if program == .whatsApp, !source.isDirect { pairs.append((source.key, source.members)) }
+        for (prefix, pair) in pairs where pair.count == 2 {
             (question.key, question.peer) = (accounts.scoped(pair[0]), accounts.scoped(pair[1]))
-            guard let traces = try server.traces(question), traces.ownMessages > 0 else { return }
-            (direct, messagePrefix) = (traces.conversation, earlierKey)
+            question.messages = messages(under: prefix)
+            guard let traces = try server.traces(question), traces.ownMessages > 0 else { continue }
+            (direct, messagePrefix) = ((traces.conversation, pair), prefix)
+            return
         }
     }
 

@@ -4,37 +4,46 @@ import MagpieServer
 
 /// What an export holds, from a first reading that changes nothing.
 struct ImportSurvey {
+    /// A conversation, and how much was said in it.
+    struct Extent {
+        let source: Conversation
+        var messages: Int = 0
+        /// The times of the messages with which somebody's stay begins or ends, by their places.
+        var timesMs: [Int: UInt64] = [:]
+    }
+
     private(set) var people: [Person] = []
-    private(set) var conversations: [(title: String, messages: Int)] = []
+    /// The keys of the people whom the export knows, and who are in none of its conversations.
+    private(set) var bystanders: [String] = []
+    private(set) var conversations: [Extent] = []
     private(set) var messageCount = 0
     private(set) var omissions: ImportOmissions
     /// People who wrote in a group and are no longer its members, once for each group.
     private var formerCount = 0
-    /// The conversations whose present members are all bots, channels or closed accounts.
-    private(set) var unattended: [(title: String, members: [String])] = []
     private var fileCount = 0
 
     init(_ export: Export, listsOmissions: Bool) throws {
         omissions = ImportOmissions(isListing: listsOmissions)
-        var active: Set<String> = []
+        var edges: Set<Int> = []
         var progress = Progress()
-        try export.read { item in
+        bystanders = try export.read { item in
             switch item {
-            case .person(let person):
-                people.append(person)
-                if person.isActive { active.insert(person.key) }
+            case .person(let person): people.append(person)
             case .conversation(let conversation):
-                conversations.append((conversation.title, 0))
-                formerCount += conversation.former.count
-                let present = conversation.members.filter { !conversation.former.contains($0) }
-                if active.isDisjoint(with: present) {
-                    unattended.append((conversation.title, present))
-                }
+                conversations.append(Extent(source: conversation))
+                formerCount += conversation.former.count { conversation.stays[$0] != [] }
+                edges = Set(
+                    conversation.stays.values.joined().flatMap {
+                        [$0.lowerBound, $0.upperBound - 1]
+                    })
             case .omitted(let omission):
                 omissions.add(omission.reason, at: omission.place, text: omission.text)
             case .message(let message):
                 (messageCount, fileCount) = (messageCount + 1, fileCount + message.files.count)
                 conversations[conversations.count - 1].messages += 1
+                if edges.contains(message.place) {
+                    conversations[conversations.count - 1].timesMs[message.place] = message.atMs
+                }
                 progress.show { _ in "reading: \(counted(messageCount, "message"))" }
             }
         }
@@ -53,6 +62,13 @@ struct ImportSurvey {
         return [
             "\(counted(formerCount, "former member")) will leave a group after their last message."
         ]
+    }
+
+    /// Whether the export can show that somebody from an earlier one is gone.
+    var showsDepartures: Bool {
+        conversations.lazy.map(\.source).contains {
+            $0.isListed || !$0.stays.isEmpty || !$0.departed.isEmpty || !$0.departedNames.isEmpty
+        }
     }
 
     /// The user names of `AUTHOR=USER` pairs, by the keys of the authors.
@@ -77,16 +93,18 @@ struct ImportSurvey {
         return owners
     }
 
-    func show(owners: [String: String]) {
+    func show(owners: [String: String], rights: ImportRights) {
         print("\nConversations:")
-        for (title, count) in conversations {
-            print("  \(title): \(counted(count, "message"))".escaped)
+        for one in conversations {
+            print("  \(one.source.title): \(counted(one.messages, "message"))".escaped)
         }
         print("\nAuthors:")
         for person in people {
             let owner = owners[person.key].map { ", as \($0)" } ?? ""
             print("  \(column(person.name, 30))\(person.key)\(owner)".escaped)
         }
+        print("\nWho will read what:")
+        for line in conversations.flatMap(rights.readers) { print(line.escaped) }
         omissions.show()
     }
 }

@@ -17,6 +17,7 @@ final class Importer {
     private let export: Export
     private let total: Int
     private var accounts: ImportAccounts
+    private let rights: ImportRights
     private let server: OperatorAccess
     private let limits = Limits()
     private var omissions: ImportOmissions
@@ -25,6 +26,10 @@ final class Importer {
     private var staying: Set<UserID> = []
     /// It is opened with its first batch, whose time its members join at.
     private var opened: Opened?
+    /// Nil for a direct conversation.
+    private var group: ImportGroup?
+    /// What the operator should know about the members of the groups so far.
+    private var remarks: [String] = []
     private var threads: ImportThreads
     private var waiting: [ChatImport.Message] = []
     /// The first and the last message that this run has added to it.
@@ -34,8 +39,9 @@ final class Importer {
 
     init(
         _ export: Export, _ survey: ImportSurvey, _ accounts: ImportAccounts,
-        to server: OperatorAccess
+        _ rights: ImportRights, to server: OperatorAccess
     ) {
+        self.rights = rights
         (self.export, self.accounts, self.server) = (export, accounts, server)
         (total, omissions) = (survey.messageCount, survey.omissions)
         threads = ImportThreads(of: export.program)
@@ -77,48 +83,37 @@ final class Importer {
                 "Here already: \(counted(knownCount, "message")). "
                     + "Files and edits that those lacked then are not added.")
         }
+        for remark in remarks { print(remark.escaped) }
         if !accounts.invitations.isEmpty {
             print(
                 "\nSend each person their link. Whoever opens it within 30 days gets the account."
             )
         }
-        for (name, username, code) in accounts.invitations {
+        for (person, username, code) in accounts.invitations {
+            let name = person.name + (person.isGuest ? " [guest]" : "")
             print("  \(column("\(name) (\(username))", 36))\(base)/#invite=\(code)".escaped)
         }
         omissions.show()
     }
 
     private func open(_ source: Conversation, atMs: Milliseconds) throws -> Opened {
-        // The first whose account is not deleted owns it. Somebody who has an account can manage
-        // the group at once.
-        func rank(_ key: String) -> Int {
-            if source.former.contains(key) { return 4 }
-            if key == source.owner { return 0 }
-            return accounts.isNamed(key) ? 1 : accounts[key]?.isActive == true ? 2 : 3
-        }
-        let members = source.members.sorted { (rank($0), $0) < (rank($1), $1) }
-            .compactMap { accounts[$0]?.id }
-        guard let owner = members.first else {
+        let members = rights.ranked(in: source).compactMap { accounts[$0]?.id }
+        guard let first = members.first else {
             throw CommandFailure("\(source.title) has no members")
         }
         let destination = try ImportDestination(
             of: source, from: export.program, first: waiting, accounts: accounts, server: server)
-        if let id = destination.direct { return (id, members, destination) }
-        let others = members.filter { $0 != owner }
-        var answer = ImportAnswer.done
-        for start in stride(from: 0, to: max(others.count, 1), by: limits.membersPerCall) {
-            let part = ImportedConversation(
-                kind: destination.kind, title: String(source.title.prefix(255)),
-                description: String(
-                    source.description.prefix(bytes: GroupProfile.descriptionBytesMax)),
-                owner: owner, members: Array(others.dropFirst(start).prefix(limits.membersPerCall)),
-                atMs: atMs)
-            answer = try server.ask(import: .conversation(key: destination.key, part))
+        if let direct = destination.direct { return (direct.id, members, destination) }
+        guard destination.kind == .direct else {
+            let made = try ImportGroup(
+                source, at: destination, atMs: atMs, accounts, rights, on: server)
+            group = made
+            return (made.id, members, destination)
         }
-        guard case .conversation(let id) = answer else {
-            throw CommandFailure("the server did not open \(source.title)")
-        }
-        return (id, members, destination)
+        let pair = ImportedConversation(
+            kind: .direct, title: "", description: "", owner: first,
+            members: members.filter { $0 != first }, atMs: atMs)
+        return (try server.open(pair, key: destination.key), members, destination)
     }
 
     /// Old messages are not unread.
@@ -132,7 +127,8 @@ final class Importer {
                         opened.id, Array(members), from: added.first, upTo: added.last))
             }
         }
-        (opened, added) = (nil, nil)
+        remarks += try group?.finish(hasNewMessages: added != nil) ?? []
+        (opened, added, group) = (nil, nil, nil)
     }
 
     /// A message above Magpie's limits becomes several.
@@ -178,6 +174,12 @@ final class Importer {
         var (batch, writer) = ([ImportedMessage](), ByteWriter())
         for message in waiting {
             if lacking.contains(cid(message.key)) {
+                if isPrivate(message, in: source, from: opened.at.direct?.pair ?? []) { continue }
+                if let group, group.advance(to: message.place) {
+                    try send(&batch, to: id)
+                    writer.removeAll()
+                    try group.settle(atMs: message.atMs)
+                }
                 guard let converted = try convert(message, in: source, cid: cid) else { continue }
                 converted.write(to: &writer)
                 batch.append(converted)
@@ -193,6 +195,18 @@ final class Importer {
         }
         try send(&batch, to: id)
         waiting = []
+    }
+
+    /// Nobody leaves a direct conversation, so it takes only what both of its people may read.
+    private func isPrivate(
+        _ message: ChatImport.Message, in source: Conversation, from pair: [String]
+    ) -> Bool {
+        let stays = pair.compactMap { source.stays[$0] }
+        if stays.allSatisfy({ $0.contains { $0.contains(message.place) } }) { return false }
+        omissions.add(
+            "message that only one person of a direct conversation may read",
+            at: Self.place(of: message, in: source), text: message.text)
+        return true
     }
 
     private func send(_ batch: inout [ImportedMessage], to id: ConversationID) throws {
@@ -277,7 +291,7 @@ final class Importer {
 
 extension StringProtocol where SubSequence == Substring {
     /// The longest beginning within a size that splits no scalar.
-    fileprivate func prefix(bytes: Int) -> Substring {
+    func prefix(bytes: Int) -> Substring {
         let whole = self[...]
         var end = whole.utf8.index(whole.startIndex, offsetBy: bytes, limitedBy: whole.endIndex)
         while let index = end, index < whole.endIndex, whole.utf8[index] & 0xC0 == 0x80 {

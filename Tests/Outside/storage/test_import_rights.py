@@ -1,0 +1,443 @@
+"""An import gives nobody more than they had. Each test reads through people's own links."""
+
+import json
+import re
+import secrets
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Any
+
+import exports
+import pytest
+from histories import bring, whatsapp
+from keeping import admin, magpie, texts
+from nodes import Node, Nodes
+from rooms import Member
+from servers import wait_until
+
+LINK = re.compile(r"^  (.+?)(?: \[guest\])? \([^ ()]+\) *\S+/#invite=(\S+)$", re.M)
+L = "\u200e"
+# A step of a story is `Theo: words`, `+Theo` for an arrival, or `-Theo` for a removal.
+Story = list[str]
+Writer = Callable[[Path, Story], Path]
+
+
+@pytest.fixture(scope="module")
+def node(folder: Path) -> Iterator[Node]:
+    """A server whose accounts no other file's tests share."""
+    (folder / "rights").mkdir()
+    nodes = Nodes(folder / "rights", 1, backups="off")
+    try:
+        nodes.start()
+        yield nodes.all[0]
+    finally:
+        nodes.stop()
+
+
+class Move:
+    """Imports into a scope of their own, and the people who open their links."""
+
+    def __init__(self, node: Node) -> None:
+        self.node, self.scope, self.said = node, secrets.token_hex(4), ""
+        self.links: dict[str, str] = {}
+        self.people: dict[str, Member] = {}
+
+    def bring(self, path: Path, *options: str) -> None:
+        """Imports an export."""
+        self.said = bring(self.node, path, "--scope", self.scope, *options)
+        self.links.update(LINK.findall(self.said))
+
+    def __getitem__(self, name: str) -> Member:
+        if name not in self.people:
+            site = self.node.site
+            self.people[name] = Member(site, site.register(invite=self.links[name]))
+        return self.people[name]
+
+    def room(self, name: str = "Mira") -> str:
+        """The one conversation that somebody is or was in."""
+        person = self[name]
+        wait_until(lambda: bool(person.listed() + person.listed("true")), "it is listed")
+        [room] = set(person.listed() + person.listed("true"))
+        return room
+
+    def reads(self, name: str, room: str | None = None) -> list[str]:
+        """What somebody can read in a conversation, by default in Mira's."""
+        room = room or self.room()
+        if self[name].status("GET", f"/v1/conversations/{room}/entries") == 404:
+            return []
+        return texts(self[name], room)
+
+    def roles(self, room: str | None = None) -> dict[str, str]:
+        """The present members by their shown names, as the operator sees them."""
+        said = admin(self.node, "conversation", "members", room or self.room(), "--json")
+        return {one["displayName"]: one["role"] for one in map(json.loads, said.splitlines())}
+
+
+@pytest.fixture
+def move(node: Node) -> Move:
+    """The imports of one test."""
+    return Move(node)
+
+
+def steps(story: Story) -> Iterator[tuple[int, str, str, str]]:
+    """Of each step its number, its sign, the person and the words."""
+    for number, step in enumerate(story, 1):
+        name, _, words = step.lstrip("+-").partition(": ")
+        yield number, "" if words else step[0], name, words
+
+
+def cast(story: Story) -> dict[str, bool]:
+    """Everybody, and whether they are a member in the end."""
+    return {name: sign != "-" for _, sign, name, _ in steps(story)}
+
+
+def android(folder: Path, story: Story) -> Path:
+    """WhatsApp on Android."""
+    forms = {"": "{0}: {1}", "+": "You added {0}", "-": "You removed {0}"}
+    lines = (f"25/03/2024, 10:{n:02} - " + forms[s].format(*rest) for n, s, *rest in steps(story))
+    return whatsapp(folder, *lines)
+
+
+def iphone(folder: Path, story: Story) -> Path:
+    """WhatsApp on a German iPhone."""
+    forms = {
+        "": "{0}: {1}",
+        "+": f"Hikers: {L}Du hast {{0}} hinzugefügt.",
+        "-": f"{{0}}: {L}{{0}} hat die Gruppe verlassen.",
+    }
+    lines = (f"[25.03.24, 10:{n:02}:00] " + forms[s].format(*rest) for n, s, *rest in steps(story))
+    return whatsapp(folder, *lines)
+
+
+def telegram_chat(story: Story, kind: str = "private_group", first: int = 1) -> dict[str, Any]:
+    """A group that the first author has created. `Theo#2` is a namesake of `Theo`."""
+
+    def by(field: str, name: str) -> dict[str, str]:
+        return {field: name.partition("#")[0], f"{field}_id": f"user{sum(name.encode())}"}
+
+    def entry(number: int, **more: Any) -> dict[str, Any]:
+        return {"id": number, "date": f"2024-03-15T12:00:{number:02}", **more}
+
+    creator = next(iter(cast(story)))
+    messages = [entry(0, type="service", action="create_group", **by("actor", creator))]
+    for number, sign, name, words in steps(story):
+        if sign:
+            action = "invite_members" if sign == "+" else "remove_members"
+            notice = {"action": action, "members": [name], **by("actor", "Admin")}
+            messages.append(entry(number, type="service", **notice))
+        else:
+            messages.append(entry(number, type="message", text=words, **by("from", name)))
+    return {"name": "Hikers", "type": kind, "id": 7, "messages": messages[first - 1 :]}
+
+
+def telegram(folder: Path, story: Story, **options: Any) -> Path:
+    """One chat of Telegram."""
+    return exports.write(folder, {"result.json": telegram_chat(story, **options)})
+
+
+def discord(folder: Path, story: Story, kind: str = "DirectGroupTextChat") -> Path:
+    """A group chat of Discord."""
+
+    def user(name: str) -> dict[str, str]:
+        return {"id": str(sum(name.encode())), "name": name}
+
+    messages = []
+    for number, sign, name, words in steps(story):
+        entry = {"id": str(number), "timestamp": f"2024-03-15T12:00:{number:02}Z", "content": words}
+        what = {"": "Default", "+": "RecipientAdd", "-": "RecipientRemove"}[sign]
+        people = {"author": user("Admin" if sign else name), "mentions": [user(name)] * len(sign)}
+        messages.append({**entry, "type": what, **people})
+    channel = {"id": "7", "type": kind, "name": "Hikers"}
+    chat = {"guild": {}, "channel": channel, "messages": messages}
+    return exports.write(folder, {"chat.json": chat})
+
+
+def slack(folder: Path, story: Story, file: str = "groups.json", **traits: Any) -> Path:
+    """A channel that the first author has created. `traits` are fields of users, by their names."""
+    people = cast(story)
+    users = [{"id": name, "name": name, **traits.get(name, {})} for name in people]
+    members = traits.get("members", [name for name in people if people[name]])
+    channel = {"id": "C7", "name": "hikers", "creator": next(iter(people)), "members": members}
+    kinds = {"": None, "+": "channel_join", "-": "channel_leave"}
+    day = [
+        {"ts": f"{exports.START + number}.0", "user": name, "text": words, "subtype": kinds[sign]}
+        for number, sign, name, words in steps(story)
+    ]
+    users = [user for user in users if not user.get("is_outsider")]
+    files = {"users.json": users, file: [channel], "hikers/2024-03-15.json": day}
+    return exports.write(folder, files)
+
+
+def mattermost(folder: Path, story: Story, kind: str = "P", **traits: Any) -> Path:
+    """A channel of Mattermost. `traits` are fields of users, by their names."""
+    lines: list[tuple[str, Any]] = [
+        ("version", 1),
+        ("channel", {"team": "t", "name": "hikers", "type": kind}),
+    ]
+    for name, is_member in cast(story).items():
+        own = traits.get(name, {})
+        channel = {"name": "hikers", "roles": own.get("channel", "channel_user")}
+        is_listed = name in traits["members"] if "members" in traits else is_member
+        team = {"name": "t", "roles": own.get("team"), "channels": [channel] * is_listed}
+        lines.append(("user", {"username": name, "teams": [team], **own}))
+    kinds = {"": "", "+": "system_join_channel", "-": "system_leave_channel"}
+    for number, sign, name, words in steps(story):
+        post = {"user": name, "create_at": exports.at(number), "message": words}
+        lines.append(("post", {"team": "t", "channel": "hikers", "type": kinds[sign], **post}))
+    text = "".join(json.dumps({"type": what, what: value}) + "\n" for what, value in lines)
+    return exports.write(folder, {"export.jsonl": text}) / "export.jsonl"
+
+
+def each(*writers: Writer) -> pytest.MarkDecorator:
+    """Runs a test with the exports of these programs."""
+    return pytest.mark.parametrize("write", writers, ids=lambda write: write.__name__)
+
+
+ALL = (android, iphone, telegram, discord, slack, mattermost)
+# Abe comes first by name and by time, so he is the owner wherever he may be.
+BEGINNING = ["Abe: one", "Mira: two", "Zoe: three"]
+SAID = ["one", "two", "three"]
+
+
+@each(*ALL)
+def test_who_was_removed_reads_nothing_later(move: Move, own_folder: Path, write: Writer) -> None:
+    """They own nothing, and the same export does not let them back in."""
+    export = write(own_folder / "a", [*BEGINNING, "-Abe", "Mira: code 4711"])
+    for _ in range(2):
+        move.bring(export)
+        assert move.reads("Abe") == ["one"]
+        assert move.reads("Mira") == [*SAID, "code 4711"]
+        assert move.roles().keys() == {"Mira", "Zoe"} and "owner" in move.roles().values()
+
+
+@each(*ALL)
+def test_a_later_export_removes_first(move: Move, own_folder: Path, write: Writer) -> None:
+    """Also the owner, who has no new message. The earlier export does not bring him back."""
+    first = write(own_folder / "a", BEGINNING)
+    move.bring(first)
+    move.bring(write(own_folder / "b", [*BEGINNING, "-Abe", "Mira: code 4711"]))
+    assert move.reads("Abe") == SAID
+    assert "these have left" in move.said
+    move.bring(first)
+    assert move.roles().keys() == {"Mira", "Zoe"} and "owner" in move.roles().values()
+    assert "stay out until an admin adds them" in move.said
+
+
+@each(slack, mattermost)
+def test_a_later_list_removes_who_never_wrote(move: Move, own_folder: Path, write: Writer) -> None:
+    """Even if it brings no message."""
+    move.bring(write(own_folder / "a", ["+Sam", *BEGINNING]))
+    move.bring(write(own_folder / "b", ["+Sam", *BEGINNING, "-Sam"]))
+    move["Mira"].say(move.room(), "code 4711")
+    assert move.reads("Sam") == SAID
+
+
+def test_a_later_part_of_telegram_removes_by_name(move: Move, own_folder: Path) -> None:
+    """The person has no message in it, and so no identifier."""
+    move.bring(telegram(own_folder / "a", BEGINNING))
+    move.bring(telegram(own_folder / "b", [*BEGINNING, "-Zoe", "Mira: code 4711"], first=5))
+    assert move.reads("Zoe") == SAID
+
+
+def test_an_import_does_not_undo_what_admins_did(move: Move, own_folder: Path) -> None:
+    """One who was added again stays, and one who was removed here stays out."""
+    story = ["Mira: one", "Abe: two", "Zoe: three", "-Abe", "Mira: four"]
+    move.bring(telegram(own_folder / "a", story))
+    move["Mira"].add(move.room(), move["Abe"])
+    move["Mira"].remove(move.room(), move["Zoe"])
+    move.bring(telegram(own_folder / "a", story))
+    assert move.roles().keys() == {"Mira", "Abe"}
+    later = [*story, "+Zoe", "Zoe: five", "-Zoe", "Mira: six", "+Zoe", "Mira: seven"]
+    move.bring(telegram(own_folder / "b", later))
+    assert move.reads("Zoe") == [*SAID, "four"]
+
+
+@each(*ALL)
+@pytest.mark.slow
+def test_who_came_back_is_a_member(move: Move, own_folder: Path, write: Writer) -> None:
+    """By a notice or by writing. WhatsApp and Telegram did not show what was said meanwhile."""
+    story = [*BEGINNING, "-Abe", "-Zoe", "Mira: away", "+Abe", "Mira: four", "Zoe: five"]
+    move.bring(write(own_folder / "a", story))
+    shows_all = write in (discord, slack, mattermost)
+    assert move.reads("Abe") == SAID + ["away"] * shows_all + ["four", "five"]
+    assert move.reads("Zoe") == SAID + ["away", "four"] * shows_all + ["five"]
+    assert move.roles().keys() == {"Abe", "Mira", "Zoe"}
+    assert move["Abe"].get(f"/v1/conversations/{move.room()}")["unread"] == "0"
+
+
+@each(android, telegram)
+@pytest.mark.slow
+def test_who_came_later_gets_no_earlier_words(node: Node, own_folder: Path, write: Writer) -> None:
+    """Unless the operator shares the history."""
+    export = write(own_folder / "a", ["Mira: one", "Zoe: two", "+Abe", "Mira: three", "Abe: four"])
+    for options, earlier in [([], []), (["--share-history"], ["one", "two"])]:
+        move = Move(node)
+        move.bring(export, *options)
+        assert move.reads("Abe") == [*earlier, "three", "four"]
+
+
+def test_an_owner_who_came_later_gets_no_earlier_words(move: Move, own_folder: Path) -> None:
+    """Everybody from the beginning is gone."""
+    move.bring(telegram(own_folder / "a", ["Abe: one", "+Mira", "-Abe", "Mira: two"]))
+    assert move.reads("Mira") == ["two"] and move.roles() == {"Mira": "owner"}
+
+
+def test_namesakes_of_telegram_both_go(move: Move, own_folder: Path) -> None:
+    """An invitation by that name brings neither back."""
+    story = ["Mira: one", "Theo: two", "Theo#2: three", "-Theo", "+Theo", "Mira: code 4711"]
+    move.bring(telegram(own_folder / "a", story))
+    assert "code 4711" not in move.reads("Theo") and move.roles() == {"Mira": "owner"}
+    assert "2 people are called Theo" in move.said
+
+
+@pytest.mark.slow
+def test_an_account_has_left_its_left_chats(move: Move, own_folder: Path) -> None:
+    """Telegram lists those apart."""
+    chat = telegram_chat(["Mira: one"], "private_supergroup")
+    account = {"user_id": sum(b"Mira"), "first_name": "Mira"}
+    result = {"personal_information": account, "chats": {"list": []}, "left_chats": [chat]}
+    move.bring(exports.write(own_folder / "a", {"result.json": result}))
+    assert move.roles() == {"Caretaker": "owner"} and move.reads("Mira") == ["one"]
+
+
+def test_an_unknown_notice_of_whatsapp_counts_as_a_departure(move: Move, own_folder: Path) -> None:
+    """Unless the person writes again."""
+    lines = [*BEGINNING, "Zoe poisti henkilön Abe", "Zoe: code 4711"]
+    move.bring(whatsapp(own_folder, *(f"25/03/2024, 10:00 - {line}" for line in lines)))
+    assert move.reads("Abe") == ["one"] and move.roles().keys() == {"Mira", "Zoe"}
+    assert "Line 4 is a notice that Magpie does not know, and Abe" in move.said
+
+
+def test_the_owner_of_a_phone_who_was_removed_is_gone(move: Move, own_folder: Path) -> None:
+    """The export calls them "you", so they may be any author whom no notice names."""
+    lines = ["Abe: one", "Mira: two", "Mira removed you"]
+    move.bring(whatsapp(own_folder, *(f"25/03/2024, 10:00 - {line}" for line in lines)))
+    assert move.roles() == {"Mira": "owner"} and "The phone's owner has left" in move.said
+
+
+@pytest.mark.slow
+def test_two_authors_make_no_private_chat_if_one_left(node: Node, own_folder: Path) -> None:
+    """If an earlier export has made one, it gets nothing that was said afterwards."""
+    lines = [
+        f"25/03/2024, 10:00 - {x}" for x in ["Abe: one", "Mira: two", "Abe left", "Mira: 4711"]
+    ]
+    for counts, readable in [([4], ["one"]), ([2, 4], ["one", "two"])]:
+        move = Move(node)
+        for count in counts:
+            move.bring(whatsapp(own_folder, *lines[:count], name="export"))
+        assert move.reads("Abe") == readable
+
+
+def test_a_private_chat_stays_with_its_people(move: Move, own_folder: Path) -> None:
+    """An integration can write into it in the name of a third person."""
+    story = ["Mira: one", "Zoe: two", "Abe: three"]
+    export = slack(own_folder / "a", story, "dms.json", members=["Mira", "Zoe"])
+    move.bring(export)
+    assert move.reads("Abe") == [] and move.reads("Zoe") == SAID
+
+
+@pytest.mark.slow
+def test_saved_messages_stay_with_their_owner(move: Move, own_folder: Path) -> None:
+    """Some stand under the name of the person who first wrote them."""
+    chat = telegram_chat(["Mira: my code", "Abe: one"], "saved_messages", first=2)
+    move.bring(exports.write(own_folder / "a", {"result.json": {**chat, "id": sum(b"Mira")}}))
+    assert move.reads("Abe") == [] and move.reads("Mira") == ["my code", "one"]
+
+
+@pytest.mark.parametrize("program", ["slack", "mattermost", "telegram", "discord"])
+@pytest.mark.slow
+def test_a_closed_account_is_a_former_member(move: Move, own_folder: Path, program: str) -> None:
+    """Also if the export still lists it, and --as gives its messages to somebody."""
+    name = {"telegram": "Deleted Account", "discord": "Deleted User"}.get(program, "Abe")
+    story, path = [f"{name}: one", "Mira: code 4711"], own_folder / "a"
+    export = {
+        "slack": lambda: slack(path, story, Abe={"deleted": True}),
+        "mattermost": lambda: mattermost(path, story, Abe={"delete_at": 5}),
+        "telegram": lambda: telegram(path, story),
+        "discord": lambda: discord(path, story),
+    }[program]()
+    move.people[name] = Member(move.node.site)
+    move.bring(export, "--as", f"{name}={move[name].name}")
+    assert move.reads(name) == ["one"] and move.roles() == {"Mira": "owner"}
+
+
+@each(slack, mattermost)
+def test_a_private_channel_that_all_have_left(move: Move, own_folder: Path, write: Writer) -> None:
+    """Its empty list does not make all authors members. The operator can still get at it."""
+    move.bring(write(own_folder / "a", ["Abe: one", "-Abe", "Mira: code 4711", "-Mira"]))
+    assert move.reads("Abe") == ["one"] and move.roles() == {"Caretaker": "owner"}
+    [name] = re.findall(r"magpie admin user invite ([^']+)", move.said)
+    [move.links[name]] = re.findall(r"#invite=(\S+)", admin(move.node, "user", "invite", name))
+    assert move.reads(name) == ["one", "code 4711"]
+
+
+@pytest.mark.parametrize("program", ["slack", "mattermost"])
+@pytest.mark.slow
+def test_a_public_channel_without_a_list(move: Move, own_folder: Path, program: str) -> None:
+    """Its authors stay, except for guests and those who left."""
+    story, path = [*BEGINNING, "-Zoe", "Mira: four"], own_folder / "a"
+    if program == "slack":
+        move.bring(slack(path, story, "channels.json", members=[], Abe={"is_restricted": True}))
+    else:
+        move.bring(mattermost(path, story, "O", members=[], Abe={"roles": "system_guest"}))
+    assert move.reads("Abe") == ["one"] and move.roles() == {"Mira": "owner"}
+    assert "lists no members for some channels" in move.said
+
+
+GUESTS: dict[str, tuple[Callable[..., Path], dict[str, Any]]] = {
+    "is_restricted": (slack, {"is_restricted": True}),
+    "is_ultra_restricted": (slack, {"is_ultra_restricted": True}),
+    "of_another_workspace": (slack, {"is_outsider": True}),
+    "system_guest": (mattermost, {"roles": "system_guest"}),
+    "team_guest": (mattermost, {"team": "team_guest"}),
+    "channel_guest": (mattermost, {"channel": "channel_admin channel_guest"}),
+}
+
+
+@pytest.mark.parametrize("kind", GUESTS)
+def test_a_guest_owns_nothing_and_is_marked(move: Move, own_folder: Path, kind: str) -> None:
+    """The group is closed to everybody else."""
+    write, traits = GUESTS[kind]
+    move.bring(write(own_folder / "a", ["Abe: one", "Mira: two"], Abe=traits))
+    assert move.roles() == {"Abe": "member", "Mira": "owner"}
+    assert re.findall(r"^  (\w+) \[guest\] .*#invite=", move.said, re.M) == ["Abe"]
+    assert move.reads("Abe") == ["one", "two"]
+    assert Member(move.node.site).status("GET", f"/v1/groups/{move.room()}") == 404
+
+
+@pytest.mark.parametrize("kind", ["is_restricted", "system_guest"])
+@pytest.mark.parametrize("is_later", [False, True], ids=["at_once", "later"])
+@pytest.mark.slow
+def test_guests_do_not_inherit(move: Move, own_folder: Path, kind: str, is_later: bool) -> None:
+    """The last full member has left."""
+    write, traits = GUESTS[kind]
+    story = ["Mira: one", "Abe: two"]
+    if is_later:
+        move.bring(write(own_folder / "a", story, Abe=traits))
+    move.bring(write(own_folder / "b", [*story, "-Mira", "Abe: three"], Abe=traits))
+    assert move.roles() == {"Abe": "member", "Caretaker": "owner"}
+    assert move.reads("Abe") == SAID and "three" not in move.reads("Mira")
+
+
+def test_a_dry_run_lists_who_will_read_what(own_folder: Path) -> None:
+    """It needs no server."""
+    story = ["Abe: one", "Mira: two", "+Zoe", "-Abe", "Zoe: three"]
+    guest = {"roles": "system_guest"}
+    for export, zoe in [
+        (telegram(own_folder / "a", story), "reads 1 of 3 messages: from 2024-03-15 on"),
+        (mattermost(own_folder / "b", story, Zoe=guest), "guest, reads everything"),
+    ]:
+        listing = magpie("import", export, "--dry-run").partition("Who will read what:\n")[2]
+        assert [" ".join(line.split()) for line in listing.lower().splitlines()[:4]] == [
+            "hikers, a closed group:",
+            "mira owner, reads everything",
+            f"zoe {zoe}",
+            "abe former member, reads 1 of 3 messages: 2024-03-15 to 2024-03-15",
+        ]
+
+
+@each(*ALL)
+def test_an_export_without_a_list_says_so(own_folder: Path, write: Writer) -> None:
+    """It cannot show every departure."""
+    said = magpie("import", write(own_folder / "a", BEGINNING), "--dry-run")
+    assert ("stays" in said) == (write not in (slack, mattermost))
