@@ -27,7 +27,8 @@ extension ChatClient {
     }
 
     /// Gives the account new keys, after a device or the phrase was lost, and returns their phrase.
-    /// Other devices need it, and everybody who writes to the user is asked about the new keys.
+    /// From then on, the server takes no message that the old keys open. Other devices need
+    /// the phrase, and everybody who writes to the user is asked about the new keys.
     public func replaceKeys() async throws(ChatError) -> String {
         try await encrypting { try await $0.replaceKeys() }
     }
@@ -87,9 +88,15 @@ extension ChatClient {
     }
 
     /// Agrees to write to these people with these keys. A program that approves unseen gives up the
-    /// protection against a lying server.
+    /// protection against a lying server. Throws `conflict` if a question `hasReplacedKeys`.
     public func approve(_ questions: [ChatQuestion]) async throws(ChatError) {
         try await encrypting { try await $0.keeper.approve(questions) }
+    }
+
+    /// Approves a question, also about keys that were replaced, given the number that its person
+    /// has just told by some other way than this server. Throws `conflict` if it differs.
+    public func approve(_ question: ChatQuestion, safetyNumber: String) async throws(ChatError) {
+        try await encrypting { try await $0.keeper.approve(question, safetyNumber: safetyNumber) }
     }
 
     /// Sixty digits in groups of five. If the other user sees the same, nobody is between the two.

@@ -6,11 +6,16 @@ public struct ChatQuestion: Equatable, Sendable {
     public var conversation: String { room.description }
     /// Whom it is about, as UUID text.
     public var user: String { member.user.description }
-    /// They are in the conversation, but no member has let them in.
+    /// They are in the conversation, and this device has seen no member let them in.
     public let isNewMember: Bool
+    /// That is because they came while the user was no member, if the server tells the truth.
+    public let hasJoinedWhileAway: Bool
     /// Their safety number has changed. Ask them, not through this server, whether they replaced
     /// their keys.
     public let hasNewKeys: Bool
+    /// The server offers keys that they had replaced, as after a restore. A thief may have those.
+    /// The question ends when a device with their new keys connects, or they replace them again.
+    public let hasReplacedKeys: Bool
     /// The 60 digits of the keys that an approval accepts.
     public let safetyNumber: String
 

@@ -8,7 +8,7 @@ struct Contacts: Sendable {
     let server: any KeyServer
     let device: Device
     let keyEpochs: KeyEpochs
-    let surveyor: Surveyor
+    let watch: IdentityWatch
     let random: any RandomSource
 
     /// The number of the pin, since messages are encrypted for that. The server's present word
@@ -16,7 +16,7 @@ struct Contacts: Sendable {
     func safetyNumber(with user: UserID) async throws -> (digits: String, pin: PublicIdentity) {
         let own = try await device.unlocked().keys
         if memory.read({ $0.pins[user] }) == nil {
-            let seen = try await surveyor.identities(of: [user])
+            let seen = try await watch.identities(of: [user])
             memory.change(.pins) { $0.pins.merge(seen) { pin, _ in pin } }
             try await memory.save()
         }
@@ -30,9 +30,7 @@ struct Contacts: Sendable {
 
     func verify(_ user: UserID, safetyNumber theirs: String) async throws {
         let (digits, pin) = try await safetyNumber(with: user)
-        guard digits.filter(\.isNumber) == theirs.filter({ !$0.isWhitespace }) else {
-            throw ServiceError(.conflict, "safetyNumber: is not the one that this device has")
-        }
+        try SafetyNumber.require(theirs, toBe: digits)
         memory.change(.pins) { if $0.pins[user] == pin { $0.verified.insert(user) } }
         try await memory.save()
     }
@@ -47,6 +45,14 @@ struct Contacts: Sendable {
         let (history, receiver) = (
             try await keyEpochs.reload(id), KeyEpochRecord.Member(user: user, identity: pin)
         )
+        // The key epochs that list their new keys must stay closed to the ones before.
+        guard try await watch.identities(of: [user])[user] == pin,
+            !memory.isReplaced(pin.bytes, of: user)
+        else {
+            throw ServiceError(
+                .permissionDenied,
+                "this user has replaced the keys that were verified: see questions(in:)")
+        }
         var keys: [SharedKeys.Key] = []
         for keyEpoch in history.valid {
             // The server takes only keys of key epochs that list both.
@@ -62,5 +68,14 @@ struct Contacts: Sendable {
             try await server.post(SharedKeys(user: user, keys: part), in: id)
         }
         return keys.count
+    }
+}
+
+extension SafetyNumber {
+    /// Throws unless a number that somebody has told has these digits.
+    static func require(_ theirs: String, toBe digits: String) throws {
+        guard digits.filter(\.isNumber) == theirs.filter({ !$0.isWhitespace }) else {
+            throw ServiceError(.conflict, "safetyNumber: is not the one that this device has")
+        }
     }
 }

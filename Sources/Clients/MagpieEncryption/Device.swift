@@ -14,13 +14,17 @@ final class Device: Sendable {
 
     private let memory: Memory
     private let server: any KeyServer
+    private let watch: IdentityWatch
     private let random: any RandomSource
     private let state: Mutex<State>
     private let turns = Turns<UserID>()
 
-    init(_ memory: Memory, _ server: any KeyServer, random: any RandomSource) {
+    init(
+        _ memory: Memory, _ server: any KeyServer, _ watch: IdentityWatch, random: any RandomSource
+    ) {
         self.memory = memory
         self.server = server
+        self.watch = watch
         self.random = random
         state = Mutex(State(isUnlocked: memory.read { !$0.ownKeys.isEmpty }))
     }
@@ -50,7 +54,9 @@ final class Device: Sendable {
     }
 
     private func compare(_ own: OwnKeys) async throws -> Bool {
-        let newest = try await server.ownIdentities().first
+        let newest = try await watch.own().first
+        // A restore has brought these keys back, if they are the newest. A thief may have them.
+        if memory.isReplaced(own.stored.identity, of: memory.user) { return false }
         if let newest, !isEarlier(newest) {
             let opened = try? OwnKeys(newest, of: memory.user, secret: own.secret)
             return opened?.keys.identity == own.keys.identity
@@ -59,19 +65,28 @@ final class Device: Sendable {
         // encrypted for the identities in between, so they need not come back.
         var stored = own.stored
         stored.version = (newest?.version ?? 0) &+ 1
-        try await server.post(stored)
+        try await post(stored)
         return true
     }
 
+    private func post(_ stored: OwnIdentity) async throws {
+        try await server.post(stored)
+        memory.changeSeen(of: memory.user) { $0.note(stored.identity) }
+        try? await memory.save()
+    }
+
     private func isEarlier(_ stored: OwnIdentity) -> Bool {
-        memory.read { $0.ownKeys.dropFirst().contains { $0.stored.identity == stored.identity } }
+        memory.isReplaced(stored.identity, of: memory.user)
+            || memory.read {
+                $0.ownKeys.dropFirst().contains { $0.stored.identity == stored.identity }
+            }
     }
 
     /// Makes and posts a new identity, and returns its recovery phrase. With `isFirst`, the account
     /// must have none.
     func makeKeys(isFirst: Bool) async throws -> String {
         try await turns.take(memory.user) {
-            let newest = try await server.ownIdentities().first
+            let newest = try await watch.own().first
             let before = memory.read { ($0.ownKeys, $0.owesRenewals) }
             guard !isFirst || (newest == nil && before.0.isEmpty) else {
                 throw ServiceError(.conflict, "encryption is set up already: unlock this device")
@@ -87,7 +102,7 @@ final class Device: Sendable {
             doubt()
             do {
                 try await memory.save()
-                try await server.post(stored)
+                try await post(stored)
             } catch let error as ServiceError
                 where ![.unavailable, .noQuorum, .internal].contains(error.code)
             {
@@ -108,7 +123,7 @@ final class Device: Sendable {
             throw ServiceError(.invalidArgument, "phrase: is not twelve words that belong together")
         }
         try await turns.take(memory.user) {
-            let stored = try await server.ownIdentities().prefix(OwnIdentity.keptMax)
+            let stored = try await watch.own()
             func open(_ secret: [UInt8]) -> OwnKeys? {
                 stored.lazy.compactMap { try? OwnKeys($0, of: self.memory.user, secret: secret) }
                     .first
@@ -117,7 +132,7 @@ final class Device: Sendable {
                 throw ServiceError(.permissionDenied, "phrase: opens no key backup of this account")
             }
             let found = [opened] + opened.earlierSecrets.compactMap(open)
-            let isNewest = opened.stored == stored.first
+            let isNewest = opened.stored == stored.first && !isEarlier(opened.stored)
             memory.change(.device) {
                 $0.ownKeys = Self.merge(found, $0.ownKeys, isNewest: isNewest)
             }
@@ -143,5 +158,6 @@ extension ChatError {
         code: "locked", detail: "this device has no keys: call setUpEncryption, or unlock")
     static let keysReplaced = ChatError(
         code: "locked",
-        detail: "the account has other keys than this device: unlock it with the newest phrase")
+        detail: "the keys of this device were replaced: unlock it with the newest phrase, "
+            + "or call replaceKeys")
 }

@@ -15,22 +15,24 @@ final class Encryption<Files: FileEncrypting>: ClientEncryption {
     let files: Files
     private let reader: Reader
     private let writer: Writer
+    private let locked: LockedMessages
     private let random: any RandomSource
     /// What the newest connection has begun.
     private let greeting = Mutex<Task<Void, Never>?>(nil)
 
     init(_ memory: Memory, _ server: any KeyServer, files: Files, random: any RandomSource) {
-        let keyEpochs = KeyEpochs(memory, server)
+        let (keyEpochs, watch) = (KeyEpochs(memory, server), IdentityWatch(memory, server))
         self.memory = memory
         self.server = server
         self.files = files
         self.random = random
-        device = Device(memory, server, random: random)
-        surveyor = Surveyor(memory, server, keyEpochs)
+        device = Device(memory, server, watch, random: random)
+        surveyor = Surveyor(memory, server, keyEpochs, watch)
         keeper = Keeper(memory, server, device, keyEpochs, surveyor, random: random)
         contacts = Contacts(
             memory: memory, server: server, device: device, keyEpochs: keyEpochs,
-            surveyor: surveyor, random: random)
+            watch: watch, random: random)
+        locked = LockedMessages(server)
         reader = Reader(memory, server, keyEpochs, surveyor, keeper)
         writer = Writer(
             memory: memory, keeper: keeper, reader: reader, files: files, random: random)
@@ -43,8 +45,13 @@ final class Encryption<Files: FileEncrypting>: ClientEncryption {
             surveyor.forgetAll()
             let task = Task { await finishRenewals() }
             greeting.withLock { exchange(&$0, with: task) }?.cancel()
-        case .epochChanged: reader.forgetPositions()
+        case .epochChanged:
+            reader.forgetPositions()
+            locked.forgetAll()
+        case .mark(let id, let mark) where mark.user == memory.user:
+            locked.note(read: mark.read, in: id)
         case .changed(let view):
+            locked.note(read: view.read, in: view.conversation)
             if view.last?.provesEncryption == true { memory.noteEncryption(in: view.conversation) }
             surveyor.forget(view.conversation)
         case .entry(let entry):
@@ -132,7 +139,8 @@ final class Encryption<Files: FileEncrypting>: ClientEncryption {
     }
 
     func lastReadable(in conversation: ConversationID) -> EntrySequence {
-        device.seemsUnlocked || !memory.hasSeenEncryption(in: conversation) ? .max : 0
+        guard memory.hasSeenEncryption(in: conversation) else { return .max }
+        return device.seemsUnlocked ? locked.lastReadable(in: conversation) : 0
     }
 
     func prepare(_ request: MessageRequest, _ draft: inout Draft) async throws -> MessageRequest {
@@ -153,7 +161,11 @@ final class Encryption<Files: FileEncrypting>: ClientEncryption {
         return try await keeper.isEncrypted(id)
     }
 
-    func read(_ entries: [Entry]) async throws -> [Reading] { try await reader.read(entries) }
+    func read(_ entries: [Entry]) async throws -> [Reading] {
+        let readings = try await reader.read(entries)
+        if let id = entries.first?.conversation { try await locked.note(readings, in: id) }
+        return readings
+    }
 
     func download(
         _ file: ChatFile, of message: ChatMessage, take: ([UInt8], UInt64) async throws -> Void

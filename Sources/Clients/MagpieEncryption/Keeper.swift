@@ -192,7 +192,11 @@ final class Keeper: Sendable {
         _ id: ConversationID, for members: [UserID: PublicIdentity], as own: PrivateIdentity
     ) async throws -> Bool {
         let pins = memory.read(\.pins)
-        let changed = members.filter { $0.key != own.user && pins[$0.key] ?? $0.value != $0.value }
+        let changed = members.filter { user, identity in
+            user != own.user
+                && (pins[user] ?? identity != identity
+                    || memory.isReplaced(identity.bytes, of: user))
+        }
         guard changed.isEmpty else { throw ChatError.needsApproval(of: changed.keys.sorted()) }
         for (user, identity) in members { memory.pin(identity, for: user) }
         do {
@@ -217,11 +221,15 @@ final class Keeper: Sendable {
             let (pins, people) = memory.read { ($0.pins, $0.conversations[id]?.trust.people ?? []) }
             return members.sorted { $0.key < $1.key }.compactMap { user, identity in
                 let isNew = isEncrypted && !people.contains(user)
-                let hasNewKeys = pins[user] ?? identity != identity
+                let isReplaced = memory.isReplaced(identity.bytes, of: user)
+                let hasNewKeys = isReplaced || pins[user] ?? identity != identity
                 guard user != own.user, isNew || hasNewKeys else { return nil }
                 let member = KeyEpochRecord.Member(user: user, identity: identity)
                 return ChatQuestion(
-                    isNewMember: isNew, hasNewKeys: hasNewKeys,
+                    isNewMember: isNew,
+                    hasJoinedWhileAway: isNew
+                        && keyEpochs.known(in: id)?.hasJoinedWhileAway(user) == true,
+                    hasNewKeys: hasNewKeys, hasReplacedKeys: isReplaced,
                     safetyNumber: SafetyNumber.of(me, member), room: id, member: member)
             }
         }
@@ -229,6 +237,23 @@ final class Keeper: Sendable {
 
     /// Accepts exactly what the questions showed, and renews where no other question is left.
     func approve(_ questions: [ChatQuestion]) async throws {
+        if let question = questions.first(where: \.hasReplacedKeys) {
+            throw ServiceError(
+                .conflict,
+                "the server offers keys that \(question.user) had replaced: wait until their new "
+                    + "keys are back, or call approve(_:safetyNumber:)")
+        }
+        try await accept(questions)
+    }
+
+    /// Accepts even keys that were replaced, since their owner has vouched for them.
+    func approve(_ question: ChatQuestion, safetyNumber theirs: String) async throws {
+        try SafetyNumber.require(theirs, toBe: question.safetyNumber)
+        memory.changeSeen(of: question.member.user) { $0.accept(question.member.identity.bytes) }
+        try await accept([question])
+    }
+
+    private func accept(_ questions: [ChatQuestion]) async throws {
         for (id, asked) in Dictionary(grouping: questions, by: \.room) {
             try await turns.take(id) {
                 for question in asked where question.hasNewKeys {

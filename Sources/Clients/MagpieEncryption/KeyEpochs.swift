@@ -13,6 +13,14 @@ final class KeyEpochs: Sendable {
         fileprivate var places: [[UInt8]: (index: Int, wrapped: [[UInt8]])] = [:]
 
         func named(_ hash: [UInt8]) -> ValidKeyEpoch? { places[hash].map { valid[$0.index] } }
+
+        /// Whether somebody's present stay began in key epochs that do not list the user.
+        func hasJoinedWhileAway(_ person: UserID) -> Bool {
+            guard let last = valid.lastIndex(where: { $0.record.identity(of: person) == nil }),
+                last + 1 < valid.count
+            else { return false }
+            return valid[last + 1].record.number - 1 > valid[last].record.number
+        }
     }
 
     /// A list that goes on beyond this is taken for one without end.

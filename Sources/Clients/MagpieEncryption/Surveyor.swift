@@ -27,12 +27,15 @@ final class Surveyor: Sendable {
     private let memory: Memory
     private let server: any KeyServer
     private let keyEpochs: KeyEpochs
+    private let watch: IdentityWatch
     private let findings = Mutex(Recent<ConversationID, Finding>(capacity: 1_024))
 
-    init(_ memory: Memory, _ server: any KeyServer, _ keyEpochs: KeyEpochs) {
+    init(_ memory: Memory, _ server: any KeyServer, _ keyEpochs: KeyEpochs, _ watch: IdentityWatch)
+    {
         self.memory = memory
         self.server = server
         self.keyEpochs = keyEpochs
+        self.watch = watch
     }
 
     func forget(_ id: ConversationID) { findings.withLock { $0[id] = nil } }
@@ -62,7 +65,7 @@ final class Surveyor: Sendable {
         var members = history.valid.last?.members ?? [:]
         var obstacle = view.state.hasLeft ? ServiceError.notAMember : nil
         do {
-            if obstacle == nil { members = try await self.members(of: view) }
+            if obstacle == nil { members = try await self.members(of: view, after: history.valid) }
         } catch let error as ServiceError where error.code == .conflict {
             // A reader still needs pins and people, for example after the other account's deletion.
             obstacle = error
@@ -82,8 +85,10 @@ final class Surveyor: Sendable {
                     conversation: id.description, user: admission.user.description,
                     admittedBy: admission.signer.description))
         }
+        let replaced = members.filter { memory.isReplaced($0.value.bytes, of: $0.key) }.keys
         let survey = Survey(
-            history: history, members: members, obstacle: obstacle, step: step)
+            history: history, members: members, obstacle: obstacle,
+            step: replaced.isEmpty ? step : .ask(replaced.sorted()))
         keep(.encrypted(survey), for: id)
         return survey
     }
@@ -93,31 +98,16 @@ final class Surveyor: Sendable {
     }
 
     /// The members with their identities. Throws unless all can be listed in a key epoch.
-    func members(of view: ConversationView) async throws -> [UserID: PublicIdentity] {
+    func members(of view: ConversationView, after keyEpochs: [ValidKeyEpoch] = []) async throws
+        -> [UserID: PublicIdentity]
+    {
         let users = Set(view.members.map(\.user))
         let countMax = view.kind == .direct ? 2 : KeyEpochRecord.membersMax
         guard users.count <= countMax, view.memberCount <= countMax else {
             throw ServiceError(.conflict, "the conversation has more than \(countMax) members")
         }
         guard users.contains(memory.user) else { throw ServiceError.notAMember }
-        return try await identities(of: users.sorted())
-    }
-
-    /// The server's word on the identities of these users. Throws if one has none.
-    func identities(of users: [UserID]) async throws -> [UserID: PublicIdentity] {
-        let given = try await server.identities(of: users)
-        var identities: [UserID: PublicIdentity] = [:]
-        for user in users {
-            guard let bytes = given.first(where: { $0.user == user })?.identity else {
-                throw ServiceError(.conflict, "the user \(user) has not set up encryption")
-            }
-            // Checking points takes time, and wrapping a key checks the point again.
-            let pin = memory.read { $0.pins[user] }
-            guard let identity = pin?.bytes == bytes ? pin : try? PublicIdentity(checking: bytes)
-            else { throw ServiceError(.conflict, "the identity of the user \(user) is not valid") }
-            identities[user] = identity
-        }
-        return identities
+        return try await watch.identities(of: users.sorted(), after: keyEpochs)
     }
 }
 

@@ -25,6 +25,7 @@ import Testing
         try await second.encryption.unlock(pair.bob.phrase)
         try await second.send("three")
         #expect(try await second.restarted().texts() == ["one", "two", "three"])
+        #expect(try await second.warnings() == [[], [], []])
         #expect(second.encryption.lastReadable(in: room) == .max)
     }
 
@@ -118,6 +119,19 @@ import Testing
         #expect(try await carl.warnings().first == .changedWhileAway)
     }
 
+    @Test("somebody who came while the user was away is not called an intruder")
+    func joinedWhileAway() async throws {
+        let pair = try await Pair()
+        let carl = try await pair.world.person(isMember: false)
+        try await pair.ann.keeper.remove(pair.bob.user, from: room)
+        for user in [carl.user, pair.bob.user] { try await pair.ann.keeper.add(user, to: room) }
+        let eve = try await pair.world.person()
+        try eve.forceKeyEpoch()
+        let questions = try await pair.bob.keeper.questions(in: room)
+        #expect(Set(questions.map(\.member.user)) == [carl.user, eve.user])
+        #expect(questions.filter(\.hasJoinedWhileAway).map(\.member.user) == [carl.user])
+    }
+
     @Test(
         "an edit keeps the reply and the files, of which only those that the server kept are shown")
     func edits() async throws {
@@ -183,7 +197,7 @@ import Testing
     @Test("a record of the memory with any changed byte, or under another key, is refused")
     func damagedMemory() async throws {
         let records = try await Pair().ann.store.open()
-        #expect(records.count == 3)
+        #expect(records.count == 4)
         for (key, record) in records {
             for index in record.indices {
                 var changed = record

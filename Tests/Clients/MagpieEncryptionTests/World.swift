@@ -16,6 +16,8 @@ final class World: Sendable {
         var kind = ConversationKind.group
         var keyEpochs: [(record: KeyEpochRecord, bytes: [UInt8], keys: [UserID: [[UInt8]]])] = []
         var isStale = false
+        /// Everybody's read mark.
+        var read: EntrySequence = 0
         var entries: [Entry] = []
         /// Removals are answered, and not carried out.
         var ignoresRemovals = false
@@ -24,6 +26,10 @@ final class World: Sendable {
 
         var newestHash: [UInt8]? {
             keyEpochs.last.flatMap { try? ValidKeyEpoch($0.bytes, in: World.room).hash }
+        }
+
+        func listsPresentKeys(_ record: KeyEpochRecord) -> Bool {
+            record.members.allSatisfy { identities[$0.user]?[0].identity == $0.identity.bytes }
         }
     }
 
@@ -55,7 +61,9 @@ final class World: Sendable {
         try change { state in
             var content = try #require(request.change.content)
             if let message = content.encrypted.flatMap(EncryptedMessage.init) {
-                guard !state.isStale, Array(message.keyEpochHash) == state.newestHash else {
+                guard !state.isStale, Array(message.keyEpochHash) == state.newestHash,
+                    state.keyEpochs.last.map({ state.listsPresentKeys($0.record) }) == true
+                else {
                     throw ServiceError(.staleKeyEpoch, "stale")
                 }
                 content.text = EncryptedMessage.placeholder
@@ -128,9 +136,7 @@ struct WorldServer: KeyServer {
             if let refusal = state.refusal { throw refusal }
             guard record.previousHash == state.newestHash ?? KeyEpochRecord.noHash,
                 record.members.map(\.user) == state.members.sorted(),
-                record.members.allSatisfy({
-                    state.identities[$0.user]?[0].identity == $0.identity.bytes
-                })
+                state.listsPresentKeys(record)
             else { throw ServiceError(.staleKeyEpoch, "stale") }
             let keys = zip(record.members, keyEpoch.keys).map { ($0.user, [$1]) }
             state.keyEpochs.append((record, record.bytes, Dictionary(uniqueKeysWithValues: keys)))
@@ -154,7 +160,8 @@ struct WorldServer: KeyServer {
             members: state.members.map { MemberView(user: $0, role: .admin, joinedSeq: 1) },
             role: .admin,
             state: ChangedView(
-                conversation: id, head: 0, m: 0, floor: 0, unread: 0, delivered: 0, read: 0,
+                conversation: id, head: 0, m: 0, floor: 0, unread: 0, delivered: 0,
+                read: state.read,
                 marks: [], last: nil, hasLeft: !state.members.contains(user)), lastAtMs: 0)
         view.keyEpoch = state.keyEpochs.last?.record.number
         return view

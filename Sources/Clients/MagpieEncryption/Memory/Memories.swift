@@ -22,7 +22,7 @@ struct Memories: Sendable {
     /// What is saved as one record.
     enum Part: Hashable, Comparable {
         // Parts are saved in this order, since a trusted key epoch rests on pins.
-        case device, pins
+        case device, seen, pins
         case conversation(ConversationID)
     }
 
@@ -39,6 +39,7 @@ struct Memories: Sendable {
     var ownKeys: [OwnKeys] = []
     /// The keys were replaced, and some conversation may not have been renewed since.
     var owesRenewals = false
+    var seen: [UserID: SeenIdentities] = [:]
     var pins: [UserID: PublicIdentity] = [:]
     /// Those whose pin was verified since it last changed.
     var verified: Set<UserID> = []
@@ -47,6 +48,7 @@ struct Memories: Sendable {
     static func key(of part: Part, user: UserID) -> String {
         switch part {
         case .device: "\(user)-device"
+        case .seen: "\(user)-seen"
         case .pins: "\(user)-pins"
         case .conversation(let id): "\(user)-\(id)"
         }
@@ -62,6 +64,12 @@ struct Memories: Sendable {
             for own in ownKeys {
                 writer.write(raw: own.secret)
                 own.stored.write(to: &writer)
+            }
+        case .seen:
+            writer.write(varint: UInt64(seen.count))
+            for (user, identities) in seen.sorted(by: { $0.key < $1.key }) {
+                writer.write(id: user)
+                identities.write(to: &writer)
             }
         case .pins:
             writer.write(varint: UInt64(pins.count))
@@ -119,6 +127,11 @@ struct Memories: Sendable {
             for _ in 0..<(try reader.readCount(max: reader.remaining)) {
                 let secret = Array(try reader.readRaw(RecoveryPhrase.secretBytes))
                 ownKeys.append(try OwnKeys(OwnIdentity(from: &reader), of: user, secret: secret))
+            }
+        } else if name == "seen" {
+            for _ in 0..<(try reader.readCount(max: reader.remaining)) {
+                let person: UserID = try reader.readID()
+                seen[person] = try SeenIdentities(from: &reader)
             }
         } else if name == "pins" {
             for _ in 0..<(try reader.readCount(max: reader.remaining)) {

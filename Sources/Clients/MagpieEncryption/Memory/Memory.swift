@@ -50,6 +50,22 @@ final class Memory: Sendable {
         }
     }
 
+    /// Lets `body` change what was seen of a person.
+    func changeSeen(of person: UserID, _ body: (inout SeenIdentities) -> Void) {
+        state.withLock { state in
+            var seen = state.memories.seen[person] ?? SeenIdentities()
+            body(&seen)
+            if state.memories.seen.updateValue(seen, forKey: person) != seen {
+                state.unsaved.insert(.seen)
+            }
+        }
+    }
+
+    /// Whether this device has seen another identity of the person follow this one.
+    func isReplaced(_ identity: [UInt8], of person: UserID) -> Bool {
+        read { $0.seen[person]?.isReplaced(identity) == true }
+    }
+
     /// Accepts an identity. One that differs from the pin is not verified.
     func pin(_ identity: PublicIdentity, for person: UserID) {
         guard read({ $0.pins[person] }) != identity else { return }
