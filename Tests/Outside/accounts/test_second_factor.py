@@ -279,7 +279,7 @@ def test_the_swift_library_takes_a_code_and_stops_without_one(
         return subprocess.run(command, input="", capture_output=True, text=True, check=False).stderr
 
     assert "needs the code" in failure(ann)
-    assert server.log.count("needs the code") == 1
+    assert server.log.count("refused: signed in") == 1
     programs = [
         SwiftUser(ann, [site.url], own_folder, "--code", ann.code()),
         SwiftUser(bob, [site.url], own_folder),
