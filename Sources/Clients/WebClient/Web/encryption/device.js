@@ -16,6 +16,8 @@ export const isSupported = Boolean(globalThis.crypto.subtle);
 // After any other failure, the server may have done what was asked.
 const isRefusal = ({ status }) => status >= 400 && status < 500;
 
+const named = (listed, identity) => listed.find((one) => one.identity === identity);
+
 export class Device {
   api;
   user;
@@ -135,7 +137,7 @@ export class Device {
     const isEarlier = newest?.identity !== mine.identity && this.holds(newest?.identity);
     if (!newest || isEarlier || newest.identity === mine.follows) return this.post(newest);
     if (mine.follows === undefined) return this.save({ state: "replaced" });
-    if (listed.some(({ identity }) => identity === mine.identity)) return this.confirm("replaced");
+    if (named(listed, mine.identity)) return this.confirm("replaced");
     // Another device was faster.
     await this.save({ own: this.own.slice(1) });
     return this.compare(listed);
@@ -154,7 +156,10 @@ export class Device {
     try {
       await this.api.call("POST", PATH, { version, identity, backup });
     } catch (error) {
-      if (isRefusal(error) && follows !== undefined) await this.save({ own: others });
+      // The call may have been repeated, and only the repeat refused.
+      const isVoid =
+        isRefusal(error) && follows !== undefined && !named(await this.fetch(), identity);
+      if (isVoid) await this.save({ own: others });
       throw error;
     }
     await this.confirm();
@@ -186,6 +191,10 @@ export class Device {
         throw error;
       }
       if (!this.isUnlocked) throw new EncryptionError(replaces ? "locked" : "already_set_up");
+      // The list shows an identity before all nodes refuse messages to the earlier ones. Only the
+      // answer to a POST says that they do, so a repeat asks for it again.
+      const { version, identity, backup } = named(listed, this.current.identity) ?? {};
+      if (replaces && identity) await this.api.call("POST", PATH, { version, identity, backup });
     });
   }
 

@@ -108,8 +108,12 @@ export class Encryption {
     await this.device.create(await secretIn(words), { replaces: false });
   }
 
+  // It resolves only once the server refuses messages to the earlier keys.
   async replaceKeys(words) {
-    await this.device.create(await secretIn(words), { replaces: true });
+    await this.device.create(await secretIn(words), { replaces: true }).catch((error) => {
+      this.watcher.compareKeys(); // The server may have stored them all the same.
+      throw error;
+    });
     await this.watcher.renewAll();
   }
 

@@ -50,12 +50,16 @@ export class Watcher {
   // ---- what happens ----
 
   connected() {
-    const { steps, keyring, reader, device } = this.parts;
+    const { steps, keyring, reader } = this.parts;
     steps.doubt();
     keyring.outdate();
     reader.tryAgain();
+    this.compareKeys();
+  }
+
+  compareKeys() {
     this.store.retries.run("identities", async () => {
-      await device.refresh();
+      await this.parts.device.refresh();
       await this.renewAll();
     });
   }

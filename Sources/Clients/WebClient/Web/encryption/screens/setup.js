@@ -69,7 +69,9 @@ export function replaceKeys(store, then) {
     await store.encryption.replaceKeys(words).catch((error) => {
       // The limit for requests also has this code, but is over within a minute.
       const isForToday = error.code === "rate_limited" && error.retryAfterMs > 60_000;
-      throw isForToday ? new Failure(t("tooManyKeys")) : error;
+      if (isForToday) throw new Failure(t("tooManyKeys"));
+      const isInDoubt = error.status === 0 || error.status >= 500;
+      throw isInDoubt ? new Failure(`${t("keysUnconfirmed")} ${error.message}`) : error;
     });
     return ending(t("keysAreReplaced"), then);
   });
