@@ -240,10 +240,11 @@ def test_a_member_is_added_with_her_own_key_epoch(scene: Scene) -> None:
 
 @without(assuming("trust.js", "isSignerPinned", "true"))
 def test_a_member_is_added_in_bobs_name_with_other_keys(scene: Scene) -> None:
-    """Only the record lists those keys, so no safety number changes."""
+    """Only that record lists those keys, and Eve's follows it, so no safety number changes."""
     scene.admit(scene.eve)
     false_bob = Keys(scene.bob.id)
     scene.renew(false_bob, scene.members | {scene.bob.id: false_bob.identity})
+    scene.renew(scene.eve.keys)
     scene.reconnect()
     scene.is_asked_before("Eve", NO_MEMBER_LET_IN.format("Eve"))
 
@@ -297,6 +298,15 @@ def test_an_identity_is_swapped(scene: Scene) -> None:
     scene.members[scene.bob.id] = scene.eve.keys.identity
     scene.core.reload()
     scene.is_asked_before("Eve", "Bob's safety number changed")
+
+
+@without(assuming("sightings.js", "isOvertaken", "false"))
+def test_an_identity_is_kept_although_a_key_epoch_lists_a_later_one(scene: Scene) -> None:
+    """The server never offers Bob's new one."""
+    later = Keys(scene.bob.id)
+    scene.renew(later, scene.members | {scene.bob.id: later.identity})
+    scene.reconnect()
+    assert scene.readers_of(SECRET) == (set() if scene.is_checked else {"Bob", "Carl"})
 
 
 # ---- The server replays or skips key epochs, or keeps an old one. ----
@@ -564,7 +574,9 @@ def test_a_message_is_repeated(scene: Scene) -> None:
 # ---- The server swaps the key backup. ----
 
 
-@without(assuming("device.js", "opensNewest", "true"))
+@without(
+    assuming("device.js", "opensNewest", "true"), assuming("device.js", "isMineReplaced", "false")
+)
 def test_the_key_backup_is_swapped(scene: Scene, tabs: Tabs) -> None:
     """Ann's device locks and says so. On a new one, her phrase opens nothing."""
     honest, own = scene.proxy.intercept, identity_body(scene.ann.keys, 1)

@@ -8,7 +8,12 @@ write(ann, "Hello")
 unlock(tabs.sign_in(bob_again), phrase_of_bob)
 """
 
+from pathlib import Path
+from urllib.parse import urljoin
+
 from encryption_formats import phrase_positions, phrase_secret
+from keeping import magpie
+from nodes import Node
 from playwright.sync_api import Locator, Page, expect
 from servers import ROOT, wait_until
 from tabs import await_worker, confirm, go_to, press, row
@@ -185,3 +190,19 @@ def add_member(page: Page, name: str) -> None:
 def message(page: Page, text: str) -> Locator:
     """A message of the open conversation that the server has, by its words or its placeholder."""
     return page.locator("#entries .msg[data-seq]", has=page.locator(".text", has_text=text))
+
+
+def leave(page: Page) -> None:
+    """Goes to a document of the same origin that runs no client."""
+    await_worker(page)
+    page.context.route("**/favicon.ico", lambda route: route.fulfill(status=204))
+    page.goto(urljoin(page.url, "icon.svg"))
+
+
+def restore(node: Node, backups: Path, *options: str) -> None:
+    """Takes a server back to a backup, at the same address."""
+    node.kill()
+    node.data = backups.with_name("restored")
+    node.settings["data"] = str(node.data)
+    magpie("restore", "--from", backups, "--data", node.data, *options)
+    node.restart()

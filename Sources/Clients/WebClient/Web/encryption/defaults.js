@@ -3,18 +3,17 @@
 //
 // Another tab, or the page after a reload, may be the one that sends. So the position of a switch
 // lies in localStorage: OFF, or the id of the person for whom it was shown on.
-import { identitiesOf } from "./steps.js";
 
 const OFF = "off";
 
 export class Defaults {
   store;
   device;
+  sightings;
   isReady = new Map(); // conversation → whether the other person had an identity when last asked
 
-  constructor(store, device) {
-    this.store = store;
-    this.device = device;
+  constructor(store, { device, sightings }) {
+    Object.assign(this, { store, device, sightings });
     addEventListener("storage", ({ key }) => key?.startsWith(this.prefix) && store.changed());
   }
 
@@ -74,9 +73,7 @@ export class Defaults {
     if (!this.isNew(c)) return;
     const { peer } = c;
     const isReady =
-      Boolean(this.positionOf(c)) ||
-      !peer ||
-      Boolean((await identitiesOf(store.api, [peer]))[peer]);
+      Boolean(this.positionOf(c)) || !peer || Boolean((await this.sightings.lookUp([peer]))[peer]);
     this.isReady.set(c.id, isReady);
     if (isReady && !c.encryption && !this.positionOf(c)) this.set(c, true);
     store.changed();

@@ -16,6 +16,7 @@ export const isSupported = Boolean(globalThis.crypto.subtle);
 // After any other failure, the server may have done what was asked.
 const isRefusal = ({ status }) => status >= 400 && status < 500;
 
+const identitiesIn = (all) => all.map(({ identity }) => identity);
 const named = (listed, identity) => listed.find((one) => one.identity === identity);
 
 export class Device {
@@ -23,6 +24,7 @@ export class Device {
   user;
   vault;
   secrets;
+  sightings;
   changed;
 
   // These three are stored.
@@ -32,14 +34,21 @@ export class Device {
 
   keys = []; // These are the keys of `own`, as identity.js describes them.
   isErased = false;
+  isSetBack = false; // The account's newest identity is one that this device has seen replaced.
 
-  constructor({ api, me }, vault, stays, changed) {
-    Object.assign(this, { api, user: me.id, vault, changed, secrets: new Secrets(vault, stays) });
+  constructor({ api, me, stays }, { vault, sightings }, changed) {
+    Object.assign(this, { api, user: me.id, vault, sightings, changed });
+    this.secrets = new Secrets(vault, stays);
     vault.addEventListener("device", () => this.load());
   }
 
   get isUnlocked() {
     return this.state === "unlocked";
+  }
+
+  // Those of `own` that the server has confirmed.
+  get held() {
+    return this.own.filter(({ follows }) => follows === undefined);
   }
 
   // The keys to sign with, and their recovery secret.
@@ -89,8 +98,17 @@ export class Device {
 
   // ---- the account's identities ----
 
+  // Answers them, the newest first, once the device has taken note of them.
   async fetch() {
-    return (await this.api.get(PATH)).identities || [];
+    const { identities: listed = [] } = await this.api.get(PATH);
+    if (!isSupported) return listed;
+    await this.learnEarlier(listed);
+    await this.sightings.noteOwn(identitiesIn(listed), identitiesIn(this.held), this.state);
+    return listed;
+  }
+
+  isReplaced({ identity }) {
+    return this.sightings.isReplaced(this.user, identity);
   }
 
   // Answers an element for `own`, if one of the secrets opens that key backup.
@@ -128,10 +146,12 @@ export class Device {
   }
 
   async compare(listed) {
-    await this.learnEarlier(listed);
     const [newest] = listed;
     const [mine] = this.own;
+    this.isSetBack = Boolean(newest) && this.isReplaced(newest);
     if (!mine) return this.save({ state: newest ? "locked" : "none" });
+    const isMineReplaced = this.isReplaced(mine);
+    if (isMineReplaced) return this.confirm("replaced");
     const opensNewest = newest && (await this.open([mine.secret], newest));
     if (opensNewest) return this.confirm();
     const isEarlier = newest?.identity !== mine.identity && this.holds(newest?.identity);
@@ -162,6 +182,8 @@ export class Device {
       if (isVoid) await this.save({ own: others });
       throw error;
     }
+    await this.sightings.accept(this.user, identity);
+    this.isSetBack = false;
     await this.confirm();
   }
 
@@ -177,7 +199,6 @@ export class Device {
           await this.compare(listed);
           throw new EncryptionError("already_set_up");
         }
-        await this.learnEarlier(listed);
         const made = { ...(await newIdentity()), earlier: this.allSecrets.slice(0, EARLIER_MAX) };
         const backup = toBase64(await makeBackup(secret, this.user, made));
         const follows = listed[0]?.identity ?? "";
@@ -204,8 +225,10 @@ export class Device {
       const opened = await Promise.all(listed.map((one) => this.open([secret], one)));
       const found = opened.find(Boolean);
       if (!found) throw new EncryptionError("wrong_phrase");
+      const isPresent = found === opened[0] && !this.isReplaced(found);
       if (!this.holds(found.identity))
-        await this.save({ own: found === opened[0] ? [found, ...this.own] : [...this.own, found] });
+        await this.save({ own: isPresent ? [found, ...this.own] : [...this.own, found] });
+      await this.learnEarlier(listed);
       await this.compare(listed);
       if (!this.isUnlocked) throw new EncryptionError("earlier_phrase");
     });

@@ -5,6 +5,7 @@
 //
 //   device     The user's own identities.
 //   memory     The pins, and the trust in each conversation.
+//   sightings  The identities that were seen, and which of them are replaced.
 //   keyring    The key epochs and their keys.
 //   steps      What must hold before a message is written.
 //   reader     Opens messages.
@@ -23,7 +24,8 @@ import { Memory } from "./memory.js";
 import { phraseOf, secretOf, wordsIn } from "./phrase.js";
 import { Refusal, random } from "./primitives.js";
 import { Reader } from "./reader.js";
-import { identitiesOf, Steps } from "./steps.js";
+import { Sightings } from "./sightings.js";
+import { Steps } from "./steps.js";
 import { Vault } from "./vault.js";
 import { Watcher } from "./watcher.js";
 import { Writer } from "./writer.js";
@@ -43,6 +45,7 @@ export class Encryption {
   vault;
   device;
   memory;
+  sightings;
   keyring;
   steps;
   reader;
@@ -55,14 +58,15 @@ export class Encryption {
     const { api, me, stays } = store;
     this.store = store;
     this.vault = new Vault(me.id);
-    this.device = new Device(store, this.vault, stays, () => this.watcher.deviceChanged());
     this.memory = new Memory(this.vault, () => store.changed());
+    this.sightings = new Sightings(store, this.memory);
+    this.device = new Device(store, this, () => this.watcher.deviceChanged());
     this.keyring = new Keyring(api, this.device, stays ? this.vault : null);
     this.steps = new Steps(store, this, (c) => this.watcher.reviewed(c));
     this.reader = new Reader(store, this, (c) => this.watcher.noteVerified(c));
     this.writer = new Writer(store, this);
     this.members = new Members(store, this);
-    this.defaults = new Defaults(store, this.device);
+    this.defaults = new Defaults(store, this);
     this.watcher = new Watcher(store, this);
   }
 
@@ -161,14 +165,14 @@ export class Encryption {
     this.watcher.release(c);
   }
 
-  // Each is {kind: "member" or "pin", user, identity}.
+  // Each is {kind: "member", "pin" or "replaced", user, identity}. Only `verify` answers the last.
   questionsOf(c) {
     const { questions = [] } = this.steps.outcomes.get(c.id) || {};
-    return questions.filter(({ kind, user, identity }) =>
-      kind === "pin"
-        ? this.memory.pinOf(user)?.identity !== identity
-        : !this.memory.trustIn(c.id).people.includes(user) && !this.watcher.awaitsRenewal(c),
-    );
+    return questions.filter(({ kind, user, identity }) => {
+      if (kind === "replaced") return this.sightings.isReplaced(user, identity);
+      if (kind === "pin") return this.memory.pinOf(user)?.identity !== identity;
+      return !this.memory.trustIn(c.id).people.includes(user) && !this.watcher.awaitsRenewal(c);
+    });
   }
 
   problemOf(c) {
@@ -177,7 +181,7 @@ export class Encryption {
 
   async approve(c, { kind, user, identity }) {
     if (kind === "pin") await this.memory.change(({ pin }) => pin(user, identity));
-    else await this.steps.alone(c, () => this.steps.agreeTo(c, [user]));
+    if (kind === "member") await this.steps.alone(c, () => this.steps.agreeTo(c, [user]));
     await this.watcher.answered(c);
   }
 
@@ -210,15 +214,22 @@ export class Encryption {
   async safetyOf(user) {
     const { store, device, memory } = this;
     const own = { [store.me.id]: device.current.identity };
-    const { [user]: identity } = await identitiesOf(store.api, [user]);
+    const { [user]: identity } = await this.sightings.lookUp([user]);
     if (!identity) throw await EncryptionError.about(store, "no_identity", [user]);
     const pin = memory.pinOf(user);
-    const isChanged = Boolean(pin) && pin.identity !== identity;
+    const isReplaced = this.sightings.isReplaced(user, identity);
+    const isChanged = isReplaced || (Boolean(pin) && pin.identity !== identity);
     const number = await safetyNumber({ [user]: identity, ...own });
-    return { number, identity, isChanged, isVerified: !isChanged && this.isVerified(user) };
+    const isVerified = !isChanged && this.isVerified(user);
+    return { number, identity, isChanged, isReplaced, isVerified };
   }
 
+  // The identity may have been replaced only while its number was on the screen. It becomes the
+  // latest again only if the server still offers it.
   async verify(user, identity) {
+    const { sightings } = this;
+    if (sightings.isReplaced(user, identity) && (await sightings.lookUp([user]))[user] === identity)
+      await sightings.accept(user, identity);
     await this.memory.change(({ pin }) => pin(user, identity, true));
     await this.watcher.answered();
   }

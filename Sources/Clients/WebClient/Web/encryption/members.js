@@ -3,7 +3,6 @@ import { ignoreExpected } from "../data/failure.js";
 import { EncryptionError } from "./error.js";
 import { toBase64 } from "./primitives.js";
 import { MEMBERS_MAX, wrapKey } from "./record.js";
-import { identitiesOf } from "./steps.js";
 
 const SHARED_AT_ONCE = 200;
 
@@ -11,16 +10,17 @@ export class Members {
   store;
   device;
   memory;
+  sightings;
   keyring;
   steps;
   noted = new WeakMap(); // History → the seq up to which its departures are known
 
-  constructor(store, { device, memory, keyring, steps }) {
-    Object.assign(this, { store, device, memory, keyring, steps });
+  constructor(store, { device, memory, sightings, keyring, steps }) {
+    Object.assign(this, { store, device, memory, sightings, keyring, steps });
   }
 
   async withoutIdentity(users) {
-    const identities = await identitiesOf(this.store.api, users);
+    const identities = await this.sightings.lookUp(users);
     return users.filter((user) => !identities[user]);
   }
 
@@ -90,11 +90,11 @@ export class Members {
   // Answers for how many key epochs.
   async share(c, user) {
     const { store } = this;
-    const { [user]: identity } = await identitiesOf(store.api, [user]);
-    await this.memory.load();
+    const { [user]: identity } = await this.sightings.lookUp([user]);
     const pin = this.memory.pinOf(user);
     const isVerifiedPin = pin?.isVerified && pin.identity === identity;
-    if (!isVerifiedPin) throw await EncryptionError.about(store, "not_verified", [user]);
+    if (!isVerifiedPin || this.sightings.isReplaced(user, identity))
+      throw await EncryptionError.about(store, "not_verified", [user]);
     if (!this.device.isUnlocked) throw new EncryptionError("locked");
     const keyEpochs = this.keyring.of(c.id);
     await keyEpochs.load();

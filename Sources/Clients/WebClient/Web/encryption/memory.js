@@ -1,11 +1,16 @@
-// What a device remembers of others: a pin for each person, and its trust in each conversation
-// that it has seen encrypted. It outlives sign-outs and restores, so a server cannot make the
-// device forget.
+// What a device remembers of others: for each person a pin and the identities that it has seen, and
+// its trust in each conversation that it has seen encrypted. It outlives sign-outs and restores, so
+// a server cannot make the device forget.
 //
-// A conversation's record has the fields that trust.js describes, the `notices` of step 3, and
-// `isPlain` if the user has chosen to write there without encryption.
+// A conversation's record has the fields that trust.js describes, the `notices` of step 3,
+// `isPlain` if the user has chosen to write there without encryption, and `isSurveyed` once the
+// identities in all its key epochs have been seen.
 
 const NO_TRUST = { people: [], agreed: [], notices: [] };
+
+// The lists of sightings.js lie among the pins, since 0.4.0 could not open a vault with another
+// store. They have records of their own, since it would drop a further field of a pin.
+const seenId = (user) => `seen ${user}`;
 
 export class Memory {
   vault;
@@ -24,7 +29,11 @@ export class Memory {
     return this.records.pins.get(user);
   }
   get pins() {
-    return Object.fromEntries([...this.records.pins].map(([id, pin]) => [id, pin.identity]));
+    const pins = [...this.records.pins.values()].filter(({ identity }) => identity);
+    return Object.fromEntries(pins.map(({ id, identity }) => [id, identity]));
+  }
+  seenOf(user) {
+    return this.records.pins.get(seenId(user))?.hashes ?? [];
   }
   has(conversation) {
     return this.records.trust.has(conversation);
@@ -37,9 +46,8 @@ export class Memory {
     return this.change(() => {});
   }
 
-  // Reads what other tabs have written, and lets `work` call `pin` and `trust` without waiting.
-  // Answers what `work` answers. If the browser refuses to store, the memory lasts as long as the
-  // tab.
+  // Reads what other tabs have written, and lets `work` call `pin`, `see` and `trust`. Answers what
+  // `work` answers. If the browser refuses to store, the memory lasts as long as the tab.
   change(work) {
     return this.vault.alone("memory", async () => {
       const { vault, records, unstored } = this;
@@ -51,12 +59,13 @@ export class Memory {
           unstored[name].add(record.id);
         records[name].set(record.id, record);
       };
-      const result = work({
+      const result = await work({
         // A pin that changes is no longer verified.
         pin: (id, identity, isVerified = false) => {
           if (isVerified || this.pinOf(id)?.identity !== identity)
             add("pins", { id, identity, isVerified });
         },
+        see: (user, hashes) => hashes.length && add("pins", { id: seenId(user), hashes }),
         trust: (id, change) => add("trust", { ...this.trustIn(id), ...change, id }),
       });
       await this.store();

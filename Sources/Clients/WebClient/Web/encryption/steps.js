@@ -6,8 +6,7 @@
 import { Problem } from "../data/api.js";
 import { ignoreExpected } from "../data/failure.js";
 import { EncryptionError } from "./error.js";
-import { checkIdentity } from "./identity.js";
-import { fromBase64, random, toBase64 } from "./primitives.js";
+import { random, toBase64 } from "./primitives.js";
 import { KEY_BYTES, MEMBERS_MAX, makeRecord, wrapKey } from "./record.js";
 import { decide, questionsAbout, trusting } from "./trust.js";
 
@@ -31,25 +30,11 @@ export async function untilFresh(run) {
   throw new Problem(0, { code: "unavailable" });
 }
 
-// Answers {user: identity} for those of the users who have a sound one.
-export async function identitiesOf(api, users) {
-  const found = {};
-  for (let i = 0; i < users.length; i += MEMBERS_MAX) {
-    const part = users.slice(i, i + MEMBERS_MAX);
-    const { identities = [] } = await api.get("v1/identities", { users: part.join() });
-    const take = async ({ user, identity }) => {
-      await checkIdentity(identity);
-      if (part.includes(user)) found[user] = toBase64(fromBase64(identity));
-    };
-    await Promise.all(identities.map((one) => take(one).catch(ignoreExpected)));
-  }
-  return found;
-}
-
 export class Steps {
   store;
   device;
   memory;
+  sightings;
   keyring;
   vault;
   changed;
@@ -60,8 +45,8 @@ export class Steps {
   doubtsOfAll = 0;
 
   // `changed` is called with a conversation after each run.
-  constructor(store, { device, memory, keyring, vault }, changed) {
-    Object.assign(this, { store, device, memory, keyring, vault, changed });
+  constructor(store, { device, memory, sightings, keyring, vault }, changed) {
+    Object.assign(this, { store, device, memory, sightings, keyring, vault, changed });
   }
 
   alone(c, work) {
@@ -87,20 +72,25 @@ export class Steps {
 
   // ---- steps 1 to 5 ----
 
-  async loadMembers(c) {
+  async loadMembers(c, keyEpochs) {
     const { store } = this;
     const listed = await store.api.all(`v1/conversations/${c.id}/members`, "members");
     const users = [...new Set([store.me.id, ...listed.map(({ user }) => user)])];
     const isCrowdedDirect = c.kind === "DIRECT" && users.length > 2;
     if (isCrowdedDirect || users.length > MEMBERS_MAX)
       throw new EncryptionError("too_many_members");
-    const members = await identitiesOf(store.api, users);
+    const members = await this.sightings.lookUp(users, keyEpochs);
     // Another device may have replaced the keys, or a restore taken them.
     if (members[store.me.id] !== this.device.current.identity) await this.device.refresh();
     members[store.me.id] = this.device.current.identity;
     const without = users.filter((user) => !members[user]);
     if (without.length) throw await EncryptionError.about(store, "no_identity", without);
     return members;
+  }
+
+  // Answers the users whom `members` lists with an identity that they have replaced.
+  replacedAmong(members) {
+    return Object.keys(members).filter((user) => this.sightings.isReplaced(user, members[user]));
   }
 
   // Runs `work` for a conversation, and notes the questions or the problem that it ends with.
@@ -125,19 +115,21 @@ export class Steps {
       const { memory } = this;
       const { user: me } = this.device.current;
       const keyEpochs = this.keyring.of(c.id);
-      await keyEpochs.load(Math.max(0, (memory.trustIn(c.id).number ?? 0) - 1));
+      const { number = 0, isSurveyed } = memory.trustIn(c.id);
+      await keyEpochs.load(isSurveyed ? Math.max(0, number - 1) : 0);
       if (keyEpochs.hasInvalid) throw new EncryptionError("invalid_key_epoch");
       const { list } = keyEpochs;
       if (!list.length) throw await this.explainAbsence(c);
-      const members = await this.loadMembers(c);
+      const members = await this.loadMembers(c, list);
       return memory.change(({ pin, trust }) => {
         pin(me, members[me]);
         const before = memory.trustIn(c.id);
-        const outcome = decide(me, { trust: before, pins: memory.pins }, list, members);
+        const replaced = this.replacedAmong(members);
+        const outcome = decide(me, { trust: before, pins: memory.pins, replaced }, list, members);
         const news = outcome.notices.filter(({ by, user }) => by !== me && user !== me);
         const notices = [...before.notices, ...news].slice(-NOTICES);
         for (const [user, identity] of Object.entries(outcome.pins)) pin(user, identity);
-        trust(c.id, { ...outcome.trust, notices, isPlain: false });
+        trust(c.id, { ...outcome.trust, notices, isPlain: false, isSurveyed: true });
         return { ...outcome, members, keyEpochs, newest: list.at(-1) };
       });
     });
@@ -162,7 +154,8 @@ export class Steps {
   async prepare(c) {
     const { identity, user } = this.device.current;
     const { look, keyEpoch } = this.usable.get(c.id) || {};
-    if (look === this.lookOf(c) && keyEpoch.members[user] === identity) return keyEpoch;
+    const holds = look === this.lookOf(c) && keyEpoch.members[user] === identity;
+    if (holds && !this.replacedAmong(keyEpoch.members).length) return keyEpoch;
     return untilFresh(() => this.alone(c, () => this.writeOrRenew(c)));
   }
 
@@ -244,7 +237,8 @@ export class Steps {
       return memory.change(({ pin }) => {
         for (const user of users)
           if (user === store.me.id || !memory.pinOf(user)) pin(user, members[user]);
-        return { members, questions: questionsAbout(members, users, memory.pins) };
+        const replaced = this.replacedAmong(members);
+        return { members, questions: questionsAbout(members, users, memory.pins, replaced) };
       });
     });
     if (questions.length) throw new EncryptionError("needs_approval");

@@ -1,7 +1,8 @@
 // Whom a device writes to: steps 2 to 6 of "Before writing" in docs/formats/encryption.md. Nothing
 // here does I/O or changes its arguments.
 //
-// `pins` and `members` are {user: identity}. The trust in a conversation has these fields:
+// `pins` and `members` are {user: identity}, and `replaced` has the ids of the members whose
+// identity this device has seen replaced. The trust in a conversation has these fields:
 //
 //   trusted   The hash of the trusted key epoch, if there is one.
 //   number    The number of that key epoch.
@@ -52,11 +53,12 @@ function withoutAbsent(trust, me, newest, members) {
 }
 
 // Step 5.
-export function questionsAbout(members, people, pins) {
+export function questionsAbout(members, people, pins, replaced = []) {
   return Object.entries(members).flatMap(([user, identity]) => {
     const isStranger = !people.includes(user);
     const hasOtherKeys = Object.hasOwn(pins, user) && pins[user] !== identity;
-    const kinds = [isStranger && "member", hasOtherKeys && "pin"].filter(Boolean);
+    const aboutKeys = replaced.includes(user) ? "replaced" : hasOtherKeys && "pin";
+    const kinds = [isStranger && "member", aboutKeys].filter(Boolean);
     return kinds.map((kind) => ({ kind, user, identity }));
   });
 }
@@ -72,7 +74,7 @@ export function decide(me, remembered, keyEpochs, members) {
   const pins = withNewPins(remembered.pins, keyEpochs, members);
   const climbed = climb(remembered.trust, keyEpochs, pins);
   const trust = withoutAbsent(climbed.trust, me, newest, members);
-  const questions = questionsAbout(members, trust.people, pins);
+  const questions = questionsAbout(members, trust.people, pins, remembered.replaced);
   const isNewestTrusted = trust.trusted === newest.hash;
   const isCurrent = isNewestTrusted && listsExactly(newest, members);
   const action = questions.length ? "ask" : isCurrent ? "write" : "renew";

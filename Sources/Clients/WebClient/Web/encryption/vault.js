@@ -3,7 +3,7 @@
 //
 //   secrets     One record, of device.js.
 //   keyEpochs   {id: conversation, keyEpochs}: the newest ones with their keys, of epochs.js.
-//   pins        {id: user, identity, isVerified}, of memory.js.
+//   pins        {id: user, identity, isVerified} and {id, hashes}, of memory.js.
 //   trust       One record for each encrypted conversation, of memory.js.
 import { Shelf } from "../data/shelf.js";
 

@@ -80,7 +80,11 @@ export class Watcher {
 
   deviceChanged() {
     const { device, steps, reader, keyring } = this.parts;
-    const look = [device.state, device.keys.map(({ identity }) => identity)].join();
+    const look = [
+      device.state,
+      device.isSetBack,
+      device.keys.map(({ identity }) => identity),
+    ].join();
     if (!this.isStarted || look === this.deviceLook) return;
     this.deviceLook = look;
     if (device.keys.length || device.state !== "none") this.remember();

@@ -106,7 +106,12 @@ export class Bar {
       return card("", icon("lock"), [t("hasNoKeys")], setUp);
     };
     // Until the server has answered, a new device cannot know that the account has keys.
-    return (obstacle || state !== "none" || store.mayEncrypt) && { look: [state, obstacle], make };
+    return (
+      (obstacle || state !== "none" || store.mayEncrypt) && {
+        look: [state, obstacle, whyLocked(store)],
+        make,
+      }
+    );
   }
 
   // What the steps before writing have found.
@@ -143,18 +148,18 @@ export class Bar {
         () => store.encryption.approve(c, question),
         t("continue"),
       );
-    const make = () =>
-      card(
-        "asks",
-        personHead(person),
-        [
-          kind === "pin" ? t("pinQuestion", { name }) : t("memberQuestion", { name }),
-          others.length > 0 && t("moreQuestions", { count: others.length }),
-        ],
-        ...(kind === "pin"
-          ? [textButton(t("compare"), () => compare(store, c, user), "go"), approve()]
-          : [approve(), textButton(t("notNow"), putOff(key))]),
-      );
+    const comparing = (style) => textButton(t("compare"), () => compare(store, c, user), style);
+    const notNow = () => textButton(t("notNow"), putOff(key));
+    const parts = {
+      member: () => [t("memberQuestion", { name }), approve(), notNow()],
+      pin: () => [t("pinQuestion", { name }), comparing("go"), approve()],
+      replaced: () => [t("replacedQuestion", { name }), comparing()],
+    };
+    const make = () => {
+      const [text, ...answers] = parts[kind]();
+      const more = others.length > 0 && t("moreQuestions", { count: others.length });
+      return card("asks", personHead(person), [text, more], ...answers);
+    };
     return { look: [key, person, others.length], make };
   }
 

@@ -24,13 +24,14 @@ const digitsOf = (number) =>
 export async function compare(store, c, user) {
   const { encryption } = store;
   const name = store.name(user);
-  const { number, identity, isVerified, isChanged } = await encryption.safetyOf(user);
+  const { number, identity, isVerified, isChanged, isReplaced } = await encryption.safetyOf(user);
   const isDone = isVerified && !isChanged;
+  const change = isReplaced ? t("replacedQuestion", { name }) : t("pinQuestion", { name });
   consult(
     t("safetyNumber"),
     [
       personHead(store.user(user)),
-      isChanged && el("p", { class: "notice" }, t("pinQuestion", { name })),
+      isChanged && el("p", { class: "notice" }, change),
       digitsOf(number),
       el("p", {}, t("compareEffect", { name })),
       isDone ? verifiedLine() : t("compareHow"),
@@ -53,7 +54,7 @@ async function share(store, c, user) {
 // A verification is of the pin, so it says nothing about keys that have taken its place.
 export const isStillVerified = ({ encryption }, c, user) =>
   encryption.isVerified(user) &&
-  !encryption.questionsOf(c).some((one) => one.kind === "pin" && one.user === user);
+  !encryption.questionsOf(c).some((one) => one.kind !== "member" && one.user === user);
 
 // For the details of a direct conversation, and for the card of a group's member.
 export function safetyParts(store, c, user) {

@@ -7,8 +7,10 @@ import { askToReplaceKeys } from "./setup.js";
 
 const isReplaced = ({ encryption }) => encryption.state === "replaced";
 
-export const whyLocked = (store) =>
-  isReplaced(store) ? t("lockedByNewerKeys") : t("lockedDevice");
+export function whyLocked(store) {
+  if (store.encryption.device.isSetBack) return t("lockedByRestore");
+  return isReplaced(store) ? t("lockedByNewerKeys") : t("lockedDevice");
+}
 
 // The way out for somebody who does not have the phrase.
 const withoutPhrase = (store, kind, then) =>
