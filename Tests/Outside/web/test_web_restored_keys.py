@@ -15,6 +15,7 @@ from encrypting import (
     phrase_of,
     replace_keys,
     restore,
+    secret_of,
     unlock,
 )
 from keeping import back_up
@@ -166,3 +167,19 @@ def test_a_device_without_lists_judges_by_the_keys_that_it_has(garden: Garden, s
     page.goto(url)
     assert Core(page).state == state
     assert len(bob.get(IDENTITIES)["identities"]) == (2 if state == "unlocked" else 1)
+
+
+@pytest.mark.slow
+def test_keys_that_followed_a_lost_phrase_are_posted_again(garden: Garden) -> None:
+    """Bob's device has never had the keys that the restore brings back."""
+    bob, room = garden.bob, garden.room
+    page = garden.back_up_with(bob)
+    phrase = replace_keys(page, lost=True)
+    open_conversation(page, "Garden")
+    says(page, "Tulips")
+    garden.restore()
+    reload(page)
+    assert Core(page).state == "unlocked"
+    says(page, "Roses")
+    assert bob.texts(room) == []
+    assert bob.unlock(secret_of(phrase)).texts(room) == ["Roses"]

@@ -155,7 +155,8 @@ export class Device {
     const opensNewest = newest && (await this.open([mine.secret], newest));
     if (opensNewest) return this.confirm();
     const isEarlier = newest?.identity !== mine.identity && this.holds(newest?.identity);
-    if (!newest || isEarlier || newest.identity === mine.follows) return this.post(newest);
+    const isBehind = !newest || isEarlier || this.isSetBack || newest.identity === mine.follows;
+    if (isBehind) return this.post(newest);
     if (mine.follows === undefined) return this.save({ state: "replaced" });
     if (named(listed, mine.identity)) return this.confirm("replaced");
     // Another device was faster.
