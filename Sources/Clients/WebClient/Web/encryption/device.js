@@ -132,6 +132,18 @@ export class Device {
     return all.filter((secret, index) => all.findIndex((one) => areEqual(one, secret)) === index);
   }
 
+  // Whether signing out would erase keys that no phrase in use is known to bring back. A backup has
+  // the earlier secrets of the device that made it, and after a lost phrase there were none.
+  get hasUnsavedKeys() {
+    const { held } = this;
+    if (!this.isUnlocked) return held.length > 0;
+    const saved = new Set([toBase64(held[0].secret)]);
+    for (const secret of saved)
+      for (const { earlier } of held.filter((one) => toBase64(one.secret) === secret))
+        for (const one of earlier) saved.add(toBase64(one));
+    return held.some(({ secret }) => !saved.has(toBase64(secret)));
+  }
+
   // What an earlier secret opens goes last, whatever its version: a server must not be able to
   // make an identity that was replaced the newest again.
   async learnEarlier(listed) {

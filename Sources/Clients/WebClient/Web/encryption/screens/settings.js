@@ -6,7 +6,7 @@ import { t } from "../../parts/words.js";
 import { showPhraseButton } from "./phrase.js";
 import { obstacleOf } from "./ready.js";
 import { askToReplaceKeys, setUp } from "./setup.js";
-import { unlockButtons, whyLocked } from "./unlock.js";
+import { askForEarlierPhrase, unlockButtons, whyLocked } from "./unlock.js";
 
 export async function settingsPage(store, again) {
   const { encryption } = store;
@@ -29,7 +29,10 @@ export async function settingsPage(store, again) {
     el("h3", {}, t("recoveryPhrase")),
     t("phraseIsSecret"),
     showPhraseButton(store),
+    t("earlierPhraseNote"),
+    textButton(t("enterEarlierPhrase"), () => askForEarlierPhrase(store, again)),
     el("h3", {}, t("yourKeys")),
+    encryption.device.hasUnsavedKeys && el("p", { class: "notice" }, t("keysAreUnsaved")),
     t("replaceKeysNote"),
     textButton(t("replaceKeys"), () => askToReplaceKeys(store, again)),
   ];

@@ -37,6 +37,23 @@ export function askToUnlock(store, then) {
   );
 }
 
+// For an unlocked device, whose user has found a phrase that they had lost.
+export function askForEarlierPhrase(store, then) {
+  const phrase = new PhraseField(store.me);
+  ask(
+    t("enterEarlierPhrase"),
+    [t("earlierPhraseNote"), phrase.node],
+    async () => {
+      await store.encryption.unlock(phrase.read());
+      return () => {
+        toast(t("earlierPhraseIsTaken"));
+        then();
+      };
+    },
+    t("unlock"),
+  );
+}
+
 export const unlockButtons = (store, then) => [
   textButton(t("unlock"), () => askToUnlock(store, then), "go"),
   withoutPhrase(store, "btn", then),

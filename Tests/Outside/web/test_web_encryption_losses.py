@@ -1,0 +1,77 @@
+"""Nothing encrypted is lost without a word: not by signing out, a lost phrase or eviction."""
+
+import pytest
+from encrypting import (
+    learn_phrase,
+    message,
+    open_conversation,
+    open_settings,
+    phrase_field,
+    phrase_of,
+    replace_keys,
+    unlock,
+)
+from people import Site
+from playwright.sync_api import expect
+from screens import Screens
+from tabs import Tabs, confirm, go_to, press, sees
+from test_web_encryption import holders, says, unlocked
+
+pytestmark = pytest.mark.slow
+
+LOCKED = "Locked. Ask a member to share earlier messages."
+UNSAVED = "This device has earlier keys that your recovery phrase does not open."
+
+
+def test_signing_out_warns_of_keys_that_the_phrase_does_not_open(
+    site: Site, tabs: Tabs, screens: Screens
+) -> None:
+    """Ann has chosen "I lost it" on her phone, although her laptop still has the keys."""
+    [ann] = holders(site, "Ann")
+    room = ann.encrypted_group(title="Diary")
+    ann.tell(room, "Buy milk")
+    laptop = unlocked(tabs, ann)
+    phrase = replace_keys(tabs.sign_in(ann), lost=True)
+
+    go_to(laptop, "Sign out")
+    sees(laptop, "This device has earlier keys, and signing out erases them.")
+    screens.look(laptop, "locked")
+    unlock(laptop, phrase)
+    go_to(laptop, "Sign out")
+    sees(laptop, UNSAVED)
+    screens.look(laptop, "unsaved")
+    press(laptop, "Replace keys")
+    confirm(laptop)
+    phrase = learn_phrase(laptop)
+    go_to(laptop, "Sign out")
+    sees(laptop, "You will need your recovery phrase")
+    expect(laptop.locator("#dialog")).not_to_contain_text("earlier keys")
+
+    new = tabs.sign_in(ann)
+    unlock(new, phrase)
+    open_conversation(new, "Diary")
+    expect(message(new, "Buy milk")).to_be_visible()
+
+
+def test_an_unlocked_device_takes_a_phrase_that_turns_up(
+    site: Site, tabs: Tabs, screens: Screens
+) -> None:
+    """It goes on writing with the new keys."""
+    [ann] = holders(site, "Ann")
+    room = ann.encrypted_group(title="Diary")
+    ann.tell(room, "Buy milk")
+    page = tabs.sign_in(ann)
+    replace_keys(page, lost=True)
+    open_conversation(page, "Diary")
+    expect(message(page, LOCKED)).to_be_visible()
+    open_settings(page)
+    press(page, "Enter an earlier phrase")
+    screens.look(page, "earlier-phrase")
+    phrase_field(page).fill(phrase_of(ann.keys.secret))
+    confirm(page)
+    sees(page, UNSAVED)
+    screens.look(page, "settings")
+    open_conversation(page, "Diary")
+    expect(message(page, "Buy milk")).to_be_visible()
+    says(page, "Buy bread")
+    assert ann.texts(room) == ["Buy milk"]
