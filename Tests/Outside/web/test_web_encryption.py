@@ -684,4 +684,7 @@ def test_long_words_fit_a_small_phone(
         assert page.evaluate(overflows) == []
         page.screenshot(path=screenshots / f"encryption-{language}-4.png")
         page.tap("#dialog-ok")
+        expect(bar(page).locator(".slim")).to_be_visible()  # The locked message stays unread.
+        assert page.evaluate(overflows) == []
+        page.tap("#guard .plain")
         expect(bar(page)).to_be_empty()

@@ -1,7 +1,9 @@
 """Nothing encrypted is lost without a word: not by signing out, a lost phrase or eviction."""
 
 import pytest
+from cores import Core
 from encrypting import (
+    answer,
     learn_phrase,
     message,
     open_conversation,
@@ -11,10 +13,12 @@ from encrypting import (
     replace_keys,
     unlock,
 )
+from keyholders import Keyholder
 from people import Site
 from playwright.sync_api import expect
 from screens import Screens
-from tabs import Tabs, confirm, go_to, press, sees
+from servers import wait_until
+from tabs import Tabs, confirm, go_to, press, reload, sees
 from test_web_encryption import holders, says, unlocked
 
 pytestmark = pytest.mark.slow
@@ -75,3 +79,49 @@ def test_an_unlocked_device_takes_a_phrase_that_turns_up(
     expect(message(page, "Buy milk")).to_be_visible()
     says(page, "Buy bread")
     assert ann.texts(room) == ["Buy milk"]
+
+
+def read_mark(person: Keyholder, room: str) -> int:
+    """What the server has."""
+    return int(person.get(f"/v1/conversations/{room}").get("read", 0))
+
+
+@pytest.mark.parametrize("later", [1, 150])
+def test_a_locked_message_stays_unread_until_the_user_says_so(
+    site: Site, tabs: Tabs, screens: Screens, later: int
+) -> None:
+    """Readable messages follow it. With many of them, a jump to the end never loads it."""
+    ann, bob = holders(site, "Ann", "Bob")
+    room = ann.encrypted_group(bob, title="Garden")
+    locked = ann.tell(room, "Tulips")
+    page = tabs.sign_in(bob)
+    replace_keys(page, lost=True)
+    held = ann.newest(room)
+    for number in range(later):
+        last = int(ann.post(room, held.send(ann.keys, f"Rose {number}")).json()["seq"])
+    reload(page)
+    core = Core(page)
+    page.goto(f"{site.url.rstrip('/')}/#{room}/{last}")
+    expect(message(page, f"Rose {later - 1}")).to_be_in_viewport()
+    if later > 1:
+        page.evaluate("document.getElementById('newest').click()")
+    core.until("c.read >= x || document.querySelector('#guard .slim')", room, locked)
+    assert core.run("c.read", room) < locked
+    screens.look(page, "unread")
+    assert read_mark(bob, room) < locked
+    answer(page, "Messages that cannot be shown here stay unread.", "Mark read")
+    wait_until(lambda: read_mark(bob, room) == last, "the mark that Bob has asked for")
+
+
+def test_a_jump_over_readable_messages_marks_them_read(site: Site, tabs: Tabs) -> None:
+    """They are more than one page holds."""
+    ann, bob = holders(site, "Ann", "Bob")
+    room = ann.encrypted_group(bob, title="Garden")
+    held = ann.newest(room)
+    for number in range(300):
+        last = int(ann.post(room, held.send(ann.keys, f"Rose {number}")).json()["seq"])
+    page = unlocked(tabs, bob)
+    open_conversation(page, "Garden")
+    expect(message(page, "Rose 0")).to_be_visible()
+    page.click("#newest")
+    wait_until(lambda: read_mark(bob, room) == last, "the mark at the end")

@@ -122,7 +122,7 @@ export class Log {
     Object.assign(this, { place: null, top: null, moving: null, hasFailed: false });
     leaveMessage();
     c.history.context = null;
-    if (!c.history.isBehind && !this.isHolding) this.store.marks.read(c, c.history.have);
+    if (!c.history.isBehind && !this.isHolding) this.store.marks.see(c, c.history.have);
     this.caught = c.head;
     this.store.changed();
   }
@@ -408,9 +408,9 @@ export class Log {
       (this.hasFailed || c.mentions.hasBefore(Number(top?.dataset.seq), this.visited));
     this.paintButtons();
     if (this.moving || this.isVeiled || !this.have || !isLookedAt() || !c.history.isLoaded) return;
-    if (isAtEnd && !this.isHolding) this.store.marks.read(c, this.have);
+    if (isAtEnd && !this.isHolding) this.store.marks.see(c, this.have);
     else if (last && !hasSkipped)
-      this.store.marks.read(c, Math.min(this.have, Number(last.dataset.seq)));
+      this.store.marks.see(c, Math.min(this.have, Number(last.dataset.seq)));
   }
 
   paintButtons() {

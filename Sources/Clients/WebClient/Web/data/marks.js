@@ -19,7 +19,13 @@ export class Marks {
     return !c.left && (!c.encryption || this.store.encryption?.mayMarkRead(c));
   }
 
-  // The conversation was on the screen up to `seq`.
+  // The conversation was on the screen up to `seq`, though perhaps with locked messages.
+  see(c, seq) {
+    if (seq <= c.read || !this.mayRead(c)) return;
+    this.read(c, c.encryption ? this.store.encryption.shownUpTo(c, seq) : seq);
+  }
+
+  // The user has read up to `seq`, or says so.
   read(c, seq) {
     if (seq <= c.read || !this.mayRead(c)) return;
     this.store.link.echo({ mark: { conversation: c.id, user: this.store.me.id, read: seq } });

@@ -9,6 +9,7 @@
 //   keyring    The key epochs and their keys.
 //   steps      What must hold before a message is written.
 //   reader     Opens messages.
+//   unshown    Keeps messages unread that could not be opened.
 //   writer     Encrypts messages.
 //   members    Adds and removes people, and shares keys.
 //   defaults   The switch of a new direct conversation.
@@ -26,6 +27,7 @@ import { Refusal, random } from "./primitives.js";
 import { Reader } from "./reader.js";
 import { Sightings } from "./sightings.js";
 import { Steps } from "./steps.js";
+import { Unshown } from "./unshown.js";
 import { Vault } from "./vault.js";
 import { Watcher } from "./watcher.js";
 import { Writer } from "./writer.js";
@@ -49,6 +51,7 @@ export class Encryption {
   keyring;
   steps;
   reader;
+  unshown;
   writer;
   members;
   defaults;
@@ -64,6 +67,7 @@ export class Encryption {
     this.keyring = new Keyring(api, this.device, stays ? this.vault : null);
     this.steps = new Steps(store, this, (c) => this.watcher.reviewed(c));
     this.reader = new Reader(store, this, (c) => this.watcher.noteVerified(c));
+    this.unshown = new Unshown(store, this);
     this.writer = new Writer(store, this);
     this.members = new Members(store, this);
     this.defaults = new Defaults(store, this);
@@ -262,6 +266,17 @@ export class Encryption {
   // Messages may be erased once they are read, so only what could be shown counts as read.
   mayMarkRead(c) {
     return this.device.isUnlocked && !this.reader.isOpening(c);
+  }
+
+  // How far looking at the conversation up to `seq` may move its read mark.
+  shownUpTo(c, seq) {
+    return Math.min(seq, this.unshown.in(c, seq).upTo);
+  }
+
+  // Whether a message stays unread because it cannot be shown.
+  holdsUnread(c) {
+    const { entry } = (c.encryption && c.unread && this.mayMarkRead(c) && this.unshown.in(c)) || {};
+    return Boolean(entry) && entry.message.state !== "opening";
   }
 
   // Answers some of "plain", "otherKeys", "notMember" and "late".

@@ -38,14 +38,17 @@ export class Bar {
 
   paint(c) {
     this.#review(c);
-    const shown = c
-      ? [this.#restore(c) || this.#lock(c) || this.#steps(c), this.#default(c)].filter(Boolean)
-      : [];
+    const shown = c ? this.#partsOf(c).filter(Boolean) : [];
     const hadFocus = this.#node.contains(document.activeElement);
     refill(this.#node, [c?.id, shown.map(({ look }) => look)], () =>
       shown.map(({ make }) => make()),
     );
     if (hadFocus && hasKeyboard && document.activeElement === document.body) $("text").focus();
+  }
+
+  #partsOf(c) {
+    const pressing = this.#restore(c) || this.#lock(c) || this.#steps(c);
+    return [pressing || this.#unread(c), this.#default(c)];
   }
 
   #review(c) {
@@ -178,6 +181,13 @@ export class Bar {
     return (
       lines.length > 0 && { look: lines, make: () => card("slim", icon("add"), lines, close()) }
     );
+  }
+
+  #unread(c) {
+    const { encryption, marks } = this.#store;
+    if (!encryption.holdsUnread(c)) return null;
+    const markRead = () => button({ class: "plain" }, () => marks.read(c, c.head), t("readAnyway"));
+    return { look: "unread", make: () => card("slim", null, [t("unshownStayUnread")], markRead()) };
   }
 
   #default(c) {
