@@ -62,11 +62,18 @@ self.Sender = class {
     const path = `conversations/${item.conversation}`;
     const request = await this.#requestFor(item);
     const view = request && (await this.#line.get(path));
-    if (!view || (view.encryption && request.body)) return false;
+    if (!view || (request.body && (await this.#mayBeEncrypted(view)))) return false;
     if (!(await this.#hasSameTarget(path, item)) || !(await this.#noteTry(item, view)))
       return false;
     const { method, place, body } = request;
     return Boolean(await this.#line.call(method, `${path}/${place}`, body, item.id));
+  }
+
+  // The first message of a direct conversation encrypts it if both people have keys by now.
+  async #mayBeEncrypted({ encryption, kind, m, members = [] }) {
+    if (encryption || kind !== "DIRECT" || Number(m) > 0) return Boolean(encryption);
+    const answer = await this.#line.get(`identities?users=${members.map(({ user }) => user)}`);
+    return answer?.identities?.length === members.length;
   }
 
   // Only requests with words have a body. A repeat by the page must have the same content.

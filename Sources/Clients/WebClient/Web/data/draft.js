@@ -186,6 +186,7 @@ export class Draft {
     this.isSaving = true;
     try {
       if (this.before || Date.now() - this.editedAt > WRITING_MS) await this.compare();
+      if (this.text && !this.stored) await store.lookForKeys(conversation);
       const { textBytes } = store.link.limits;
       while (this.isUnsaved && !conversation.isEncrypted && bytesOf(this.text) <= textBytes) {
         const { text } = this;

@@ -293,6 +293,7 @@ export class Outbox {
     if (item.change) return this.changes.send(item);
     const { store } = this;
     const c = store.at(item.conversation);
+    await store.lookForKeys(c);
     const { isEncrypted } = c;
     if (isEncrypted && item.body.media?.length) {
       const code = await withWords(() => import("../encryption/forwarding.js"), "encryption");

@@ -199,6 +199,24 @@ export class Store extends EventTarget {
     return this.loadEncryption().catch(ignoreExpected);
   }
 
+  // Before the first words or files of a direct conversation leave: either person may have set up
+  // encryption since this page last asked, and no frame tells of that.
+  async lookForKeys(c) {
+    const isNew = c.kind === "DIRECT" && !c.m && !c.isEncrypted;
+    if (!isNew || this.me.guest || this.mayEncrypt === false) return;
+    if (!this.encryption && !(await this.hasIdentity())) return;
+    await this.wantEncryption();
+    await this.encryption?.lookForKeys(c);
+  }
+
+  // Before all nodes are upgraded the answer is "unavailable", and nobody has keys.
+  async hasIdentity() {
+    const own = await this.api.callOnce("GET", "v1/me/identities").catch((error) => {
+      if (error.status !== 503 || error.code !== "unavailable") throw error;
+    });
+    return own?.identities?.length > 0;
+  }
+
   // ---- asking the server ----
 
   // No frame tells of new rights, so they are read again where they count. Offline, the known ones
@@ -449,13 +467,9 @@ export class Store extends EventTarget {
       const { jitsiUrl, encryption = false } = await this.api.get("v1/me");
       this.roomPrefix = jitsiUrl?.replace(/\/*$/, "/magpie-");
       this.changed();
-      // Before all nodes are upgraded the answer is 503, and not worth repeating.
-      const own =
-        encryption &&
-        !this.me.guest &&
-        !this.hadEncryption &&
-        (await this.api.callOnce("GET", "v1/me/identities").catch(ignoreExpected));
-      if (this.hadEncryption || own?.identities?.length) await this.wantEncryption();
+      const mayHaveKeys = encryption && !this.me.guest;
+      if (this.hadEncryption || (mayHaveKeys && (await this.hasIdentity().catch(ignoreExpected))))
+        await this.wantEncryption();
       this.mayEncrypt = encryption;
       this.changed();
     });

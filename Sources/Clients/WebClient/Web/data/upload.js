@@ -225,6 +225,7 @@ export class Upload {
   // After a time offline the page may not know yet, so it asks if the account has keys at all.
   async confirmPlain() {
     const { store, c } = this;
+    await store.lookForKeys(c);
     if (store.encryption && !this.isToBeEncrypted)
       await store.describe([await store.api.conversation(c.id)]);
   }

@@ -154,6 +154,11 @@ export class Encryption {
     await (c.encryption ? this.watcher.review(c) : this.defaults.lookUp(c)).catch(ignoreExpected);
   }
 
+  async lookForKeys(c) {
+    if (this.state === "none") await this.device.refresh();
+    await this.defaults.lookUp(c);
+  }
+
   withoutIdentity(users) {
     return this.members.withoutIdentity(users);
   }
