@@ -1,25 +1,38 @@
 """Where encryption begins or ends, nothing plain leaves and no question is hidden or untrue."""
 
+from pathlib import Path
+
 import pytest
+from conftest import StartNodes
 from cores import Core
 from encrypting import (
+    SWITCH,
     answer,
+    bar,
+    close_dialogs,
     default_switch,
     message,
     open_conversation,
+    open_details,
     phrase_field,
     phrase_of,
+    restore,
+    turn_on,
 )
-from keeping import entries
+from keeping import back_up, entries
 from pairs import NOTE_REQUESTS
 from people import Site
 from playwright.sync_api import Browser, Page, expect
+from screens import Screens
 from servers import wait_until
 from tabs import Tabs, confirm, write
 from test_web_background import Phone
-from test_web_encryption import person, says, unlocked
+from test_web_data import NO_SERVER
+from test_web_encryption import complains, holders, person, says, unlocked
 
 pytestmark = pytest.mark.slow
+
+UNDONE = "The server no longer shows this conversation as encrypted."
 
 
 def has_sent(page: Page, text: str) -> bool:
@@ -86,3 +99,55 @@ def test_the_service_worker_begins_no_conversation_that_could_be_encrypted(
         carl.set_up()
         phone.close_and_sync()
         assert [len(entries(carl, room)) for room in (with_ann, with_eve)] == [0, 1]
+
+
+def test_turning_on_shows_the_question_that_it_waits_for(
+    site: Site, tabs: Tabs, screens: Screens
+) -> None:
+    """Bob has left the only encrypted conversation with Ann, and then replaced his keys."""
+    ann, bob = holders(site, "Ann", "Bob")
+    garden, room = ann.encrypted_group(bob, title="Garden"), ann.direct(bob)
+    bob.say(room, "Hello")
+    page = unlocked(tabs, ann)
+    open_conversation(page, "Garden")
+    says(page, "Tulips")
+    bob.remove(garden, bob)
+    expect(page.locator("#entries")).to_contain_text("Bob left")
+    bob.set_up()
+    page.click(f"#c-{room}")
+    expect(message(page, "Hello")).to_be_visible()
+    open_details(page).get_by_role("switch", name=SWITCH).click()
+    complains(page, "First answer the question")
+    close_dialogs(page)
+    expect(bar(page)).to_contain_text("Bob's safety number changed.")
+    screens.look(page, "plain-question")
+    answer(page, "Bob's safety number changed.")
+    turn_on(page)
+    says(page, "A secret")
+    assert bob.texts(room) == ["A secret"]
+
+
+def test_encrypting_again_shows_the_question_that_it_waits_for(
+    start_nodes: StartNodes, tabs: Tabs, own_folder: Path, screens: Screens
+) -> None:
+    """Bob has replaced his keys since the restore that undid the encryption."""
+    tabs.expected += [*NO_SERVER, "status of 40"]
+    [node] = start_nodes(1, backups="off").all
+    ann, bob = holders(node.site, "Ann", "Bob")
+    room = ann.group(bob, title="Garden")
+    page = unlocked(tabs, ann)
+    back_up(node, own_folder / "backup")
+    open_conversation(page, "Garden")
+    turn_on(page)
+    restore(node, own_folder / "backup")
+    bob.set_up()
+    answer(page, UNDONE, "Encrypt again")
+    complains(page, "First answer the question")
+    close_dialogs(page)
+    expect(bar(page)).to_contain_text("Bob's safety number changed.")
+    screens.look(page, "undone-question")
+    answer(page, "Bob's safety number changed.")
+    answer(page, UNDONE, "Encrypt again")
+    confirm(page)
+    says(page, "A secret")
+    assert bob.texts(room) == ["A secret"]

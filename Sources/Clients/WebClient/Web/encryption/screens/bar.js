@@ -47,8 +47,10 @@ export class Bar {
   }
 
   #partsOf(c) {
-    const pressing = this.#restore(c) || this.#lock(c) || this.#steps(c);
-    return [pressing || this.#unread(c), this.#default(c)];
+    const restore = this.#restore(c);
+    // Encrypting again may have led to a question.
+    if (restore) return [this.#steps(c), restore];
+    return [this.#lock(c) || this.#steps(c) || this.#unread(c), this.#default(c)];
   }
 
   #review(c) {
@@ -121,10 +123,15 @@ export class Bar {
   #steps(c) {
     const store = this.#store;
     const { encryption } = store;
-    if (encryption.stateOf(c) === "plain" || c.left) return null;
+    if (c.left) return null;
     const mayWrite = !store.whyReadOnly(c);
-    const problem = encryption.problemOf(c);
     const questions = encryption.questionsOf(c);
+    // Turning encryption on asks about changed keys. Its dialog shows any other obstacle.
+    if (["plain", "undone"].includes(encryption.stateOf(c))) {
+      const aboutKeys = questions.filter(({ kind }) => kind !== "member");
+      return mayWrite && aboutKeys.length > 0 && this.#question(c, aboutKeys);
+    }
+    const problem = encryption.problemOf(c);
     if (mayWrite && problem)
       return { look: problem.message, make: () => card("fails", icon("alert"), [problem.message]) };
     return mayWrite && questions.length ? this.#question(c, questions) : this.#notices(c);
