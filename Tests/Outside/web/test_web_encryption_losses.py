@@ -4,9 +4,12 @@ import pytest
 from cores import Core
 from encrypting import (
     answer,
+    bar,
     learn_phrase,
+    leave,
     message,
     open_conversation,
+    open_details,
     open_settings,
     phrase_field,
     phrase_of,
@@ -15,11 +18,12 @@ from encrypting import (
 )
 from keyholders import Keyholder
 from people import Site
-from playwright.sync_api import expect
+from playwright.sync_api import Page, expect
 from screens import Screens
 from servers import wait_until
 from tabs import Tabs, confirm, go_to, press, reload, sees
 from test_web_encryption import holders, says, unlocked
+from test_web_encryption_device import kept
 
 pytestmark = pytest.mark.slow
 
@@ -125,3 +129,68 @@ def test_a_jump_over_readable_messages_marks_them_read(site: Site, tabs: Tabs) -
     expect(message(page, "Rose 0")).to_be_visible()
     page.click("#newest")
     wait_until(lambda: read_mark(bob, room) == last, "the mark at the end")
+
+
+def evict(page: Page, site: Site) -> None:
+    """Empties the origin's IndexedDB, as a browser does that is short of room."""
+    origin = {"origin": site.url, "storageTypes": "indexeddb"}
+    page.context.new_cdp_session(page).send("Storage.clearDataForOrigin", origin)
+
+
+def with_bob_verified(site: Site, tabs: Tabs) -> tuple[Keyholder, Keyholder, str, Page]:
+    """Ann, Bob, their encrypted conversation, and her page, which shows it."""
+    ann, bob = holders(site, "Ann", "Bob")
+    room = ann.direct(bob)
+    ann.renew(room)
+    page = unlocked(tabs, ann)
+    open_conversation(page, "Bob")
+    says(page, "Tulips")
+    open_details(page)
+    press(page, "Compare safety numbers")
+    confirm(page)
+    sees(page, "Verified on this device")
+    return ann, bob, room, page
+
+
+def test_an_open_page_stores_again_what_the_browser_has_evicted(site: Site, tabs: Tabs) -> None:
+    """After a reload it is unlocked, knows whom Ann has verified, and notices other keys."""
+    ann, bob, room, page = with_bob_verified(site, tabs)
+    evict(page, site)
+    says(page, "Roses")
+    Core(page).run("e.refresh().then(() => e.memory.load())")
+    assert kept(page, ann) == {"secrets", "keyEpochs", "pins", "trust"}
+    reload(page)
+    expect(message(page, "Roses")).to_be_visible()
+    expect(open_details(page)).to_contain_text("Verified on this device")
+    expect(bar(page)).to_be_empty()
+    bob.set_up().renew(room)
+    expect(bar(page)).to_contain_text("Bob's safety number changed.")
+
+
+def test_a_page_that_opens_after_an_eviction_says_so(
+    site: Site, tabs: Tabs, screens: Screens
+) -> None:
+    """The notice stays until Ann closes it."""
+    ann, _, _, page = with_bob_verified(site, tabs)
+    leave(page)
+    evict(page, site)
+    page.goto(site.url)
+    open_conversation(page, "Bob")
+    expect(bar(page)).to_contain_text("your verifications are gone")
+    screens.look(page, "evicted")
+    unlock(page, phrase_of(ann.keys.secret))
+    reload(page)
+    open_conversation(page, "Bob")
+    answer(page, "your verifications are gone", "Close")
+    expect(bar(page)).to_be_empty()
+
+
+def test_a_device_with_keys_asks_the_browser_to_keep_them(site: Site, tabs: Tabs) -> None:
+    """A locked device has nothing to ask for."""
+    [ann] = holders(site, "Ann")
+    page = tabs.sign_in(ann)
+    page.evaluate("() => { window.asked = 0; navigator.storage.persist = async () => ++asked; }")
+    sees(page, "Encrypted messages are locked here")
+    assert page.evaluate("asked") == 0
+    unlock(page, phrase_of(ann.keys.secret))
+    assert page.evaluate("asked") == 1

@@ -30,6 +30,7 @@ export class Shelf extends EventTarget {
       const request = indexedDB.open(this.name, 1);
       request.onupgradeneeded = () => {
         for (const name of this.names) request.result.createObjectStore(name, { keyPath: "id" });
+        this.dispatchEvent(new Event("created"));
       };
       request.onerror = () => reject(request.error);
       request.onsuccess = () => {

@@ -66,8 +66,11 @@ export class Device {
   change(work) {
     return this.vault.alone("device", async () => {
       const stored = await this.secrets.read();
-      const { own, state, owesRenewals } = stored ?? this;
+      // The browser may have evicted them, and another tab may have begun without them since.
+      const isEvicted = !stored?.own.length && this.held.length > 0;
+      const { own, state, owesRenewals } = isEvicted ? this : (stored ?? this);
       await this.become({ own, state, owesRenewals });
+      if (isEvicted) await this.write();
       return work();
     });
   }
@@ -85,7 +88,11 @@ export class Device {
     const look = () => JSON.stringify([this.own, this.state, this.owesRenewals]);
     const before = look();
     await this.become(change);
-    if (this.isErased || look() === before) return;
+    if (look() !== before) await this.write();
+  }
+
+  async write() {
+    if (this.isErased) return;
     const { own, state, owesRenewals } = this;
     await this.secrets.write({ own, state, owesRenewals });
     this.vault.tellTabs("device");

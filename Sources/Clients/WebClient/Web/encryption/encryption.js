@@ -13,11 +13,13 @@
 //   writer     Encrypts messages.
 //   members    Adds and removes people, and shares keys.
 //   defaults   The switch of a new direct conversation.
+//   eviction   What follows when the browser empties its storage.
 import { ignoreExpected } from "../data/failure.js";
 import { DAY_MS } from "../parts/times.js";
 import { Defaults } from "./defaults.js";
 import { Device, isSupported } from "./device.js";
 import { EncryptionError } from "./error.js";
+import { Eviction } from "./eviction.js";
 import { SECRET_BYTES, safetyNumber } from "./identity.js";
 import { Keyring } from "./keyring.js";
 import { Members } from "./members.js";
@@ -55,6 +57,7 @@ export class Encryption {
   writer;
   members;
   defaults;
+  eviction;
   watcher;
 
   constructor(store) {
@@ -71,6 +74,7 @@ export class Encryption {
     this.writer = new Writer(store, this);
     this.members = new Members(store, this);
     this.defaults = new Defaults(store, this);
+    this.eviction = new Eviction(store, this);
     this.watcher = new Watcher(store, this);
   }
 

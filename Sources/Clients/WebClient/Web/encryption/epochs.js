@@ -146,6 +146,11 @@ export class KeyEpochs {
     await this.shelve();
   }
 
+  async shelveAgain() {
+    const keyEpochs = await this.shelved;
+    if (keyEpochs.length) await this.vault.put("keyEpochs", { id: this.conversation, keyEpochs });
+  }
+
   async shelve() {
     if (!this.vault) return;
     const newest = await Promise.all(this.list.slice(-SHELVED).map((one) => this.withKey(one)));

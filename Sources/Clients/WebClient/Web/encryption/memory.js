@@ -50,10 +50,8 @@ export class Memory {
   // `work` answers. If the browser refuses to store, the memory lasts as long as the tab.
   change(work) {
     return this.vault.alone("memory", async () => {
-      const { vault, records, unstored } = this;
-      for (const name of Object.keys(records))
-        for (const record of (await vault.all(name)) || [])
-          if (!unstored[name].has(record.id)) records[name].set(record.id, record);
+      const { records, unstored } = this;
+      for (const name of Object.keys(records)) await this.read(name);
       const add = (name, record) => {
         if (JSON.stringify(record) !== JSON.stringify(records[name].get(record.id)))
           unstored[name].add(record.id);
@@ -72,6 +70,16 @@ export class Memory {
       this.changed();
       return result;
     });
+  }
+
+  // Nothing deletes these records, so the browser has evicted any that the vault lacks.
+  async read(name) {
+    const [records, unstored] = [this.records[name], this.unstored[name]];
+    const stored = await this.vault.all(name);
+    if (!stored) return;
+    const ids = new Set(stored.map(({ id }) => id));
+    for (const id of records.keys()) if (!ids.has(id)) unstored.add(id);
+    for (const record of stored) if (!unstored.has(record.id)) records.set(record.id, record);
   }
 
   async store() {

@@ -88,6 +88,7 @@ export class Watcher {
     if (!this.isStarted || look === this.deviceLook) return;
     this.deviceLook = look;
     if (device.keys.length || device.state !== "none") this.remember();
+    if (device.keys.length) this.parts.eviction.prevent();
     steps.doubt();
     keyring.outdate();
     reader.tryAgain();

@@ -50,7 +50,11 @@ export class Bar {
     const restore = this.#restore(c);
     // Encrypting again may have led to a question.
     if (restore) return [this.#steps(c), restore];
-    return [this.#lock(c) || this.#steps(c) || this.#unread(c), this.#default(c)];
+    return [
+      this.#eviction(c),
+      this.#lock(c) || this.#steps(c) || this.#unread(c),
+      this.#default(c),
+    ];
   }
 
   #review(c) {
@@ -89,6 +93,14 @@ export class Bar {
           textButton(t("writeWithoutEncryption"), askFirst),
         ),
     };
+  }
+
+  #eviction(c) {
+    const { eviction } = this.#store.encryption;
+    if (!c.isEncrypted || !eviction.isToBeTold) return null;
+    const close = () => iconButton({ icon: "x", label: t("close"), run: () => eviction.dismiss() });
+    const make = () => card("slim asks", icon("alert"), [t("verificationsAreGone")], close());
+    return { look: "evicted", make };
   }
 
   #lock(c) {
