@@ -19,7 +19,7 @@ from encrypting import (
     restore,
     turn_on,
 )
-from keeping import back_up, entries
+from keeping import back_up, download, entries
 from pairs import NOTE_REQUESTS
 from people import Site
 from playwright.sync_api import Browser, Page, expect
@@ -151,3 +151,66 @@ def test_encrypting_again_shows_the_question_that_it_waits_for(
     confirm(page)
     says(page, "A secret")
     assert bob.texts(room) == ["A secret"]
+
+
+def test_what_was_written_under_encryption_stays_until_it_is_sent(
+    start_nodes: StartNodes, tabs: Tabs, own_folder: Path, screens: Screens
+) -> None:
+    """A restore turns Bob's edit into a draft, beside a file in the tray. He is no admin."""
+    tabs.expected += [*NO_SERVER, "status of 40"]
+    [node] = start_nodes(1, backups="off").all
+    ann, bob = holders(node.site, "Ann", "Bob")
+    room = ann.group(bob, title="Garden")
+    page = unlocked(tabs, bob)
+    back_up(node, own_folder / "backup")
+    ann.renew(room)
+    core = Core(page)
+    open_conversation(page, "Garden")
+    says(page, "A secret")
+    page.set_input_files("#file", {"name": "a.txt", "mimeType": "", "buffer": b"A secret file"})
+    core.until("c.tray[0]?.isDone", room)
+    message(page, "A secret").press("e")
+    expect(page.locator("#text")).to_have_value("A secret")
+    restore(node, own_folder / "backup")
+    expect(bar(page)).to_contain_text(UNDONE)
+    screens.look(page, "no-admin")
+    said = bar(page).inner_text()
+
+    page.evaluate(NOTE_REQUESTS)
+    answer(page, UNDONE, "Write without encryption")
+    expect(bar(page)).to_be_empty()
+    core.until("c.draft.save().then(() => !c.draft.isSaving && c.tray[0].isDone)", room)
+    assert not has_sent(page, "A secret")
+    assert "Ask an admin" in said and "Encrypt again" not in said
+
+    page.on("dialog", lambda question: question.accept())  # The file in the tray would be lost.
+    core.reload()
+    expect(page.locator("#text")).to_have_value("A secret")
+    page.fill("#text", "A secret, changed")
+    core.until("store.link.isReady && c.draft.save().then(() => !c.draft.isSaving)", room)
+    assert "secret" not in str(bob.get(f"/v1/conversations/{room}"))
+    says(page, "For all to see")
+    page.fill("#text", "A plain draft")
+    wait_until(lambda: "plain draft" in str(bob.get(f"/v1/conversations/{room}")), "a plain draft")
+
+
+def test_turning_the_switch_off_sends_nothing_by_itself(site: Site, tabs: Tabs) -> None:
+    """The draft and the file leave with the message, both plain."""
+    ann, bob = holders(site, "Ann", "Bob")
+    room = ann.direct(bob)
+    page = unlocked(tabs, ann)
+    core = Core(page)
+    open_conversation(page, "Bob")
+    expect(default_switch(page)).to_be_checked()
+    page.evaluate(NOTE_REQUESTS)
+    page.fill("#text", "A secret")
+    page.set_input_files("#file", {"name": "a.txt", "mimeType": "", "buffer": b"A secret file"})
+    core.until("c.tray[0]?.isDone", room)
+    default_switch(page).click()
+    expect(bar(page)).to_contain_text("The server can read it.")
+    core.until("c.draft.save().then(() => !c.draft.isSaving && c.tray[0].isDone)", room)
+    assert not has_sent(page, "A secret")
+    page.click("#send")
+    expect(message(page, "A secret")).to_be_visible()
+    [entry] = entries(bob, room)
+    assert download(bob, entry["message"]["media"][0]) == b"A secret file"

@@ -1,6 +1,6 @@
 // The unsent text of a conversation. Each key puts it on the shelf; after a pause it follows the
 // user to other devices. Of two devices' texts the later one wins, and the other can be brought
-// back. That of an encrypted conversation stays on the device.
+// back. That of an encrypted conversation stays on the device, even if the encryption ends.
 //
 // On the shelf, `before` is `mine` as it was when the text left for the server, as long as no
 // answer has come.
@@ -24,6 +24,7 @@ export class Draft {
   known = []; // This device has lately seen these texts at the server, or sent them there.
   replaced = []; // These texts have given way to those of other devices, the latest first.
   isOwn = false; // The text was written on this device.
+  isPrivate = false; // The text, or a replaced one, was written under encryption.
   isUnsaved = false;
   isSaving = false;
   isInDoubt = false; // The server may have another text than `stored`.
@@ -43,6 +44,7 @@ export class Draft {
       text,
       editedAt,
       isOwn: true,
+      isPrivate: this.isPrivate && Boolean(text || this.replaced.length),
       isUnsaved: true,
       before: undefined,
       typedAt: text ? Date.now() : -Infinity,
@@ -71,6 +73,17 @@ export class Draft {
     });
   }
 
+  // The user is about to write without encryption.
+  keepPrivate() {
+    if (!this.text && !this.replaced.length) return;
+    this.isPrivate = true;
+    this.shelve();
+  }
+
+  get mayLeave() {
+    return !this.conversation.isEncrypted && !(this.isPrivate && this.text);
+  }
+
   // Exchanges the text for the first replaced one.
   bringBack() {
     const [first, ...others] = this.replaced;
@@ -85,8 +98,9 @@ export class Draft {
 
   get record() {
     const { text, replyTo, isUnsaved, isOwn, before, editedAt, known, replaced } = this;
+    const { isPrivate } = this;
     const { id } = this.conversation;
-    return { id, text, replyTo, isUnsaved, isOwn, before, editedAt, known, replaced };
+    return { id, text, replyTo, isUnsaved, isOwn, isPrivate, before, editedAt, known, replaced };
   }
 
   // A text that the server has comes from there. One that the server has lost to another device can
@@ -120,14 +134,15 @@ export class Draft {
   }
 
   // From the shelf, or from another tab, which may not have heard of the last key yet.
-  restore({ text, replyTo, isUnsaved, isOwn, before, editedAt = 0, known = [], replaced = [] }) {
+  restore({ text, replyTo, isUnsaved, isOwn, before, editedAt = 0, ...record }) {
+    const { known = [], replaced = [], isPrivate = false } = record;
     this.know(...known);
     if (editedAt < this.editedAt) {
       // Over what that tab has put there.
       if (this.isUnsaved) this.store.shelf.put("drafts", this.record);
       return;
     }
-    Object.assign(this, { text, replyTo, isUnsaved, isOwn, before, editedAt, replaced });
+    Object.assign(this, { text, replyTo, isUnsaved, isOwn, isPrivate, before, editedAt, replaced });
     this.isInDoubt = isUnsaved;
     if (!isUnsaved) this.stored = text;
   }
@@ -188,7 +203,7 @@ export class Draft {
       if (this.before || Date.now() - this.editedAt > WRITING_MS) await this.compare();
       if (this.text && !this.stored) await store.lookForKeys(conversation);
       const { textBytes } = store.link.limits;
-      while (this.isUnsaved && !conversation.isEncrypted && bytesOf(this.text) <= textBytes) {
+      while (this.isUnsaved && this.mayLeave && bytesOf(this.text) <= textBytes) {
         const { text } = this;
         const draftAtMs = Math.max(0, Math.round(this.editedAt + store.clockAheadMs));
         this.know(text);

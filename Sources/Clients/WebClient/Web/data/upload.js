@@ -29,6 +29,7 @@ export class Upload {
   preview;
   isForwarded; // It has been sent before, so no location is taken out of it.
   encrypted; // It is {file, small?, item}, made once, so that an upload can continue.
+  wasEncrypted = false; // Its conversation was encrypted at some try.
   locationWarning; // These words say that the encrypted file may have a location.
   isWarned = false;
   path; // A large file is uploaded to this address.
@@ -85,7 +86,9 @@ export class Upload {
   }
 
   get isToBeEncrypted() {
-    return Boolean(this.c?.isEncrypted);
+    // A file that was attached under encryption leaves plain only once it is sent.
+    const isPrivate = this.wasEncrypted && this.c.tray.includes(this);
+    return Boolean(this.c?.isEncrypted || isPrivate);
   }
   // Whether the server has it as the conversation needs it now.
   get isDone() {
@@ -210,6 +213,7 @@ export class Upload {
     if (!firstByte) throw new Failure(t("fileIsGone", { name: this.name }));
     await this.confirmPlain();
     this.isSendingPlain = !this.isToBeEncrypted;
+    this.wasEncrypted ||= !this.isSendingPlain;
     const { file, small, item } = await (this.isSendingPlain ? this.asPlain() : this.asEncrypted());
     const type = this.isSendingPlain ? this.type : OPAQUE;
     Object.assign(this, { sent: 0, total: file.size });

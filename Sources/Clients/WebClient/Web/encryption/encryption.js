@@ -149,6 +149,7 @@ export class Encryption {
   }
 
   setDefault(c, isOn) {
+    if (!isOn) c.draft.keepPrivate();
     this.defaults.set(c, isOn);
     this.watcher.release(c);
   }
@@ -173,6 +174,7 @@ export class Encryption {
   }
 
   async writePlain(c) {
+    c.draft.keepPrivate();
     this.defaults.set(c, false);
     await this.watcher.forgetSeen(c);
     this.watcher.release(c);

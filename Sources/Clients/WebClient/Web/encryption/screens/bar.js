@@ -82,14 +82,15 @@ export class Bar {
       const effect = t("waitingGoPlain", { count });
       warn(t("writePlainQuestion"), [effect], writePlain, t("writeWithoutEncryption"));
     };
+    const mayEncrypt = !c.isGroup || c.isAdmin;
     return {
-      look: "undone",
+      look: ["undone", mayEncrypt],
       make: () =>
         card(
           "asks",
           icon("alert"),
-          [t("encryptionUndone")],
-          textButton(t("encryptAgain"), () => askToTurnOn(store, c), "go"),
+          [t("encryptionUndone"), !mayEncrypt && t("askAdminToEncrypt")],
+          mayEncrypt && textButton(t("encryptAgain"), () => askToTurnOn(store, c), "go"),
           textButton(t("writeWithoutEncryption"), askFirst),
         ),
     };
