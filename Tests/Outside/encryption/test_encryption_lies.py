@@ -346,7 +346,7 @@ def test_a_key_epoch_is_skipped(scene: Scene) -> None:
     scene.renew(scene.bob.keys)
     del scene.key_epochs[1]
     scene.reconnect()
-    scene.is_asked_before("Eve", NO_MEMBER_LET_IN.format("Eve"))
+    scene.is_asked_before("Eve", "Eve has joined, and this device cannot tell who let them in.")
 
 
 @without(assuming("trust.js", "isCurrent", "isNewestTrusted"))

@@ -214,3 +214,25 @@ def test_turning_the_switch_off_sends_nothing_by_itself(site: Site, tabs: Tabs) 
     expect(message(page, "A secret")).to_be_visible()
     [entry] = entries(bob, room)
     assert download(bob, entry["message"]["media"][0]) == b"A secret file"
+
+
+def test_who_comes_back_is_told_the_truth_about_new_members(
+    site: Site, tabs: Tabs, screens: Screens
+) -> None:
+    """Ann has let Carl in while Bob was out. Nobody has let Dora in."""
+    ann, bob, carl, dora = holders(site, "Ann", "Bob", "Carl", "Dora")
+    room = ann.encrypted_group(bob, title="Garden")
+    page = unlocked(tabs, bob)
+    open_conversation(page, "Garden")
+    says(page, "Tulips")
+    for change, member in ((ann.remove, bob), (ann.add, carl), (ann.add, bob)):
+        change(room, member)
+        ann.renew(room)
+    expect(bar(page)).to_contain_text("Carl")
+    assert "no member has let them in" not in bar(page).inner_text()
+    screens.look(page, "back")
+    answer(page, "Carl has joined, and this device cannot tell who let them in.")
+    ann.add(room, dora)
+    answer(page, "Dora is in this conversation, but no member has let them in.")
+    says(page, "Roses")
+    assert carl.texts(room) == ["Roses"]

@@ -63,6 +63,13 @@ export function questionsAbout(members, people, pins, replaced = []) {
   });
 }
 
+// The server gives only the key epochs that list the user. After a time away, step 3 cannot get
+// past the missing ones, and so cannot tell who has let in the members of the later ones.
+function hasGap(trust, keyEpochs) {
+  const later = keyEpochs.filter(({ number }) => number > trust.number);
+  return later.length > 0 && later[0].number > trust.number + 1;
+}
+
 const listsExactly = (keyEpoch, members) =>
   Object.keys(keyEpoch.members).length === Object.keys(members).length &&
   Object.entries(members).every(([user, identity]) => keyEpoch.members[user] === identity);
@@ -74,7 +81,10 @@ export function decide(me, remembered, keyEpochs, members) {
   const pins = withNewPins(remembered.pins, keyEpochs, members);
   const climbed = climb(remembered.trust, keyEpochs, pins);
   const trust = withoutAbsent(climbed.trust, me, newest, members);
-  const questions = questionsAbout(members, trust.people, pins, remembered.replaced);
+  const isBehindGap = (user) => hasGap(trust, keyEpochs) && lists(newest, user);
+  const questions = questionsAbout(members, trust.people, pins, remembered.replaced).map((one) =>
+    one.kind === "member" && isBehindGap(one.user) ? { ...one, isBehindGap: true } : one,
+  );
   const isNewestTrusted = trust.trusted === newest.hash;
   const isCurrent = isNewestTrusted && listsExactly(newest, members);
   const action = questions.length ? "ask" : isCurrent ? "write" : "renew";

@@ -174,7 +174,11 @@ export class Bar {
     const comparing = (style) => textButton(t("compare"), () => compare(store, c, user), style);
     const notNow = () => textButton(t("notNow"), putOff(key));
     const parts = {
-      member: () => [t("memberQuestion", { name }), approve(), notNow()],
+      member: () => [
+        question.isBehindGap ? t("gapQuestion", { name }) : t("memberQuestion", { name }),
+        approve(),
+        notNow(),
+      ],
       pin: () => [t("pinQuestion", { name }), comparing("go"), approve()],
       replaced: () => [t("replacedQuestion", { name }), comparing()],
     };
