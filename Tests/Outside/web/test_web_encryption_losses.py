@@ -17,6 +17,7 @@ from encrypting import (
     unlock,
 )
 from keyholders import Keyholder
+from pairs import Pair
 from people import Site
 from playwright.sync_api import Page, expect
 from screens import Screens
@@ -194,3 +195,19 @@ def test_a_device_with_keys_asks_the_browser_to_keep_them(site: Site, tabs: Tabs
     assert page.evaluate("asked") == 0
     unlock(page, phrase_of(ann.keys.secret))
     assert page.evaluate("asked") == 1
+
+
+def test_signing_out_counts_the_drafts_that_only_this_device_has(
+    site: Site, tabs: Tabs, screens: Screens
+) -> None:
+    """The server has that of the plain group."""
+    pair = Pair(site)
+    page = pair.open(tabs, "Open")
+    page.fill("#text", "Dahlia")
+    open_conversation(page, "Secret")
+    page.fill("#text", "Zinnia")
+    path = f"/v1/conversations/{pair.plain}"
+    wait_until(lambda: "Dahlia" in str(pair.ann.get(path)), "the plain draft on the server")
+    go_to(page, "Sign out")
+    expect(page.locator("#dialog")).to_contain_text("1 draft is only on this device")
+    screens.look(page, "drafts")

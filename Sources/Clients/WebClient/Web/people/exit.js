@@ -26,6 +26,9 @@ async function dropVault(user) {
   });
 }
 
+// The server has no draft of an encrypted conversation, nor one that is too long.
+const hasDraftOnlyHere = ({ draft, tray }) => (draft.isUnsaved && draft.text.trim()) || tray.length;
+
 export class Exit {
   constructor(store, push) {
     Object.assign(this, { store, push, isOver: false, isLeaving: false, denial: null });
@@ -86,10 +89,12 @@ export class Exit {
       api,
       outbox: { count },
     } = this.store;
+    const drafts = [...this.store.conversations.values()].filter(hasDraftOnlyHere).length;
     ask(
       t("signOutQuestion"),
       [
         count > 0 && el("p", { class: "notice" }, t("unsentAreLost", { count })),
+        drafts > 0 && el("p", { class: "notice" }, t("draftsAreLost", { count: drafts })),
         me.guest && t("guestsHaveNoPassword"),
         ...(this.store.screens?.signOutParts() || []),
         actionList([
