@@ -19,10 +19,11 @@ from encrypting import (
 from keyholders import Keyholder
 from pairs import Pair
 from people import Site
-from playwright.sync_api import Page, expect
+from playwright.sync_api import Browser, Page, expect
 from screens import Screens
 from servers import wait_until
 from tabs import Tabs, confirm, go_to, press, reload, sees
+from test_web_background import Phone
 from test_web_encryption import holders, says, unlocked
 from test_web_encryption_device import kept
 
@@ -211,3 +212,25 @@ def test_signing_out_counts_the_drafts_that_only_this_device_has(
     go_to(page, "Sign out")
     expect(page.locator("#dialog")).to_contain_text("1 draft is only on this device")
     screens.look(page, "drafts")
+
+
+def test_offline_a_message_under_new_keys_says_what_it_needs(
+    site: Site, browser: Browser, screens: Screens
+) -> None:
+    """The service worker has fetched the message, but not its key epoch."""
+    pair = Pair(site)
+    first = pair.bob.tell(pair.secret, "Quince")
+    with Phone(browser, pair.ann) as phone:
+        pair.use(phone.page)
+        phone.await_stored("histories", pair.bob.entry(pair.secret, first)["cid"])
+        phone.page.close()
+        pair.bob.renew(pair.secret)
+        pair.bob.tell(pair.secret, "Sloe")
+        phone.sync_periodically()
+        with phone.offline():
+            page = phone.new_tab()
+            open_conversation(page, "Secret")
+            shown = page.locator(".msg .text")
+            expect(shown).to_contain_text(["Quince", "This message needs a connection to open."])
+            screens.look(page, "offline")
+        expect(shown).to_contain_text(["Quince", "Sloe"])

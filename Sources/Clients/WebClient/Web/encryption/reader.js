@@ -10,6 +10,8 @@
 //   locked       The device has no key for it.
 //   unlisted     It was edited under a key epoch that does not list the user.
 //   unverified   It has failed a check.
+//
+// A message whose key epoch could not be loaded stays "opening", with `needsServer`.
 import { Problem } from "../data/api.js";
 import { ignoreExpected } from "../data/failure.js";
 import { shownMedia } from "./media.js";
@@ -106,11 +108,11 @@ export class Reader {
     for (const [index, entry] of entries.entries()) {
       const result = results[index];
       // The same bytes can need opening again: an edit may repeat what a page has brought.
-      if (result?.state === "open" && this.tried.get(entry)?.encrypted === before[index])
+      if (result.state === "open" && this.tried.get(entry)?.encrypted === before[index])
         this.tried.delete(entry);
       // An edit, an erasure or a later try may have come meanwhile.
       const { encrypted, state } = entry.message || {};
-      if (!result || encrypted !== before[index] || state === "open") continue;
+      if (encrypted !== before[index] || state === "open") continue;
       const media = shownMedia(result.contentMedia, entry.message.outerMedia);
       entry.message = { ...entry.message, ...UNREAD, replyToCid: undefined, ...result, media };
     }
@@ -122,7 +124,7 @@ export class Reader {
     store.changed();
   }
 
-  // Answers the fields of the message, or nothing if the server could not be asked.
+  // Answers the fields of the message.
   async read(keyEpochs, { seq, from, cid, message }) {
     if (!this.device.keys.length) return { state: "locked" };
     try {
@@ -151,6 +153,7 @@ export class Reader {
         this.tryAgain();
         this.store.changed();
       });
+      return { state: "opening", needsServer: true };
     }
   }
 

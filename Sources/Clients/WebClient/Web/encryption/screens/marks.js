@@ -2,7 +2,8 @@
 import { locale, t } from "../../parts/words.js";
 
 // What stands in place of an encrypted message that has nothing to show.
-export function placeholderOf({ encryption }, { state, text, media }) {
+export function placeholderOf({ encryption }, { state, text, media, needsServer }) {
+  if (state === "opening") return needsServer && t("messageNeedsConnection");
   if (state === "open") return !text && !media?.length && t("filesExpired");
   if (state === "locked")
     return encryption.state === "unlocked" ? t("messageLocked") : t("messageLockedHere");
