@@ -17,7 +17,7 @@ from encrypting import secret_of
 from encryption_formats import unb64
 from go_between import COMPLAINTS, GoBetween, LostError, Request, StalledError
 from keeping import back_up, entries, magpie
-from keyholders import Keyholder
+from keyholders import IDENTITIES, Keyholder, identity_body
 from nodes import Node
 from people import PASSWORD, Site
 from servers import wait_until
@@ -303,6 +303,10 @@ class Run:
         magpie("restore", "--from", self.folder / "backup", "--data", self.node.data)
         self.node.restart()
         self.written = self.backed_up
+        # Browsers write to no keys that they have seen replaced, so Python posts its own again.
+        for person in self.extras:
+            if self.owner.identities(person.id).get(person.id) not in (None, person.keys.identity):
+                person.change("POST", IDENTITIES, identity_body(person.keys, len(person.all_keys)))
         for device in self.devices:
             device.core.until("store.link.isReady && store.isListed", seconds=60)
 
