@@ -215,7 +215,7 @@ def test_a_large_file_outlives_its_node(
 
 @slow
 def test_a_file_in_the_tray_follows_the_switch(pair: Pair, tabs: Tabs) -> None:
-    """Nothing plain leaves while the switch of a new conversation is on."""
+    """A file leaves plain only if it is attached while the switch of a new conversation is off."""
     room = pair.ann.direct(pair.bob)
     page = pair.open(tabs)
     page.click(f"#c-{room}")
@@ -224,11 +224,17 @@ def test_a_file_in_the_tray_follows_the_switch(pair: Pair, tabs: Tabs) -> None:
     is_uploaded(page)
     assert not pair.has_sent("heliotrope")
     default_switch(page).click()
-    wait_until(lambda: pair.has_sent("heliotrope"), "the plain upload")
+    expect(default_switch(page)).not_to_be_checked()
+    choose(page, "more.txt", b"marigold")
+    wait_until(lambda: pair.has_sent("marigold"), "the plain upload")
     default_switch(page).click()
     expect(default_switch(page)).to_be_checked()
     page.click("#send")
-    assert pair.files(pair.await_message(room))[0][1] == b"heliotrope"
+    assert [file for _, file in pair.files(pair.await_message(room))] == [
+        b"heliotrope",
+        b"marigold",
+    ]
+    assert not pair.has_sent("heliotrope")
 
 
 @slow
