@@ -4,6 +4,7 @@ from pathlib import Path
 
 import pytest
 from conftest import StartNodes
+from encryption_formats import b64
 from keeping import back_up, magpie
 from keyholders import IDENTITIES, Keyholder
 from people import Site
@@ -31,6 +32,23 @@ def test_new_keys_end_the_key_epoch_without_any_renewal(sites: list[Site]) -> No
     assert ann.retell(room, seq, "Secret") == "stale_key_epoch"
     assert outcome(ann.post(room, stored)) == REPEATED
     assert write_under(ann.renew(room), ann) == SENT
+
+
+def test_a_share_gives_replaced_keys_no_later_key_epoch(sites: list[Site]) -> None:
+    """The Swift library of 0.4.0 wraps all keys for its pin, even while a question is open."""
+    ann, bob, _ = trio(sites)
+    room, stolen = ann.encrypted_group(bob), bob.keys
+    bob.set_up().renew(room)
+    ann.tell(room, "Secret")
+    keys = [
+        {"keyEpoch": number, "key": b64(held.epoch.wrap(held.key, bob.id, stolen.identity))}
+        for number, held in ann.held(room).items()
+    ]
+    for some in (keys, keys[1:]):
+        ann.change("POST", f"/v1/conversations/{room}/shared-keys", {"user": bob.id, "keys": some})
+    assert bob.texts(room) == ["Secret"]
+    bob.all_keys = [stolen]
+    assert bob.texts(room) == []
 
 
 @pytest.mark.parametrize("way", ["restore", "rollback"])

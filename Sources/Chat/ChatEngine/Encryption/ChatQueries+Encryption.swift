@@ -60,12 +60,30 @@ extension ChatQueries {
             throw refusal
         }
         let number = try message.number(ifUnder: head.keyEpoch)
-        let row = try view.row(
-            .conversations, KeySchema.keyEpoch(conversation, number), KeyEpochRow.self)
-        guard let record = row.flatMap({ KeyEpochRecord($0.record) }),
+        guard let record = try record(number, in: conversation),
             try outdatedMember(of: record) == nil
         else { throw ServiceError(.staleKeyEpoch, "a member has new keys: begin a new key epoch") }
         return record.members.map(\.user)
+    }
+
+    /// Leaves out the keys of key epochs that list the receiver's new identity. The receiver has
+    /// those, and the giver may have wrapped them for the identity that was replaced.
+    package func needed(of shared: SharedKeys, in conversation: ConversationID) throws -> SharedKeys
+    {
+        let kept = try identities(of: shared.user)
+        guard kept.count > 1 else { return shared }
+        try prefetch(in: conversation, shared.keys) { try record($0.keyEpoch, in: conversation) }
+        let keys = try shared.keys.filter {
+            try record($0.keyEpoch, in: conversation)?.identity(of: shared.user)?.bytes
+                != kept[0].identity
+        }
+        return SharedKeys(user: shared.user, keys: keys)
+    }
+
+    private func record(_ number: UInt32, in conversation: ConversationID) throws -> KeyEpochRecord?
+    {
+        try view.row(.conversations, KeySchema.keyEpoch(conversation, number), KeyEpochRow.self)
+            .flatMap { KeyEpochRecord($0.record) }
     }
 
     private func outdatedMember(of record: KeyEpochRecord) throws -> UserID? {

@@ -69,7 +69,8 @@ package final class KeyEpochs: KeyEpochPort {
     ) {
         let user = identity.user
         if let refusal = refusal(toWriter: user) { return shards.refuse(answer, refusal) }
-        shards.read(.slots([conversation.slot]), by: identity, orRefuse: answer) { queries in
+        let scope = ReadScope.slots([conversation.slot, shared.user.slot])
+        shards.read(scope, by: identity, orRefuse: answer) { queries -> SharedKeys in
             guard try queries.isMember(user, of: conversation) else {
                 throw ServiceError.noConversation
             }
@@ -81,8 +82,10 @@ package final class KeyEpochs: KeyEpochPort {
                     "keys: must be 1 to \(SharedKeys.countMax), each of another key epoch")
             }
             try Self.check(wrapped: shared.keys.map(\.key))
-        } then: { [self] in
-            let command = EncryptionCommand.shareKeys(conversation, by: user, shared)
+            return try queries.needed(of: shared, in: conversation)
+        } then: { [self] needed in
+            if needed.keys.isEmpty { return answer(.success(())) }
+            let command = EncryptionCommand.shareKeys(conversation, by: user, needed)
             shards.propose(.encryption(command), orRefuse: answer) { _ in answer(.success(())) }
         }
     }
