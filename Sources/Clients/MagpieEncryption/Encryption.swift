@@ -163,7 +163,7 @@ final class Encryption<Files: FileEncrypting>: ClientEncryption {
 
     func read(_ entries: [Entry]) async throws -> [Reading] {
         let readings = try await reader.read(entries)
-        if let id = entries.first?.conversation { try await locked.note(readings, in: id) }
+        if let id = entries.first?.conversation { await locked.note(readings, in: id) }
         return readings
     }
 

@@ -2,35 +2,61 @@ internal import ChatModel
 internal import MagpieClient
 internal import Synchronization
 
-/// The first unread message of each conversation that was handed out locked. A read mark stops
-/// before it, since retention could otherwise erase a message that its reader has never seen.
+/// The unread messages that were handed out locked. A read mark stops before them, since retention
+/// could otherwise erase a message that its reader has never seen.
 final class LockedMessages: Sendable {
+    private struct Unread {
+        /// The user's read mark.
+        var read: EntrySequence
+        var locked: RangeSet<EntrySequence> = RangeSet()
+    }
+
     private let server: any KeyServer
-    private let firsts: Mutex<[ConversationID: EntrySequence]> = Mutex([:])
+    /// Only conversations that have such a message are here.
+    private let all: Mutex<[ConversationID: Unread]> = Mutex([:])
 
     init(_ server: any KeyServer) { self.server = server }
 
     func lastReadable(in id: ConversationID) -> EntrySequence {
-        firsts.withLock { $0[id].map { $0 - 1 } ?? .max }
+        all.withLock { $0[id]?.locked.ranges.first.map { $0.lowerBound - 1 } ?? .max }
     }
 
     /// Notes which of these entries of one conversation are locked now.
-    func note(_ readings: [Reading], in id: ConversationID) async throws {
-        let locked = readings.filter { $0.warnings == .locked && $0.entry.body.target == nil }
-        let read = locked.isEmpty ? 0 : try await server.conversation(id).state.read
-        firsts.withLock { firsts in
-            let before = firsts[id].flatMap { seq in
-                readings.contains { $0.entry.seq == seq } ? nil : [seq]
+    func note(_ readings: [Reading], in id: ConversationID) async {
+        if all.withLock({ $0[id] == nil }) {
+            guard readings.contains(where: { $0.warnings == .locked }) else { return }
+            let read = (try? await server.conversation(id).state.read) ?? 0
+            all.withLock { $0[id] = $0[id] ?? Unread(read: read) }
+        }
+        change(id) { unread in
+            for reading in readings where reading.entry.body.target == nil {
+                let seq = min(reading.entry.seq, .max - 1)
+                if reading.warnings == .locked, seq > unread.read {
+                    unread.locked.insert(contentsOf: seq..<seq + 1)
+                } else {
+                    unread.locked.remove(contentsOf: seq..<seq + 1)
+                }
             }
-            firsts[id] = (locked.map(\.entry.seq) + (before ?? [])).filter { $0 > read }.min()
         }
     }
 
     /// Notes the user's read mark, which another device or the user's choice may have moved.
     func note(read: EntrySequence, in id: ConversationID) {
-        firsts.withLock { if $0[id] ?? .max <= read { $0[id] = nil } }
+        guard all.withLock({ $0[id] != nil }) else { return }
+        change(id) {
+            $0.read = max($0.read, read)
+            $0.locked.remove(contentsOf: 0..<min(read, .max - 1) + 1)
+        }
     }
 
     /// After a restore, positions mean other messages.
-    func forgetAll() { firsts.withLock { $0.removeAll() } }
+    func forgetAll() { all.withLock { $0.removeAll() } }
+
+    private func change(_ id: ConversationID, _ body: (inout Unread) -> Void) {
+        all.withLock { all in
+            var unread = all.removeValue(forKey: id) ?? Unread(read: 0)
+            body(&unread)
+            if !unread.locked.isEmpty { all[id] = unread }
+        }
+    }
 }

@@ -126,11 +126,14 @@ import Testing
     @Test("a read mark stops before an unread message that is locked, until that opens")
     func readMark() async throws {
         world.state.read = 1
+        try await ann.send("three")
         let anew = try await losePhrase()
-        #expect(try await anew.warnings() == [.locked, .locked])
+        #expect(try await anew.warnings() == [.locked, .locked, .locked])
         #expect(anew.encryption.lastReadable(in: room) == 1)
+        anew.encryption.hear(.mark(room, MarkView(user: bob.user, delivered: 2, read: 2)))
+        #expect(anew.encryption.lastReadable(in: room) == 2)
         try await anew.encryption.unlock(bob.phrase)
-        #expect(try await anew.texts() == ["one", "two"])
+        #expect(try await anew.texts() == ["one", "two", "three"])
         #expect(anew.encryption.lastReadable(in: room) == .max)
     }
 }
