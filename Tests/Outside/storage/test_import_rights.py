@@ -26,7 +26,7 @@ Writer = Callable[[Path, Story], Path]
 def node(folder: Path) -> Iterator[Node]:
     """A server whose accounts no other file's tests share."""
     (folder / "rights").mkdir()
-    nodes = Nodes(folder / "rights", 1, backups="off")
+    nodes = Nodes(folder / "rights", 1, backups="off", fileLimit=1)
     try:
         nodes.start()
         yield nodes.all[0]
@@ -441,3 +441,33 @@ def test_an_export_without_a_list_says_so(own_folder: Path, write: Writer) -> No
     """It cannot show every departure."""
     said = magpie("import", write(own_folder / "a", BEGINNING), "--dry-run")
     assert ("stays" in said) == (write not in (slack, mattermost))
+
+
+@pytest.mark.parametrize(
+    ("name", "notice"),
+    [
+        ("Theo K.", "Mira removed Theo K."),
+        ("Ortega y Gasset", "Mira removed Bob and Ortega y Gasset"),
+        ("Theo", "Theo was removed by an admin"),
+        ("Chang Lee", "Chang Lee ayr\u0131ld\u0131"),
+    ],
+)
+def test_names_and_wordings_hide_no_departure(
+    move: Move, own_folder: Path, name: str, notice: str
+) -> None:
+    """A name can end in a full stop, or hold a word of the notices."""
+    said = [f"{name}: one", "Mira: two", "Zoe: three", notice, "Mira: code 4711"]
+    move.bring(whatsapp(own_folder, *(f"25/03/2024, 10:0{n} - {s}" for n, s in enumerate(said))))
+    assert move.reads(name) == ["one"]
+    assert move.roles() == {"Mira": "owner", "Zoe": "member"}
+
+
+def test_a_message_that_cannot_come_changes_no_member(move: Move, own_folder: Path) -> None:
+    """Its file is too large, so each repeated import meets it again."""
+    chat = telegram_chat(["Mira: one", "Mira: file", "+Zoe", "Zoe: three", "Mira: four"])
+    chat["messages"][2] |= {"text": "", "file": "large.bin"}
+    path = exports.write(own_folder, {"result.json": chat, "large.bin": bytes(2 << 20)})
+    move.bring(path)
+    move["Mira"].add(move.room(), move["Zoe"], "ADMIN")
+    move.bring(path)
+    assert move.roles() == {"Mira": "owner", "Zoe": "admin"}

@@ -37,15 +37,20 @@ struct WhatsAppNotices {
 
     /// A line that `mayBePasted` by its author can only tell that somebody went.
     mutating func read(_ line: String, mayBePasted: Bool) -> [Finding] {
-        guard line.utf8.count < 10_000, var text = WhatsAppEntry.name(line) else { return [] }
-        if text.hasSuffix(".") { text.removeLast() }
+        guard line.utf8.count < 10_000, let whole = WhatsAppEntry.name(line) else { return [] }
+        let text = whole.hasSuffix(".") ? String(whole.dropLast()) : whole
         if Self.ownDeparture.matches(text) {
             hasExporterLeft = true
-            named.formUnion(mentioned(in: text))
+            named.formUnion(mentioned(in: whole).ids)
             return []
         }
         let (gone, come) = (subjects(Self.departures, text), subjects(Self.arrivals, text))
         var findings = (gone ?? []).map { Finding(id: $0, change: .departure) }
+        // A list is parted at each "and", which can also stand within a name.
+        for list in Self.departures.compactMap({ $0.first(in: text)?[1] }) {
+            findings += mentioned(in: list + ".").ids.filter { gone?.contains($0) == false }
+                .map { Finding(id: $0, change: .possibleDeparture) }
+        }
         if mayBePasted { return findings }
         // Anybody can put the words of an arrival into a group's title.
         if findings.isEmpty, WhatsAppEntry.quoteCount(in: text) < 2 {
@@ -53,10 +58,12 @@ struct WhatsAppNotices {
             if come != nil { hasExporterLeft = false }
         }
         named.formUnion(findings.map(\.id))
-        guard gone == nil, come == nil, WhatsAppEntry.quoteCount(in: text) < 2,
-            !Self.harmless.matches(text)
-        else { return findings }
-        return mentioned(in: text).map { Finding(id: $0, change: .possibleDeparture) }
+        guard gone == nil, come == nil, WhatsAppEntry.quoteCount(in: text) < 2 else {
+            return findings
+        }
+        let (ids, rest) = mentioned(in: whole)
+        if Self.harmless.matches(rest) { return [] }
+        return ids.map { Finding(id: $0, change: .possibleDeparture) }
     }
 
     /// The people of the cast of whom one of the sentences tells; nil if the text is none of them.
@@ -70,25 +77,28 @@ struct WhatsAppNotices {
         }.distinct
     }
 
+    /// The full stop at the end of a notice may belong to a name, as in `Theo K.`
     private func person(_ spelling: String) -> String? {
-        WhatsAppEntry.name(spelling).map(WhatsAppEntry.id).flatMap { people[$0] == nil ? nil : $0 }
+        [spelling, spelling + "."].compactMap(WhatsAppEntry.name).map(WhatsAppEntry.id)
+            .first { people[$0] != nil }
     }
 
-    /// `Ann Lee` does not mention `Ann` too.
-    private func mentioned(in text: String) -> [String] {
+    /// The people whom a text names, and its other words. `Ann Lee` does not mention `Ann` too.
+    private func mentioned(in text: String) -> (ids: [String], rest: String) {
         var (rest, found) = (text, [String]())
         for (id, name) in longestFirst where rest.contains(name) {
             guard WhatsAppCast.tells(rest, of: name) else { continue }
             found.append(id)
             rest = rest.replacing(name, with: " ")
         }
-        return found
+        return (found, rest)
     }
 
     // One line a language: English, German, Spanish, French, Portuguese, Italian, Dutch, Russian
     // and Indonesian. The group of each sentence holds the names.
     private static let departures: [Pattern] = sentences(
-        "(.+) left(?: the group)?;.+? removed (.+?)(?: from th\\w+ \\w+)?;(.+) w(?:as|ere) removed",
+        "(.+) left(?: the group)?;.+? removed (.+?)(?: from th\\w+ \\w+)?"
+            + ";(.+) w(?:as|ere) removed(?: .+)?",
         "(.+) ha(?:t|ben) die Gruppe verlassen;.+? has?t (.+) entfernt;(.+) wurden? entfernt",
         "(.+) salió(?: del grupo)?;.*?[Ee]limin(?:ó|aste) a (.+)",
         "(.+) (?:est parti\\S*|a quitté le groupe);.+? a(?:vez)? retiré (.+)",

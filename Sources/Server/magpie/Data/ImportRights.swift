@@ -38,7 +38,7 @@ struct ImportRights {
         let all = survey.conversations.map(\.source)
         var lines = all.flatMap(warnings)
         if all.contains(where: { !$0.isDirect && !$0.isListed }) {
-            lines.append(Self.blindSpot(of: program) + " Check the members with --dry-run.")
+            lines.append(Self.blindSpot(of: program) + " Check who gets a link.")
         }
         let hasAbsences = all.contains {
             $0.stays.values.contains { $0.count > 1 || $0.first?.lowerBound ?? 0 > 0 }

@@ -175,12 +175,13 @@ final class Importer {
         for message in waiting {
             if lacking.contains(cid(message.key)) {
                 if isPrivate(message, in: source, from: opened.at.direct?.pair ?? []) { continue }
+                // A message that cannot come is lacking in every run, and must change no members.
+                guard let converted = try convert(message, in: source, cid: cid) else { continue }
                 if let group, group.advance(to: message.place) {
                     try send(&batch, to: id)
                     writer.removeAll()
                     try group.settle(atMs: message.atMs)
                 }
-                guard let converted = try convert(message, in: source, cid: cid) else { continue }
                 converted.write(to: &writer)
                 batch.append(converted)
             }
