@@ -83,6 +83,29 @@ def test_a_page_learns_that_its_user_has_set_up_elsewhere(site: Site, tabs: Tabs
     assert ann.texts(room) == ["A secret"]
 
 
+def test_a_first_message_waits_while_the_own_keys_cannot_be_looked_up(
+    site: Site, tabs: Tabs
+) -> None:
+    """A node that is unavailable for a moment does not say that there are none."""
+    tabs.expected.append("status of 503")
+    ann, carl = person(site, "Ann").set_up(), person(site, "Carl")
+    room = carl.direct(ann)
+    page = Core.of(tabs, carl).page
+    wait_until(lambda: page.evaluate("store.mayEncrypt"), "the server's word on encryption")
+    carl.set_up()
+    refusal = {"code": "unavailable", "detail": "the node is stopping"}
+    page.context.route("**/v1/me/identities", lambda route: route.fulfill(status=503, json=refusal))
+    open_conversation(page, "Ann")
+    page.fill("#text", "A secret")
+    with page.expect_response("**/v1/me/identities"):
+        page.click("#send")
+    wait_until(lambda: page.evaluate("!store.outbox.flushing.size"), "the try ends")
+    assert entries(ann, room) == []
+    page.context.unroute("**/v1/me/identities")
+    answer(page, "Enter your recovery phrase", "Unlock")
+    assert entries(ann, room) == []
+
+
 def test_the_service_worker_begins_no_conversation_that_could_be_encrypted(
     site: Site, browser: Browser
 ) -> None:

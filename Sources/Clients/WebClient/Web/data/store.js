@@ -205,14 +205,14 @@ export class Store extends EventTarget {
     const isNew = c.kind === "DIRECT" && !c.m && !c.isEncrypted;
     if (!isNew || this.me.guest || this.mayEncrypt === false) return;
     if (!this.encryption && !(await this.hasIdentity())) return;
-    await this.wantEncryption();
-    await this.encryption?.lookForKeys(c);
+    this.hadEncryption = true;
+    await (await this.loadEncryption()).lookForKeys(c);
   }
 
-  // Before all nodes are upgraded the answer is "unavailable", and nobody has keys.
+  // Before all nodes are upgraded, nobody has keys. Any other failure leaves the question open.
   async hasIdentity() {
     const own = await this.api.callOnce("GET", "v1/me/identities").catch((error) => {
-      if (error.status !== 503 || error.code !== "unavailable") throw error;
+      if (!error.message.includes("every node runs this release")) throw error;
     });
     return own?.identities?.length > 0;
   }
