@@ -117,6 +117,9 @@ package final class ChangeLookUp: Sendable {
             if let encrypted = content.encrypted.flatMap({ EncryptedMessage($0) }),
                 let conversation = message.conversation ?? found.pair
             {
+                if message.conversation == nil, try !queries.isMember(user, of: conversation) {
+                    throw ServiceError(.staleKeyEpoch, "this conversation has no key epoch")
+                }
                 found.readers = try queries.readers(of: encrypted, by: user, in: conversation)
             }
             found.media = try attachments.lookUp(

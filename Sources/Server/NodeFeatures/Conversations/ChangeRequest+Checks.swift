@@ -49,8 +49,7 @@ extension ChangeRequest {
             if case .erase = message.change {
                 true
             } else {
-                isEncrypted || message.conversation == nil
-                    || message.change.content?.media.isEmpty == false
+                message.conversation == nil || message.change.content?.media.isEmpty == false
             }
         case .changeMember(_, let member, let role): role != nil || member == user
         case .setGroupProfile(_, let change): change.picture != nil

@@ -18,6 +18,7 @@ package final class Changes: ChangePort {
     private let attachments: Attachments
     private let names: Names
     private let queues = PerUserQueue(limit: NodeLimits.questionsMax)
+    private let keyEpochs: KeyEpochLeases = KeyEpochLeases()
 
     package init(
         shards: Shards, quotas: Quotas, leases: AccountLeases, lookUp: ChangeLookUp,
@@ -46,12 +47,11 @@ package final class Changes: ChangePort {
         if let refusal = rateRefusal ?? request.nameRefusal {
             return answerIfDuplicate(request, user, orRefuse: refusal, answer)
         }
-        let needsLookUp = request.needsLookUp(for: user)
-        if !needsLookUp, !queues.isUnderWay(user), isKnownOpen(identity) {
+        if !queues.isUnderWay(user), !needsLookUp(request, identity) {
             return shards.propose(lookUp.command(request, user, Found()), answer: answer)
         }
         let isQueued = queues.run(user) { [self] done in
-            guard needsLookUp || !isKnownOpen(identity) else {
+            guard needsLookUp(request, identity) else {
                 shards.propose(lookUp.command(request, user, Found()), answer: answer)
                 return done()
             }
@@ -60,13 +60,20 @@ package final class Changes: ChangePort {
         if !isQueued { shards.refuse(answer, .overloaded) }
     }
 
+    private func needsLookUp(_ request: ChangeRequest, _ identity: Identity) -> Bool {
+        request.needsLookUp(for: identity.user) || !isKnownOpen(identity)
+            || !keyEpochs.covers(request, nowMs: shards.monotonicMs)
+    }
+
     /// Calls `done` when the user's next change may go.
     private func lookUpAndPropose(
         _ request: ChangeRequest, by identity: Identity, tries: Int,
         _ answer: @escaping Answer<CommandResult>, done: @escaping @Sendable () -> Void
     ) {
         let (user, start) = (identity.user, attachments.beginLookUp())
+        let startMs = shards.monotonicMs
         findWithPresentKeys(request, user, freshness(for: request, identity)) { [self] result in
+            if case .success = result { keyEpochs.renew(for: request, from: startMs) }
             switch result {
             case .success(let found) where found.showsBlobs:
                 let command = lookUp.command(request, user, found)

@@ -39,7 +39,9 @@ package final class Identities: IdentityPort {
         guard shards.isAlone || shards.level.refusesReplacedKeys else {
             return answer(.failure(.olderNodes))
         }
-        shards.afterLeases { answer(.success(isNew)) }
+        shards.afterLeases { [shards] in
+            shards.later(after: KeyEpochLeases.wait) { answer(.success(isNew)) }
+        }
     }
 
     func ownIdentities(of identity: Identity, answer: @escaping Answer<[OwnIdentity]>) {
