@@ -48,8 +48,9 @@ struct WhatsAppNotices {
         var findings = (gone ?? []).map { Finding(id: $0, change: .departure) }
         // A list is parted at each "and", which can also stand within a name.
         for list in Self.departures.compactMap({ $0.first(in: text)?[1] }) {
-            findings += mentioned(in: list + ".").ids.filter { gone?.contains($0) == false }
-                .map { Finding(id: $0, change: .possibleDeparture) }
+            findings += mentioned(in: list + ".").ids
+                .filter { gone?.contains($0) == false && Self.separator.matches(people[$0] ?? "") }
+                .map { Finding(id: $0, change: .departure) }
         }
         if mayBePasted { return findings }
         // Anybody can put the words of an arrival into a group's title.
