@@ -20,6 +20,11 @@ package struct LinuxClock: Clock {
         Self.read(CLOCK_PROCESS_CPUTIME_ID)
     }
 
+    /// The processor time that the calling thread has used. Reading it is a system call.
+    func threadNanoseconds() -> UInt64 {
+        Self.read(CLOCK_THREAD_CPUTIME_ID)
+    }
+
     private static func read(_ clock: clockid_t) -> UInt64 {
         var time = timespec()
         let code = clock_gettime(clock, &time)

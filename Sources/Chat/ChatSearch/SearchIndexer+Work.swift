@@ -40,6 +40,7 @@ extension SearchIndexer {
             while batchPlace < batch.touches.count {
                 if budget <= 0 { return false }
                 if workOffTouch(queries, &budget) { batchPlace += 1 }
+                if batchPlace % 8 == 0 { pause() }
             }
         }
         endBatch()
@@ -117,7 +118,8 @@ extension SearchIndexer {
     func commit(_ shard: SearchShard) {
         nameChildren(of: shard)
         do throws(SearchError) {
-            try shard.commit()
+            try shard.commit { [self] in pause() }
+            noteMergeDebt()
         } catch {
             fail(shard, error)
         }
@@ -200,15 +202,20 @@ extension SearchIndexer {
         for shard in shards where !shard.isClosed {
             guard let plan = shard.planPurge() ?? shard.planMerge() else { continue }
             merging = shard.shard
+            noteMergeDebt()
             mergeLane.submit { [self, group = shard.shard] in
                 let result = Result { () throws(SearchError) in
-                    try plan.run(isCancelled: { [self] in isEnding.load(ordering: .relaxed) })
+                    try plan.run(
+                        isCancelled: { [self] in isEnding.load(ordering: .relaxed) },
+                        pause: pace.pauseMerging)
                 }
                 finished(group, result)
             }
             return
         }
     }
+
+    private func noteMergeDebt() { pace.note(mergeDebt: shards.map(\.mergeDebt).max() ?? 0) }
 
     func takeMerge(_ group: GroupID, _ result: Result<MergedSegment, SearchError>) {
         merging = nil

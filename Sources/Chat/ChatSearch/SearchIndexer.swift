@@ -36,6 +36,7 @@ package final class SearchIndexer: @unchecked Sendable {
     let touches: SearchTouches
     let lane: any Lane
     let mergeLane: any Lane
+    let pace: SearchPace
     let figures: SearchFigures
     /// False while the disk is short of room.
     let hasRoom: @Sendable () -> Bool
@@ -91,6 +92,7 @@ package final class SearchIndexer: @unchecked Sendable {
         self.notice = notice
         lane = scheduler.backgroundLane("search")
         mergeLane = scheduler.backgroundLane("search-merge")
+        pace = SearchPace(scheduler: scheduler, touches: touches)
         batch = .init(applied: [LogIndex](repeating: 0, count: shards.all.count))
         let share = max(SearchLimits.tailShareMin, tailEventsMax / shards.dataShards.count)
         self.shards = shards.all.compactMap { shard in
@@ -128,7 +130,10 @@ package final class SearchIndexer: @unchecked Sendable {
     package func look(
         _ shards: [GroupID], answer: @escaping @Sendable ([GroupID: SearchShardView]) -> Void
     ) -> Bool {
-        box.put(.look(shards, answer: answer))
+        pace.noteWaiting(searches: 1)
+        let isTaken = box.put(.look(shards, answer: answer))
+        if !isTaken { pace.noteWaiting(searches: -1) }
+        return isTaken
     }
 
     /// A search could not read a segment: when it is corrupt or lost, its shard is made anew.
@@ -179,6 +184,7 @@ package final class SearchIndexer: @unchecked Sendable {
             var budget = SearchLimits.catchUpRows
             let isLate = !workOff(&budget)
             for look in looks { look.answer(views(look.shards, isLate: isLate)) }
+            pace.noteWaiting(searches: -looks.count)
         }
         plan()
     }
@@ -217,6 +223,11 @@ package final class SearchIndexer: @unchecked Sendable {
     }
 
     var nowNs: UInt64 { clock.monotonicNanoseconds() }
+
+    /// Lets the lane give way to clients, unless the node is stopping.
+    func pause() {
+        if !isStopped { pace.pauseIndexing(inHand: batch.touches.count - batchPlace) }
+    }
 
     /// Has the lane take a turn, behind what waits for it already.
     func plan() {

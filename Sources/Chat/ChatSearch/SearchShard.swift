@@ -295,10 +295,10 @@ final class SearchShard {
     func took(upTo index: LogIndex, of shard: GroupID) { taken[shard] = max(taken[shard], index) }
 
     /// Makes the tail durable. Blocks on the disk.
-    func commit() throws(SearchError) {
+    func commit(pause: @escaping () -> Void = {}) throws(SearchError) {
         precondition(!isClosed, "an open index is committed")
         let cursor = isWhole ? taken.cursor : []
-        try store?.commit(tail, cursor: cursor)
+        try store?.commit(tail, cursor: cursor, pause: pause)
         if isWhole { committed = taken }
         if isWhole, case .afterCommit = purge { purge = .until(generation) }
         emptyTail()
@@ -308,6 +308,10 @@ final class SearchShard {
     // MARK: Merges
 
     func planMerge() -> MergePlan? { isClosed ? nil : store?.planMerge() }
+
+    /// How far merges are behind, from 0 to 1.
+    var mergeDebt: Double { store?.mergeDebt ?? 0 }
+
     /// What is dead now, the tail's removals included, is to leave the disk.
     func wantPurge() { purge = isWhole && !isBehind ? .until(generation) : .afterCommit }
 

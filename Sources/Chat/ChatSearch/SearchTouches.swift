@@ -158,6 +158,15 @@ package final class SearchTouches: Sendable {
 
     // MARK: Indexer's lane
 
+    /// About how many rows wait to be taken. Beyond the bytes that are held, one touch may stand
+    /// for many rows, so the answer is then as many as a search catches up on.
+    var waiting: Int {
+        state.withLock { state in
+            let isFull = state.batch.heldBytes >= SearchLimits.heldBytesMax
+            return isFull ? SearchLimits.catchUpRows : state.batch.touches.count
+        }
+    }
+
     /// Everything noted so far.
     func take() -> Batch {
         state.withLock { state in

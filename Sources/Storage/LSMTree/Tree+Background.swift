@@ -43,6 +43,7 @@ extension Tree {
     /// One table per keyspace that has rows. Nil when the tree closed meanwhile.
     private func flush(_ memtable: Memtable, _ view: View) throws(TableError) -> [TableHandle]? {
         var tables: [TableHandle] = []
+        func pause() { flushPacer.giveWay { flushUrgency } }
         for (place, part) in memtable.parts.enumerated() {
             let own = part.rangeTombstones()
             if part.rows == 0 && own == nil { continue }
@@ -60,7 +61,7 @@ extension Tree {
                 options: options.keyspaces[place], horizon: expiryHorizon, older: older)
             do throws(TableError) {
                 try Rewriter.start(&cursor)
-                while try !rewriter.run(&cursor, output, bytes: options.sliceBytes) {
+                while try !rewriter.run(&cursor, output, bytes: options.sliceBytes, pause: pause) {
                     guard isStopping else { continue }
                     output.discard()
                     discard(tables)
@@ -82,6 +83,15 @@ extension Tree {
             }
         }
         return tables
+    }
+
+    /// How far the flush is behind. It is fully urgent once the next memtable is half full, and
+    /// whenever something else waits for it. Writes are refused only with several memtables more.
+    private var flushUrgency: Double {
+        state.withLock { state in
+            if state.isAwaited || state.view.frozen.count > 1 { return 1 }
+            return min(1, 2 * Double(state.view.active.bytes) / Double(options.memtableBytes))
+        }
     }
 
     /// Removes tables that no manifest ever listed.

@@ -11,7 +11,8 @@ import Synchronization
 // have to be thrown away to give way is finished first, without rests: it is short, a dozen tables.
 //
 // **Pace.** Between slices the lane rests, long while little is due and not at all when much is: a
-// timed job, so nobody waits for it. See ``Tree/rest(in:)``.
+// timed job, so nobody waits for it. See ``Tree/rest(in:)``. That spares the disk. Within a slice
+// the lane's pacer spares the processors, by the same measure of what is due.
 extension Tree {
     /// How long room, or a free descriptor, is waited for before the next try.
     static let shortageRetry: Duration = .seconds(1)
@@ -40,8 +41,9 @@ extension Tree {
             compactor.discard()
             return goOn(after: .zero)
         }
+        func pause() { compactionPacer.giveWay { urgency(of: run) } }
         do throws(TableError) {
-            if let result = try run.step(bytes: options.sliceBytes) {
+            if let result = try run.step(bytes: options.sliceBytes, pause: pause) {
                 compactor.runs.removeLast()
                 let plan = run.plan
                 installLane.submit { [weak self] in self?.finishCompaction(plan, result) }
@@ -184,22 +186,22 @@ extension Tree {
     // MARK: Pace
 
     /// How long the lane rests before the next slice of `run`. The longest rest makes for the
-    /// options' rate; it shrinks as ``urgency`` grows and is over when level 0 waits for the run.
+    /// options' rate; it shrinks as ``urgency(of:)`` grows.
     private func rest(in run: CompactionRun) -> Duration {
         let rate = options.compactionBytesPerSecond
         // Reads go on paying for as long as their merge lasts.
         if rate <= 0 || run.plan.reason == .reads { return .zero }
-        if run.plan.isDeep, levelZeroTables >= options.levelZeroTables { return .zero }
-        let seconds = Double(options.sliceBytes) / Double(rate) * (1 - urgency)
+        let seconds = Double(options.sliceBytes) / Double(rate) * (1 - urgency(of: run))
         return .nanoseconds(Int64(min(seconds, 60) * 1_000_000_000))
     }
 
     /// 0: hardly any background work is due; 1: so much that it goes at the disk's speed. Grows
     /// with the bytes that are due and with the tables in level 0, so that work is done as fast as
-    /// it comes and never in bursts.
-    private var urgency: Double {
+    /// it comes and never in bursts. It is 1 when level 0 waits for the run.
+    private func urgency(of run: CompactionRun) -> Double {
         state.withLock { state in
             if state.shortage != nil || state.isClosed { return 1 }
+            if run.plan.isDeep, levelZeroTables(state) >= options.levelZeroTables { return 1 }
             let bytes = Double(dueBytes(state)) / Double(options.fullPaceDebt)
             let zero = Double(levelZeroTables(state) - options.levelZeroTables)
             return min(1, max(0, bytes, zero / Double(options.levelZeroTables)))

@@ -62,7 +62,8 @@ extension Tree {
                 options: options, store: store,
                 manifest: Manifest(store, isCopied: options.copiesManifest),
                 recovered: try recover(store, before: lostTables), installLane: installLane,
-                compactionLane: compactionLane, onFailure: onFailure, onCorruption: onCorruption)
+                compactionLane: compactionLane, scheduler: scheduler, onFailure: onFailure,
+                onCorruption: onCorruption)
         } catch {
             installLane.stop()
             compactionLane.stop()

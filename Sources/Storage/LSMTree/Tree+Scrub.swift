@@ -70,6 +70,8 @@ extension Tree {
             if isStopping { return scrubber.discard() }
             if !scrubber.isOverdue, givesWay() { return }
             guard scrubPiece() else { return finishRound(nowMs) }
+            // A flush or a compaction that becomes due ends this loop, unless the scrub is overdue.
+            compactionPacer.giveWay { scrubber.isOverdue ? 1 : 0 }
         }
     }
 

@@ -56,6 +56,8 @@ package final class Tree: Sendable {
         var isScrubPlanned = false
 
         var isStopping: Bool { failure != nil || isClosed }
+        /// Somebody waits for background work to end, or for the room that it may make.
+        var isAwaited: Bool { isStopping || shortage != nil || !waiters.isEmpty }
     }
 
     let context: TreeContext
@@ -68,6 +70,8 @@ package final class Tree: Sendable {
     let history: ShapeHistory?
     let installLane: any Lane
     let compactionLane: any Lane
+    let flushPacer: any Pacer
+    let compactionPacer: any Pacer
     let compactor = Compactor()
     let scrubber: Scrubber
     let onFailure: @Sendable (TreeError) -> Void
@@ -82,7 +86,7 @@ package final class Tree: Sendable {
 
     init(
         options: TreeOptions, store: TableStore, manifest: Manifest, recovered: RecoveredTree,
-        installLane: any Lane, compactionLane: any Lane,
+        installLane: any Lane, compactionLane: any Lane, scheduler: any Scheduler,
         onFailure: @escaping @Sendable (TreeError) -> Void,
         onCorruption: @escaping @Sendable (TreeError) -> Void
     ) {
@@ -93,6 +97,8 @@ package final class Tree: Sendable {
         leftovers = recovered.leftovers
         self.installLane = installLane
         self.compactionLane = compactionLane
+        flushPacer = scheduler.pacer()
+        compactionPacer = scheduler.pacer()
         self.onFailure = onFailure
         self.onCorruption = onCorruption
         spares = SpareChunks(bytesMax: options.memtableBytes)

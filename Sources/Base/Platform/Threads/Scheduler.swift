@@ -9,12 +9,16 @@ package protocol Scheduler: Sendable {
     /// first, but keeps its full share of the processors, so that it cannot starve.
     func backgroundLane(_ name: String) -> any Lane
 
-    /// The same for lanes that a commit passes one after the other: they may share threads, see
+    /// A pacer for the work of one background lane.
+    func pacer() -> any Pacer
+
+    /// A lane among those that a commit passes one after the other: they may share threads, see
     /// ``Lane/handOver(_:)``. One that never blocks may also run on event loops.
     func hotLane(_ name: String, mayBlock: Bool) -> any Lane
 
     /// Tells hot lanes that the present thread is an event loop. One that never blocks, and that
-    /// the loop gives work, then runs in a task of the loop, which `later` queues.
+    /// the loop gives work, then runs in a task of the loop, which `later` queues. Pacers
+    /// give way to it.
     func borrowEventLoop(later: @escaping (@escaping @Sendable () -> Void) -> Void)
 
     /// For a thread that will wait for a commit, which `begin` starts: while hot lanes have no
@@ -25,6 +29,9 @@ package protocol Scheduler: Sendable {
 extension Scheduler {
     /// A lane as any other.
     package func backgroundLane(_ name: String) -> any Lane { lane(name) }
+
+    /// Work never rests.
+    package func pacer() -> any Pacer { NoPacer() }
 
     /// A lane as any other.
     package func hotLane(_ name: String, mayBlock: Bool) -> any Lane { lane(name) }

@@ -4,6 +4,7 @@ import Glibc
 /// Threads of the operating system: one for every lane, but hot lanes share theirs.
 package struct ThreadScheduler: Scheduler {
     private let shared = SharedThreads()
+    private let pacing: ThreadPacer.Shared = ThreadPacer.Shared()
 
     /// A scheduler without lanes.
     package init() {}
@@ -20,6 +21,9 @@ package struct ThreadScheduler: Scheduler {
         return lane
     }
 
+    /// See ``ThreadPacer``.
+    package func pacer() -> any Pacer { ThreadPacer(pacing) }
+
     /// As ``lane(_:)``; see ``SharedThreads``.
     package func hotLane(_ name: String, mayBlock: Bool = true) -> any Lane {
         shared.lane(name, mayBlock: mayBlock)
@@ -28,6 +32,7 @@ package struct ThreadScheduler: Scheduler {
     /// See ``SharedThreads``.
     package func borrowEventLoop(later: @escaping (@escaping @Sendable () -> Void) -> Void) {
         shared.borrowEventLoop(later: later)
+        pacing.loops.addPresentThread()
     }
 
     /// See ``SharedThreads``.

@@ -29,8 +29,8 @@ final class CompactionRun {
     }
 
     /// Works through about `bytes` of rows. The answer comes with the last of them: its tables are
-    /// synced, their directory as well.
-    func step(bytes: Int) throws(TableError) -> Result? {
+    /// synced, their directory as well. It calls `pause` between rows.
+    func step(bytes: Int, pause: () -> Void) throws(TableError) -> Result? {
         let removed =
             inputs.map { (level: plan.inputLevel, table: $0) }
             + outputs.map { (level: plan.outputLevel, table: $0) }
@@ -40,7 +40,7 @@ final class CompactionRun {
         case .move:
             return Result(remove: removed, add: inputs.map { (plan.outputLevel, $0) })
         case .merge:
-            guard let tables = try rewrite?.step(bytes: bytes) else { return nil }
+            guard let tables = try rewrite?.step(bytes: bytes, pause: pause) else { return nil }
             return Result(remove: removed, add: tables.map { (plan.outputLevel, $0) })
         }
     }
@@ -109,10 +109,10 @@ private final class Rewrite {
     }
 
     /// The new tables once all rows went through.
-    func step(bytes: Int) throws(TableError) -> [TableHandle]? {
+    func step(bytes: Int, pause: () -> Void) throws(TableError) -> [TableHandle]? {
         if !isStarted { try Rewriter.start(&cursor) }
         isStarted = true
-        guard try rewriter.run(&cursor, output, bytes: bytes) else { return nil }
+        guard try rewriter.run(&cursor, output, bytes: bytes, pause: pause) else { return nil }
         if !output.tables.isEmpty { try store.syncDirectory() }
         return output.tables
     }

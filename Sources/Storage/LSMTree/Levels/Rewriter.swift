@@ -10,6 +10,9 @@ import SortedTable
 ///
 /// Open snapshots need none of what is left out: they pin the files they can see.
 struct Rewriter {
+    /// Bytes of rows between two pauses.
+    private static let stepBytes: Int = 8 << 10
+
     let options: KeyspaceOptions
     /// Rows with 0 < expiry ≤ horizon are absent; only in expiring keyspaces.
     let horizon: UInt64
@@ -22,12 +25,18 @@ struct Rewriter {
     }
 
     /// Copies rows from where `cursor` stands. False after about `bytes` of them, to be called
-    /// again; true when the last has gone through and the tables are finished.
+    /// again; true when the last has gone through and the tables are finished. It calls `pause`
+    /// every few kilobytes.
     mutating func run(
-        _ cursor: inout MergeCursor, _ output: TableOutput, bytes: Int
+        _ cursor: inout MergeCursor, _ output: TableOutput, bytes: Int, pause: () -> Void
     ) throws(TableError) -> Bool {
         var left = bytes
+        var pauseAt = left &- Self.stepBytes
         while cursor.isValid {
+            if left <= pauseAt {
+                pause()
+                pauseAt = left &- Self.stepBytes
+            }
             if left <= 0 { return false }
             let row = cursor.row.pointee
             left &-= row.internalKey.count &+ row.value.count

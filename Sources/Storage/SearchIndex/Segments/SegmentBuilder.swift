@@ -120,7 +120,7 @@ package struct SegmentBuilder: Sendable {
 
     /// Writes the segment and makes it durable; nil when no document is left to write.
     package func write(
-        to file: any File, fileID: UInt64, tokens: TokenVersion
+        to file: any File, fileID: UInt64, tokens: TokenVersion, pause: @escaping () -> Void = {}
     ) throws(SearchError) -> SegmentSummary? {
         let kept = lastEvents().filter { !events[$0].isRemoval }
         if kept.isEmpty { return nil }
@@ -130,7 +130,7 @@ package struct SegmentBuilder: Sendable {
         let times = kept.map { events[$0].document.time }
         var writer = SegmentWriter(
             file: file, fileID: fileID, tokens: tokens, timeUnit: TimeUnit.of(times),
-            senders: senders)
+            senders: senders, pause: pause)
         var numbers: [SearchID: Int] = [:]
         for (index, sender) in senders.enumerated() { numbers[sender] = index }
         for index in kept {

@@ -38,12 +38,13 @@ package struct SegmentMerger {
     package static func merge(
         _ inputs: [Input], to file: any File, fileID: UInt64, tokens: TokenVersion
     ) throws(SearchError) -> SegmentSummary? {
-        try mergeNumbered(inputs, to: file, fileID: fileID, tokens: tokens)?.summary
+        try mergeNumbered(inputs, to: file, fileID: fileID, tokens: tokens, pause: {})?.summary
     }
 
     /// The same, with the new number of each document of each input.
     static func mergeNumbered(
-        _ inputs: [Input], to file: any File, fileID: UInt64, tokens: TokenVersion
+        _ inputs: [Input], to file: any File, fileID: UInt64, tokens: TokenVersion,
+        pause: @escaping () -> Void
     ) throws(SearchError) -> (summary: SegmentSummary, numbers: [[UInt32]])? {
         guard inputs.contains(where: { $0.dead.count < $0.reader.documentCount }) else {
             return nil
@@ -52,7 +53,7 @@ package struct SegmentMerger {
         let senders = merger.mergedSenders()
         var writer = SegmentWriter(
             file: file, fileID: fileID, tokens: tokens, timeUnit: merger.timeUnit(),
-            senders: senders)
+            senders: senders, pause: pause)
         try merger.writeDocuments(senders, to: &writer)
         try writer.finishDocuments()
         try merger.writeTerms(to: &writer)

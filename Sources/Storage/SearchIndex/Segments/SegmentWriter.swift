@@ -6,6 +6,11 @@ internal import Platform
 /// Holds the lengths of the documents, the dictionary, one list and one piece; everything else
 /// goes to the file as it comes.
 struct SegmentWriter {
+    /// Documents and postings between two pauses.
+    private static let stepItems: Int = 256
+
+    private let pause: () -> Void
+    private var itemsSincePause: Int = 0
     private let fileID: UInt64
     private let timeUnit: UInt64
     private let tokens: TokenVersion
@@ -23,10 +28,12 @@ struct SegmentWriter {
     private var conversations = ConversationSummary.any
 
     /// A segment whose times are, from their lowest on, multiples of `timeUnit`; senders ascend.
+    /// The writer calls `pause` often, so that the work can give way.
     init(
         file: any File, fileID: UInt64, tokens: TokenVersion, timeUnit: UInt64,
-        senders: [SearchID]
+        senders: [SearchID], pause: @escaping () -> Void = {}
     ) {
+        self.pause = pause
         self.fileID = fileID
         self.timeUnit = timeUnit
         self.tokens = tokens
@@ -48,6 +55,15 @@ struct SegmentWriter {
         if columns.waitingBytes >= SegmentFormat.pieceBytes {
             try output.append(columns.takeRuns())
         }
+        countItem()
+    }
+
+    @inline(__always)
+    private mutating func countItem() {
+        itemsSincePause &+= 1
+        if itemsSincePause < Self.stepItems { return }
+        itemsSincePause = 0
+        pause()
     }
 
     /// Ends the documents; terms follow.
@@ -77,6 +93,7 @@ struct SegmentWriter {
     mutating func append(document: UInt32, positions: UnsafeBufferPointer<UInt32>) {
         postings.append(
             document: document, lengthCode: lengths[Int(document)], positions: positions)
+        countItem()
     }
 
     /// Adds a document to the list of the ``FilterTerm`` that ``endTerm(_:)-(FilterTerm)`` will

@@ -40,23 +40,25 @@ package struct MergePlan: Sendable {
     }
 
     /// Does it. Blocks, and reads nothing but its inputs. Ends early, as if the file were closed,
-    /// once `isCancelled` says so.
+    /// once `isCancelled` says so. It calls `pause` often, so that the merge can give way.
     ///
     /// Inputs are compared with their checksums once more: the result has new ones, which would
     /// make sound what had become corrupt since an input was opened.
     package func run(
-        isCancelled: @escaping @Sendable () -> Bool = { false }
+        isCancelled: @escaping @Sendable () -> Bool = { false }, pause: @escaping () -> Void = {}
     ) throws(SearchError) -> MergedSegment {
         var opened: [SegmentMerger.Input] = []
         for input in inputs {
             if input.handle.isOpen { try input.handle.checkAgain() }
             opened.append(.init(reader: try input.handle.open(), dead: input.dead))
+            pause()
         }
         let (fileID, tokens) = (fileID, place.tokens)
         let merged = try SegmentFileWriter(place: place).write(fileID) {
             (file) throws(SearchError) in
             try SegmentMerger.mergeNumbered(
-                opened, to: CancellableFile(file, isCancelled), fileID: fileID, tokens: tokens)
+                opened, to: CancellableFile(file, isCancelled), fileID: fileID, tokens: tokens,
+                pause: pause)
         }
         return MergedSegment(
             inputs: inputs, generation: generation, summary: merged?.summary,

@@ -229,22 +229,24 @@ package struct SearchStore: ~Copyable {
 // Changing the index.
 extension SearchStore {
     /// Makes what happened in `builder` findable and durable, together with the cursor up to which
-    /// it happened. A document of the builder replaces every earlier version of itself.
+    /// it happened. A document of the builder replaces every earlier version of itself. It calls
+    /// `pause` often, so that the work can give way.
     package mutating func commit(
-        _ builder: SegmentBuilder, cursor: [UInt8]
+        _ builder: SegmentBuilder, cursor: [UInt8], pause: @escaping () -> Void = {}
     ) throws(SearchError) {
         precondition(
             cursor.count <= SearchManifestFormat.cursorBytesMax, "a cursor of bounded size")
         var next = live
         let touched = builder.touched()
         for index in next.indices { try touched.kill(in: next[index].handle, &next[index].dead) }
+        pause()
         try changing { (store) throws(SearchError) in
             if !builder.isEmpty {
                 let fileID = store.takeFileID()
                 let tokens = store.place.tokens
                 let summary = try SegmentFileWriter(place: store.place).write(fileID) {
                     (file) throws(SearchError) in
-                    try builder.write(to: file, fileID: fileID, tokens: tokens)
+                    try builder.write(to: file, fileID: fileID, tokens: tokens, pause: pause)
                 }
                 if let summary { next.append(store.fresh(summary)) }
             }
@@ -343,11 +345,17 @@ extension SearchStore {
     /// The next merge, if one is due and none is under way.
     package mutating func planMerge() -> MergePlan? {
         if failure != nil || !merging.isEmpty { return nil }
-        let candidates = live.map {
+        return MergePolicy.pick(candidates).map { plan($0) }
+    }
+
+    /// How far merges are behind, from 0 to 1.
+    package var mergeDebt: Double { MergePolicy.debt(candidates) }
+
+    private var candidates: [MergePolicy.Candidate] {
+        live.map {
             MergePolicy.Candidate(
                 documents: $0.documents, dead: $0.dead.count, minTime: $0.summary.minTime)
         }
-        return MergePolicy.pick(candidates).map { plan($0) }
     }
 
     /// A merge of all segments into one; nil when there is at most one, without dead documents.
