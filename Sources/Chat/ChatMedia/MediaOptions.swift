@@ -8,6 +8,8 @@ package struct MediaOptions: Sendable {
     package var userQuota: UInt64?
     /// False: no file is deleted for being unknown or not shown, since rows may be missing.
     package var isReclaiming = true
+    /// Lanes that read files, and lanes that write copies.
+    package var lanes: (reading: Int, copying: Int) = (2, 2)
     /// A copy fetches so many bytes at a time, at most what a frame takes.
     package var pieceBytes = MediaFrame.pieceBytes
     /// So long the look-up of a send holds, in inner time.

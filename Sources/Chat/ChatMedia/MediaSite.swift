@@ -43,8 +43,10 @@ final class MediaSite: @unchecked Sendable {
         self.clock = clock
         self.hooks = hooks
         lane = scheduler.lane("media")
-        readers = LanePool(name: "blob-read", count: 2, limit: 16_384, scheduler: scheduler)
-        writers = LanePool(name: "blob-copy", count: 2, limit: 256, scheduler: scheduler)
+        readers = LanePool(
+            name: "blob-read", count: options.lanes.reading, limit: 16_384, scheduler: scheduler)
+        writers = LanePool(
+            name: "blob-copy", count: options.lanes.copying, limit: 256, scheduler: scheduler)
         upkeep = scheduler.lane("blob-upkeep")
     }
 

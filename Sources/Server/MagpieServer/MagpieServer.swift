@@ -47,13 +47,7 @@ package struct MagpieServer: Sendable {
     ) async throws {
         ProcessLimits.forbidCoreDumps()
         let manager = ServiceManager()
-        let group = MultiThreadedEventLoopGroup(numberOfThreads: Self.eventLoops)
-        let opener = try NodeOpener(
-            configuration, openFilesMax: ProcessLimits.raiseOpenFiles(), group: group,
-            logger: logger, onFailure: onFailure)
-        for loop in group.makeIterator() {
-            loop.execute { opener.seams.scheduler.borrowEventLoop { loop.execute($0) } }
-        }
+        let (group, opener) = try startThreads(onFailure: onFailure)
         let certificate = try TLSCertificates(configuration, opener.seams, logger)
         let provider = try ProviderService(configuration, opener.seams, group, logger)
         let (push, bots) = (try PushWiring(configuration), BotWiring(configuration))
@@ -111,6 +105,22 @@ package struct MagpieServer: Sendable {
         }
     }
 
+    /// Starts the event loops, and prepares a node whose pools suit the machine as well.
+    private func startThreads(
+        onFailure: @escaping @Sendable (String) -> Void
+    ) throws -> (MultiThreadedEventLoopGroup, NodeOpener) {
+        let threads = ThreadPlan(configuration, on: .present)
+        threads.log(to: logger)
+        let group = MultiThreadedEventLoopGroup(numberOfThreads: threads.eventLoops)
+        let opener = try NodeOpener(
+            configuration, threads: threads, openFilesMax: ProcessLimits.raiseOpenFiles(),
+            group: group, logger: logger, onFailure: onFailure)
+        for loop in group.makeIterator() {
+            loop.execute { opener.seams.scheduler.borrowEventLoop { loop.execute($0) } }
+        }
+        return (group, opener)
+    }
+
     /// Makes the gateway's host, and starts the nightly backups that it reports on.
     private func host(
         of node: ChatNode, _ seams: NodeSeams, _ gateway: Gateway, _ certificate: TLSCertificates?,
@@ -126,9 +136,6 @@ package struct MagpieServer: Sendable {
     }
 
     private var listener: Listener { Listener(configuration: configuration, logger: logger) }
-
-    /// Half of the processors, at least one: the lanes of the node need the rest.
-    private static var eventLoops: Int { max(1, System.coreCount / 2) }
 
     private func gatewayConfiguration(
         _ opener: NodeOpener, _ certificate: TLSCertificates?, _ provider: ProviderService,

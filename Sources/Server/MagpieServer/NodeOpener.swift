@@ -12,6 +12,8 @@ import Synchronization
 final class NodeOpener: Sendable {
     /// Descriptors for what is neither storage nor a client: peers, refusals, the program's own.
     private static let reserve = 96
+    /// Descriptors of each further event loop.
+    private static let reserveOfLoop: Int = 4
 
     let seams: NodeSeams
     /// How many clients may be connected without taking a file from the storage.
@@ -24,13 +26,15 @@ final class NodeOpener: Sendable {
 
     /// `openFilesMax` is what the process may have open in all.
     init(
-        _ configuration: ServerConfiguration, openFilesMax: Int, group: any EventLoopGroup,
-        logger: Logger, onFailure: @escaping @Sendable (String) -> Void
+        _ configuration: ServerConfiguration, threads: ThreadPlan, openFilesMax: Int,
+        group: any EventLoopGroup, logger: Logger, onFailure: @escaping @Sendable (String) -> Void
     ) throws {
         var node = configuration.node
-        node.cores = System.coreCount
+        node.cores = threads.machine.cores
+        node.pools = threads.pools
         node.openFilesMax = NodeConfiguration.openFiles(ofAllowed: openFilesMax)
-        connectionsMax = max(8, openFilesMax - node.openFilesMax - Self.reserve)
+        let reserve = Self.reserve + Self.reserveOfLoop * (threads.eventLoops - 1)
+        connectionsMax = max(8, openFilesMax - node.openFilesMax - reserve)
         self.configuration = node
         self.logger = logger
         self.onFailure = onFailure

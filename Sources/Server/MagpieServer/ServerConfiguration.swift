@@ -64,6 +64,10 @@ package struct ServerConfiguration: Sendable, Equatable {
     package var plainListen: ListenAddress?
     /// Megabytes for memtables and caches.
     package var memoryMegabytes = 0
+    /// The cores by which threads are counted; nil: those that the process may use.
+    var cores: Int?
+    /// Threads for sockets; nil: as many as suit the cores.
+    var eventLoops: Int?
     /// Megabytes of disk that the node may take; nil: as many as the volume has.
     package var diskBudgetMegabytes: Int?
     /// Megabytes of tables and files that are read again per second to find corruption; 0: none.

@@ -39,10 +39,8 @@ package struct NodeConfiguration: Sendable {
     package var passwordCost = PasswordHash.Cost.standard
     /// The cores that the process may use; its load is measured against them.
     package var cores = 1
-    /// Threads for cold reads.
-    package var readLanes = 2
-    /// Threads for password hashing.
-    package var hashLanes = 2
+    /// How many lanes read, search, hash passwords and work on files.
+    package var pools: PoolSizes = PoolSizes(cores: 2, megabytes: 1_024)
     /// Bytes of one log segment.
     package var segmentBytes = 8 << 20
     /// Segments that one shard may hold back for a peer that lags; see ``ReplicatorOptions``.

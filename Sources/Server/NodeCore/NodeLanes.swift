@@ -23,24 +23,26 @@ package final class NodeLanes: Sendable {
     let upkeep: LanePool
 
     package init(_ configuration: NodeConfiguration, _ scheduler: any Scheduler) {
+        let pools = configuration.pools
         feeds = scheduler.lane("feeds")
         timer = scheduler.lane("timer")
         answers = scheduler.lane("answers")
         disk = scheduler.lane("disk")
         readers = FairLanes(
-            name: "read", count: configuration.readLanes, limit: NodeLimits.questionsMax,
+            name: "read", count: pools.reads, limit: NodeLimits.questionsMax,
             isSerial: configuration.limits.isRateLimited, scheduler: scheduler)
         hashers = FairLanes(
-            name: "hash", count: configuration.hashLanes, limit: NodeLimits.hashesMax,
+            name: "hash", count: pools.hashes, limit: NodeLimits.hashesMax,
             scheduler: scheduler)
         blobs = LanePool(
-            name: "blob", count: 2, limit: NodeLimits.blobJobsMax, scheduler: scheduler)
+            name: "blob", count: pools.uploads, limit: NodeLimits.blobJobsMax, scheduler: scheduler)
         shortSyncs = LanePool(
             name: "blob-short", count: 1, limit: NodeLimits.blobJobsMax, scheduler: scheduler)
         longSyncs = LanePool(
-            name: "blob-long", count: 2, limit: NodeLimits.blobJobsMax, scheduler: scheduler)
+            name: "blob-long", count: pools.fileWrites, limit: NodeLimits.blobJobsMax,
+            scheduler: scheduler)
         searchers = FairLanes(
-            name: "search-read", count: configuration.readLanes, limit: SearchLimits.searchesMax,
+            name: "search-read", count: pools.searches, limit: SearchLimits.searchesMax,
             isSerial: configuration.limits.isRateLimited, scheduler: scheduler)
         upkeep = LanePool(name: "upkeep", count: 1, limit: 256, scheduler: scheduler)
     }

@@ -135,6 +135,7 @@ struct NodeOpening {
         propose: @escaping @Sendable (Command, @escaping Answer<CommandResult>) -> Void
     ) -> MediaKeeper {
         var options = configuration.media
+        options.lanes = (configuration.pools.fileReads, configuration.pools.fileWrites)
         let keepMark = directory.blobPath + "/" + BlobStore.keepMark
         if (try? seams.fileSystem.exists(keepMark)) != false {
             options.isReclaiming = false

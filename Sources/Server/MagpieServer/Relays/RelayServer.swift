@@ -51,7 +51,7 @@ package struct RelayServer: Sendable {
         ProcessLimits.forbidCoreDumps()
 
         let group = MultiThreadedEventLoopGroup(
-            numberOfThreads: min(System.coreCount, RemoteNode.loopsMax))
+            numberOfThreads: min(Machine.present.cores, RemoteNode.loopsMax))
         let (uplink, cache) = (try makeUplink(on: group), try makeCache())
         let certificate = try TLSCertificates(configuration, seams, logger)
         let listener = Listener(configuration: configuration, logger: logger)

@@ -12,7 +12,7 @@ package struct ServerSettings: Sendable {
         /// The configuration file; nil: the one that `MAGPIE_CONFIG` names, or none.
         package var file: String?
         /// Megabytes of memory that the process can have.
-        var machineMegabytes = MachineMemory.megabytes
+        var machineMegabytes = Machine.present.megabytes
 
         /// A source; without arguments it gives the defaults.
         package init(

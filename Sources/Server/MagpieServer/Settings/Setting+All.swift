@@ -161,6 +161,13 @@ extension Setting {
             "memory", flag: "memory", .number(64...1_048_576, of: "megabytes"), \.memoryMegabytes,
             default: 512, "Megabytes for memtables and caches."),
         Setting(
+            "cores", flag: "cores", .number(1...1_024, of: "cores"), \.cores, sample: 4,
+            "Cores by which it counts its threads and measures its load; without it, as many as "
+                + "the machine, the affinity and the control group allow."),
+        Setting(
+            "eventLoops", flag: "event-loops", .number(1...64, of: "threads"), \.eventLoops,
+            sample: 2, "Threads that serve sockets; without it, half of the cores."),
+        Setting(
             "diskBudget", flag: "disk-budget", .number(1_024...1_073_741_824, of: "megabytes"),
             \.diskBudgetMegabytes, sample: 100_000,
             "Megabytes of disk it may take; without it, as many as the volume has. The minimum "

@@ -122,16 +122,4 @@ import Testing
                 ],
             ])
     }
-
-    @Test("A control group's limit counts, and that of those around it")
-    func controlGroups() throws {
-        let root = TemporaryFolder()
-        try root.write("a/b/cgroup.procs", "")
-        #expect(MachineMemory.limit(of: "0::/a/b\n", under: root.path) == nil)
-        try root.write("a/b/memory.max", "max\n")
-        try root.write("a/memory.max", "1048576\n")
-        #expect(MachineMemory.limit(of: "0::/a/b\n", under: root.path) == 1_048_576)
-        #expect(MachineMemory.limit(of: "0::/\n", under: root.path) == nil)
-        #expect(MachineMemory.megabytes > 0)
-    }
 }

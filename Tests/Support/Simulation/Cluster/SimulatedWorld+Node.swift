@@ -17,8 +17,9 @@ extension SimulatedWorld {
         configuration.pinnedSegmentsMax = 8
         configuration.memoryBudget = options.memoryBudget
         configuration.limits.isRateLimited = false
-        configuration.readLanes = 1
-        configuration.hashLanes = 1
+        configuration.pools.reads = 1
+        configuration.pools.searches = 1
+        configuration.pools.hashes = 1
         configuration.dataShards = options.dataShards
         configuration.searchTailEventsMax = options.searchTailEvents
         configuration.newestLevel = member.program
