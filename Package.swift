@@ -334,7 +334,7 @@ folder(
         [
             "Bytes", "Platform", "SortedTable", "LSMTree", "SearchIndex", "Presence", "ShardStore",
             "MagpieStore", "ChatModel", "ChatEngine", "WebSocketCodec", "WireProtocol",
-            "MagpieClient", argumentParser, histogram, nioCore, nioPosix,
+            "MagpieClient", argumentParser, histogram, nioCore, nioEmbedded, nioPosix, nioSSL,
         ] + peers.map { .byName(name: $0) }, settings: unoptimizedInTests))
 for peer in peers { folder("Benchmarks", .systemLibrary(name: peer)) }
 

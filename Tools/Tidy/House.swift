@@ -155,7 +155,7 @@ enum House {
             "Platform", "SortedTable", "LSMTree", "SearchIndex", "Presence", "ShardStore",
             "MagpieStore", "ChatModel", "ChatEngine", "WebSocketCodec", "WireProtocol",
             "MagpieClient", "ArgumentParser", "CLevelDB", "CRocksDB", "Foundation", "Glibc",
-            "Histogram", "NIOCore", "NIOPosix",
+            "Histogram", "NIOCore", "NIOEmbedded", "NIOPosix", "NIOSSL",
         ],
     ]
 

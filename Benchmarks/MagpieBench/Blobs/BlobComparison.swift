@@ -13,6 +13,7 @@ final class BlobComparison {
     private let options: BlobsCommand
     private let root: String
     private let progress: Progress
+    private let certificate: LoopbackCertificate?
     private var servers: [any BlobServer] = []
     private var report: BlobReport
     /// Counts uploads, so that no two have the same content.
@@ -23,7 +24,9 @@ final class BlobComparison {
         self.options = options
         self.root = root
         let rounds = options.scale.rounds
-        progress = Progress(steps: try options.workloads.count * options.sizes().count * rounds)
+        let rows = try options.tls.passes.count * options.workloads.count * options.sizes().count
+        progress = Progress(steps: rows * rounds)
+        certificate = options.tls == .off ? nil : try LoopbackCertificate(in: root)
         report = BlobReport(
             setup: BlobSetup(
                 fileSystem: Meter.fileSystem(root), connections: options.connections, rounds: rounds
@@ -32,11 +35,24 @@ final class BlobComparison {
 
     /// Measures everything.
     func perform() throws -> BlobReport {
+        defer { progress.end() }
+        let programs = try ([.magpie] + options.workloads.map(\.peer)).compactMap(find)
+        for hasTLS in options.tls.passes { try pass(programs, hasTLS: hasTLS) }
+        return report
+    }
+
+    /// Each pass has new servers, and gives their room on the disk back.
+    private func pass(_ programs: [(BlobEngine, String)], hasTLS: Bool) throws {
         defer {
-            for server in servers { server.stop() }
-            progress.end()
+            for server in servers {
+                server.stop()
+                Files.remove("\(root)/\(server.engine)")
+            }
+            servers = []
         }
-        for engine in [.magpie] + options.workloads.map(\.peer) { try start(engine) }
+        for (engine, program) in programs {
+            try start(engine, program, certificate: hasTLS ? certificate : nil)
+        }
         ServerMeter.waitUntilQuiet {
             ServerMeter(servers: servers.flatMap(\.processes), directory: root)
         }
@@ -52,47 +68,61 @@ final class BlobComparison {
                         }
                     }
                 }
-                try compare(contenders, workload, fileBytes: files.bytes)
+                try compare(contenders, workload, fileBytes: files.bytes, hasTLS: hasTLS)
             }
         }
-        return report
     }
 
-    private func start(_ engine: BlobEngine) throws {
+    /// Notes an engine's version in the report, or that it is missing.
+    private func find(_ engine: BlobEngine) throws -> (BlobEngine, String)? {
         guard let program = try engine.program(options.servers) else {
-            return report.setup.missing.append(.init(name: engine, advice: engine.advice))
+            report.setup.missing.append(.init(name: engine, advice: engine.advice))
+            return nil
         }
-        progress.note("starting \(engine)")
         let version = try engine.version(of: program, log: root + "/version.log")
         report.setup.engines.append(.init(name: engine, version: version))
+        return (engine, program)
+    }
+
+    private func start(_ engine: BlobEngine, _ program: String, certificate: LoopbackCertificate?)
+        throws
+    {
+        progress.note("starting \(engine)")
         let (directory, port) = ("\(root)/\(engine)", options.servers.port + 2 * servers.count)
         let loop = MultiThreadedEventLoopGroup.singleton.any()
         let server: any BlobServer =
             switch engine {
             case .magpie:
-                try MagpieBlobServer(program, directory: directory, port: port, loop: loop)
-            case .nginx: try NginxServer(program, directory: directory, port: port)
+                try MagpieBlobServer(
+                    program, directory: directory, port: port, certificate: certificate, loop: loop)
+            case .nginx:
+                try NginxServer(program, directory: directory, port: port, certificate: certificate)
             case .seaweedfs:
-                try SeaweedServer(program, directory: directory, port: port, loop: loop)
+                try SeaweedServer(
+                    program, directory: directory, port: port, certificate: certificate, loop: loop)
             }
         servers.append(server)
     }
 
-    private func compare(_ contenders: [Contender], _ workload: BlobWorkload, fileBytes: Int) throws
-    {
+    private func compare(
+        _ contenders: [Contender], _ workload: BlobWorkload, fileBytes: Int, hasTLS: Bool
+    ) throws {
         for (engine, round) in contenders {
             _ = try naming(engine) { try round(Self.warmUpSeconds) }
         }
         var rounds: [BlobEngine: [BlobRound]] = [:]
         for turn in 0..<options.scale.rounds {
-            progress.step("\(workload)s of \(BlobTable.size(fileBytes))")
+            progress.step(
+                "\(workload)s of \(BlobTable.size(fileBytes))\(hasTLS ? " with TLS" : "")")
             for (engine, round) in turn % 2 == 0 ? contenders : contenders.reversed() {
                 rounds[engine, default: []].append(
                     try naming(engine) { try round(options.scale.seconds) })
             }
         }
         report.results += contenders.map {
-            BlobResult(workload, $0.engine, fileBytes: fileBytes, rounds: rounds[$0.engine] ?? [])
+            BlobResult(
+                workload, $0.engine, fileBytes: fileBytes, hasTLS: hasTLS,
+                rounds: rounds[$0.engine] ?? [])
         }
     }
 
@@ -147,7 +177,7 @@ final class BlobComparison {
                 "\(root) has no disk counters: \(server.engine)'s syncs are unchecked")
         }
         var transfers = (0..<count).map { _ in nextUpload(to: server, files) }
-        try TransferLoad(port: server.port, connections: 1, files: files).run(next: {
+        try TransferLoad(to: server, connections: 1, files: files).run(next: {
             transfers.popLast()
         })
         guard writtenBytes() - before >= count * files.bytes else {
@@ -160,7 +190,7 @@ final class BlobComparison {
         throws
     {
         var transfers = transfers
-        try TransferLoad(port: server.port, connections: options.connections, files: files)
+        try TransferLoad(to: server, connections: options.connections, files: files)
             .run(checksEveryByte: true, next: { transfers.popLast() })
     }
 
@@ -169,8 +199,12 @@ final class BlobComparison {
         _ server: any BlobServer, _ files: NumberedFiles, seconds: Double, next: (Int) -> Transfer?,
         done: (TransferAnswer) -> Void = { _ in }
     ) throws -> BlobRound {
-        let load = try TransferLoad(
-            port: server.port, connections: options.connections, files: files)
+        let load = try TransferLoad(to: server, connections: options.connections, files: files)
+        if server.certificate != nil {
+            // Each connection's handshake is over before the count begins.
+            var firsts = (0..<options.connections).makeIterator()
+            try load.run(next: { firsts.next().flatMap(next) })
+        }
         let processes = server.processes
         let before = ServerMeter(servers: processes, directory: root)
         let start = Meter.now()

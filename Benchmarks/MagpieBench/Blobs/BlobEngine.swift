@@ -43,6 +43,8 @@ protocol BlobServer {
     var engine: BlobEngine { get }
     /// The port for transfers, on 127.0.0.1.
     var port: Int { get }
+    /// Nil if transfers are plain HTTP.
+    var certificate: LoopbackCertificate? { get }
     /// The processes whose processor time counts.
     var processes: [Int32] { get }
 

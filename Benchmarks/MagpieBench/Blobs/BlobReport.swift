@@ -51,6 +51,8 @@ struct BlobResult: Codable, Sendable {
     let workload: BlobWorkload
     let engine: BlobEngine
     let fileBytes: Int
+    /// Results that were saved by versions without TLS lack it.
+    private let tls: Bool?
     /// Files a second.
     let rate: Double
     /// The rate of each round.
@@ -61,13 +63,24 @@ struct BlobResult: Codable, Sendable {
     /// Flushes of the disk's cache, by the whole machine.
     let flushesPerFile: Double
 
-    init(_ workload: BlobWorkload, _ engine: BlobEngine, fileBytes: Int, rounds: [BlobRound]) {
+    var hasTLS: Bool { tls == true }
+
+    /// Whether both are of the same transfers, on whichever engine.
+    func isComparable(with other: BlobResult) -> Bool {
+        workload == other.workload && fileBytes == other.fileBytes && hasTLS == other.hasTLS
+    }
+
+    init(
+        _ workload: BlobWorkload, _ engine: BlobEngine, fileBytes: Int, hasTLS: Bool,
+        rounds: [BlobRound]
+    ) {
         func perFile(_ figure: (ServerUsage) -> Double) -> Double {
             rounds.map { figure($0.usage) / Double($0.files) }.median
         }
         self.workload = workload
         self.engine = engine
         self.fileBytes = fileBytes
+        tls = hasTLS
         rates = rounds.map { Double($0.files) / $0.seconds }
         rate = rates.median
         cpuUsPerFile = perFile { $0.cpuSeconds * 1e6 }

@@ -12,16 +12,24 @@ struct BlobsCommand: ParsableCommand {
         var uploadBytesMax: Int { self == .quick ? 256 << 20 : 512 << 20 }
     }
 
+    enum TLS: String, CaseIterable, ExpressibleByArgument {
+        case off, on, both
+
+        /// Whether each pass has TLS.
+        var passes: [Bool] { self == .both ? [false, true] : [self == .on] }
+    }
+
     static let configuration = CommandConfiguration(
         commandName: "blobs",
         abstract: "Measure downloads beside nginx, and durable uploads beside SeaweedFS.",
         discussion: """
-            Starts the servers on this machine, and moves files of 64 KB and 4 MB over plain \
-            HTTP. The servers take turns, round by round. Downloads come from the page cache, and \
-            every upload is synced before its answer. Prints a table in Markdown.
+            Starts the servers on this machine, and moves files of 64 KB and 4 MB over \
+            HTTP/1.1, plain and with TLS. The servers take turns, round by round. Downloads come \
+            from the page cache, and every upload is synced before its answer. Prints a table in \
+            Markdown.
 
-            Needed: the program magpie (built beside this one), and up to 11 GB on the disk, or \
-            4 GB at quick scale. A missing peer is named and left out. For the peers:
+            Needed: the program magpie (built beside this one), openssl, and up to 11 GB on the \
+            disk, or 4 GB at quick scale. A missing peer is named and left out. For the peers:
               \(BlobEngine.nginx.advice)
               \(BlobEngine.seaweedfs.advice)
 
@@ -29,13 +37,17 @@ struct BlobsCommand: ParsableCommand {
               magpie-bench blobs
               magpie-bench blobs --scale quick --json > results.jsonl
               magpie-bench blobs --only upload --kilobytes 16,256 --connections 1
+              magpie-bench blobs --only download --kilobytes 64 --tls on
             """)
 
-    @Option(help: "quick takes about half a minute, medium two minutes.")
+    @Option(help: "quick takes about a minute, medium four.")
     var scale = Scale.medium
 
     @Option(help: "Measure only one direction.")
     var only: BlobWorkload?
+
+    @Option(help: "Measure with TLS, without it, or both ways.")
+    var tls = TLS.both
 
     @Option(help: "Sizes of the files, numbers after commas.")
     var kilobytes = "64,4096"

@@ -20,15 +20,22 @@ final class MagpieBlobServer: DownloadServer, UploadServer {
 
     let engine = BlobEngine.magpie
     let port: Int
+    let certificate: LoopbackCertificate?
     private let nodes: MagpieNodes
     private let loop: any EventLoop
     private let token: String
 
     /// Returns when the user is signed in.
-    init(_ program: String, directory: String, port: Int, loop: any EventLoop) throws {
+    init(
+        _ program: String, directory: String, port: Int, certificate: LoopbackCertificate?,
+        loop: any EventLoop
+    ) throws {
+        self.certificate = certificate
         self.port = port
         self.loop = loop
-        nodes = try MagpieNodes(program, count: 1, directory: directory, port: port, loop: loop)
+        nodes = try MagpieNodes(
+            program, count: 1, directory: directory, port: port, loop: loop,
+            launch: .init(certificate: certificate))
         let api = nodes.clients[0]
         do {
             token = try loop.wait { try await api.register(named: "uploader").token }
@@ -43,7 +50,7 @@ final class MagpieBlobServer: DownloadServer, UploadServer {
     func stock(_ count: Int, of files: NumberedFiles) throws -> [String] {
         var blobs = [String](repeating: "", count: count)
         var numbers = (0..<count).makeIterator()
-        try TransferLoad(port: port, connections: 8, files: files).run {
+        try TransferLoad(to: self, connections: 8, files: files).run {
             numbers.next().map { upload($0, of: files) }
         } done: {
             blobs[$0.transfer.number] = try Self.decode(File.self, $0.body).blob

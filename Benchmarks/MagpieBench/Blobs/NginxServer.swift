@@ -5,14 +5,23 @@ import Foundation
 final class NginxServer: DownloadServer {
     let engine = BlobEngine.nginx
     let port: Int
+    let certificate: LoopbackCertificate?
     private let process: ChildProcess
     private let root: String
 
     /// Returns when nginx listens.
-    init(_ program: String, directory: String, port: Int) throws {
+    init(_ program: String, directory: String, port: Int, certificate: LoopbackCertificate?) throws
+    {
+        self.certificate = certificate
         self.port = port
         root = try Files.makeDirectory(directory + "/files")
         let spools = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"]
+        let tls = certificate.map {
+            """
+            ssl; ssl_protocols TLSv1.3;
+            ssl_certificate "\($0.path)"; ssl_certificate_key "\($0.keyPath)"
+            """
+        }
         try Files.write(
             """
             daemon off; pid pid; error_log stderr; \(geteuid() == 0 ? "user root;" : "")
@@ -22,7 +31,7 @@ final class NginxServer: DownloadServer {
                 \(spools.map { "\($0)_temp_path \($0);" }.joined(separator: " "))
                 access_log off; sendfile on; tcp_nopush on; open_file_cache max=2000;
                 keepalive_requests 100000000;
-                server { listen 127.0.0.1:\(port) reuseport; root files; }
+                server { listen 127.0.0.1:\(port) reuseport \(tls ?? ""); root files; }
             }
             """, to: directory + "/nginx.conf")
         process = try ChildProcess.server(

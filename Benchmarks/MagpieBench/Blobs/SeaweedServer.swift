@@ -11,23 +11,30 @@ final class SeaweedServer: UploadServer {
 
     let engine = BlobEngine.seaweedfs
     let port: Int
+    let certificate: LoopbackCertificate?
     private var children: [ChildProcess] = []
     /// Each stands for many ids in one volume: `FID_1`, `FID_2` and so on.
     private var fids: [String] = []
 
     /// Returns when uploads are possible. It uses `port`, the next, and the two 1,000 above.
-    init(_ program: String, directory: String, port: Int, loop: any EventLoop) throws {
+    init(
+        _ program: String, directory: String, port: Int, certificate: LoopbackCertificate?,
+        loop: any EventLoop
+    ) throws {
+        self.certificate = certificate
         self.port = port
         let data = try Files.makeDirectory(directory)
+        // These stand for the section `https.volume` of a security.toml.
+        let variables = certificate.map {
+            ["WEED_HTTPS_VOLUME_CERT=\($0.path)", "WEED_HTTPS_VOLUME_KEY=\($0.keyPath)"]
+        }
         func start(_ role: String, port: Int, _ options: [String]) throws {
             let address = [
                 "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-port=\(port)",
                 "-port.grpc=\(port + 1_000)",
             ]
-            children.append(
-                try .server(
-                    program, ["-logtostderr", role] + address + options, log: "\(data)/\(role).log")
-            )
+            let words = (variables ?? []) + [program, "-logtostderr", role] + address + options
+            children.append(try .server("/usr/bin/env", words, log: "\(data)/\(role).log"))
         }
         do {
             try start(

@@ -10,6 +10,7 @@ final class TransferLoad {
         let socket = Glibc.socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
         var unsent: [ArraySlice<UInt8>] = []
         var answer: TransferAnswer?
+        var tls: TLSSession?
 
         deinit { close(socket) }
     }
@@ -20,18 +21,20 @@ final class TransferLoad {
     private let connections: [Connection]
     private var buffer = [UInt8](repeating: 0, count: 256 << 10)
 
-    /// Connects to a port of 127.0.0.1.
-    init(port: Int, connections count: Int, files: NumberedFiles) throws {
+    /// Connects. A TLS handshake is part of each connection's first transfer.
+    init(to server: any BlobServer, connections count: Int, files: NumberedFiles) throws {
         self.files = files
         connections = (0..<count).map { _ in Connection() }
-        let address = try SocketAddress(ipAddress: "127.0.0.1", port: port)
+        let address = try SocketAddress(ipAddress: "127.0.0.1", port: server.port)
         for socket in connections.map(\.socket) {
             var on: Int32 = 1
             guard address.withSockAddr({ connect(socket, $0, socklen_t($1)) }) == 0,
                 setsockopt(socket, Int32(IPPROTO_TCP), TCP_NODELAY, &on, 4) == 0,
                 fcntl(socket, F_SETFL, O_NONBLOCK) == 0
-            else { throw Self.failure("connect to port \(port)") }
+            else { throw Self.failure("connect to port \(server.port)") }
         }
+        guard let context = server.certificate?.clients else { return }
+        for connection in connections { connection.tls = try TLSSession(context, to: address) }
     }
 
     /// Makes the transfers that `next` gives until it gives nil, and waits for their answers.
@@ -69,15 +72,24 @@ final class TransferLoad {
     private func begin(_ transfer: Transfer, on connection: Connection, _ checksEveryByte: Bool) {
         connection.answer = TransferAnswer(
             to: transfer, of: files, checksEveryByte: checksEveryByte)
-        guard transfer.isUpload else {
-            return connection.unsent = [(transfer.head + [13, 10])[...]]
+        if let tls = connection.tls {
+            tls.write(request(for: transfer))
+        } else {
+            connection.unsent = request(for: transfer)
         }
+    }
+
+    private func request(for transfer: Transfer) -> [ArraySlice<UInt8>] {
+        guard transfer.isUpload else { return [(transfer.head + [13, 10])[...]] }
         let fields = "Content-Type: application/octet-stream\r\nContent-Length: \(files.bytes)"
         let head = transfer.head + Array((fields + "\r\n\r\n").utf8) + transfer.stamp
-        connection.unsent = [head[...], files.rest[...]]
+        return [head[...], files.rest[...]]
     }
 
     private func send(on connection: Connection) throws {
+        if let output = try connection.tls?.takeOutput(), !output.isEmpty {
+            connection.unsent.append(output[...])
+        }
         while let part = connection.unsent.first {
             let flags = Int32(MSG_NOSIGNAL | (connection.unsent.count > 1 ? MSG_MORE : 0))
             let count = part.withUnsafeBytes {
@@ -94,7 +106,12 @@ final class TransferLoad {
             let count = recv(connection.socket, buffer.baseAddress, buffer.count, 0)
             if count == 0 { throw EngineError("the server closed a connection") }
             if count < 0, errno != EAGAIN { throw Self.failure("recv") }
-            try connection.answer?.take(.init(start: buffer.baseAddress, count: max(0, count)))
+            let bytes = UnsafeRawBufferPointer(start: buffer.baseAddress, count: max(0, count))
+            if let tls = connection.tls {
+                try tls.receive(bytes) { try connection.answer?.take($0) }
+            } else {
+                try connection.answer?.take(bytes)
+            }
         }
     }
 

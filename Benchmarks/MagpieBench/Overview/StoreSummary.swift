@@ -89,10 +89,9 @@ struct StoreSummary {
     private mutating func readBlobs(_ saved: SavedResults) throws {
         let results = try saved.all(BlobResult.self, with: "rate")
         for own in results where own.engine == .magpie {
-            let same = results.filter {
-                $0.workload == own.workload && $0.fileBytes == own.fileBytes
-            }
-            let name = "\(own.workload), \(ResultTable.number(Double(own.fileBytes >> 10))) KB"
+            let same = results.filter(own.isComparable)
+            let size = ResultTable.number(Double(own.fileBytes >> 10))
+            let name = "\(own.workload), \(size) KB\(own.hasTLS ? ", TLS" : "")"
             add(name, "files/s", isLowerBetter: false, same.map { ($0.engine.rawValue, $0.rate) })
         }
         for setup in try saved.all(BlobSetup.self, with: "engines") {

@@ -18,6 +18,16 @@ final class MagpieNodes {
     private let directory: String
     private let port: Int
 
+    /// What is special about a start.
+    struct Launch {
+        /// A program with its arguments, which runs `magpie` in its own process.
+        var wrapper: [String] = []
+        /// Further options of the server.
+        var options: [String] = []
+        /// With it, a single node speaks TLS.
+        var certificate: LoopbackCertificate?
+    }
+
     /// `cluster.json`, of which this is needed.
     private struct Index: Decodable {
         struct Node: Decodable {
@@ -30,18 +40,23 @@ final class MagpieNodes {
     /// Returns when they serve, at `port` and the ports after it.
     init(
         _ program: String, count: Int, shards: Int? = nil, directory: String, port: Int,
-        loop: any EventLoop
+        loop: any EventLoop, launch: Launch = Launch()
     ) throws {
         let data = try Files.makeDirectory(directory) + "/data"
         let command =
             count == 1
             ? ["serve", "--listen", "127.0.0.1:\(port)"]
             : ["cluster", "--nodes", "\(count)", "--port", "\(port)"]
+        var words = launch.wrapper + [program] + command + launch.options
+        words += ["--data", data, "--rate-limits", "off"]
+        if let shards { words += ["--shards", "\(shards)"] }
+        var (scheme, trust) = ("http", ServerTrust.system)
+        if let certificate = launch.certificate {
+            words += ["--tls-certificate", certificate.path, "--tls-key", certificate.keyPath]
+            (scheme, trust) = ("https", try ServerTrust(authorityFile: certificate.path))
+        }
         let process = try ChildProcess.server(
-            program,
-            command + ["--data", data, "--rate-limits", "off"]
-                + (shards.map { ["--shards", "\($0)"] } ?? []),
-            log: "\(directory)/magpie.log")
+            words[0], Array(words.dropFirst()), log: "\(directory)/magpie.log")
         let isReady = Pause.until(60) { process.hasSaid("ready") || !process.isRunning }
         guard isReady, process.isRunning else {
             let words = process.lastWords
@@ -59,8 +74,8 @@ final class MagpieNodes {
             let index = try Files.read(data + "/cluster.json")
             servers = try JSONDecoder().decode(Index.self, from: index).nodes.map(\.pid)
         }
-        pools = (port..<port + count).compactMap { ServerAddress("http://127.0.0.1:\($0)") }
-            .map { HTTPClient($0, on: loop, connectionsMax: 32) }
+        pools = (port..<port + count).compactMap { ServerAddress("\(scheme)://127.0.0.1:\($0)") }
+            .map { HTTPClient($0, trust: trust, on: loop, connectionsMax: 32) }
     }
 
     /// A caller of each node.
