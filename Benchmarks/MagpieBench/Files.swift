@@ -27,6 +27,12 @@ enum Files {
         }
     }
 
+    /// Whether there is an executable file, and no directory.
+    static func isProgram(_ path: String) -> Bool {
+        FileManager.default.isExecutableFile(atPath: path)
+            && !FileManager.default.fileExists(atPath: path + "/.")
+    }
+
     /// Writes a setting of this process in /proc/self, if the kernel allows it.
     static func setProcessOption(_ name: String, to value: String) {
         guard let file = fopen("/proc/self/" + name, "w") else { return }

@@ -17,7 +17,8 @@ struct MagpieBench: ParsableCommand {
         subcommands: [
             StorageCommand.self, SearchCommand.self, PresenceCommand.self, BlobsCommand.self,
             OverviewCommand.self, ReplicationCommand.self, ChatCommand.self, FeedsCommand.self,
-            GrowthCommand.self, ScaleCommand.self, DiskProbeCommand.self, VictimCommand.self,
+            GrowthCommand.self, ScaleCommand.self, CostCommand.self, DiskProbeCommand.self,
+            VictimCommand.self,
             SearchDriverCommand.self,
         ])
 }

@@ -67,8 +67,10 @@ get_presence_peers() {
     command -v redis-server >/dev/null || try_packages redis-server
 }
 
+get_cost_peers() { install_packages valgrind gcc; }
+
 get_blobs_peers() {
-    try_packages nginx wrk
+    try_packages nginx wrk openssl
     export PATH=$PATH:/usr/sbin
     link_conda_program seaweedfs weed || command -v weed >/dev/null ||
         say "Missing: SeaweedFS. To get it, $conda_advice."

@@ -1,7 +1,7 @@
 import ArgumentParser
 import Glibc
 
-/// The options that `chat`, `feeds`, `growth`, `scale` and `blobs` share.
+/// The options that `chat`, `feeds`, `growth`, `scale`, `cost` and `blobs` share.
 struct ServerOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(

@@ -66,6 +66,17 @@ final class ChildProcess {
         kill()
     }
 
+    /// SIGSTOP; returns when it has taken effect.
+    func suspend() {
+        guard process.isRunning else { return }
+        Glibc.kill(identifier, SIGSTOP)
+        _ = Pause.until(10) { ServerMeter.isSuspended(identifier) || !process.isRunning }
+    }
+
+    func resume() {
+        if process.isRunning { Glibc.kill(identifier, SIGCONT) }
+    }
+
     /// SIGKILL, if it still runs; returns when it has ended.
     func kill() {
         if process.isRunning { Glibc.kill(identifier, SIGKILL) }
@@ -141,6 +152,8 @@ struct ServerMeter {
         guard let end = text.lastIndex(of: ")") else { return [] }
         return text[end...].split(separator: " ").dropFirst()
     }
+
+    static func isSuspended(_ process: Int32) -> Bool { status(of: process).first == "T" }
 
     static func cpuSeconds(of process: Int32) -> Double {
         // utime, stime, cutime and cstime are fields 14 to 17.
