@@ -132,6 +132,7 @@ package final class Tree: Sendable {
         precondition(
             last < InternalKey.sequenceMax - UInt64(batch.count), "sequences have 56 bits")
         memtable.insert(batch, first: last + 1, places: places)
+        context.stamps.note(batch, endingAt: last + UInt64(batch.count))
         // The one store that makes the batch visible, after every link of its rows stands.
         published.store(last + UInt64(batch.count), ordering: .releasing)
         isWriting.store(false, ordering: .releasing)
@@ -229,6 +230,9 @@ package final class Tree: Sendable {
     func show(_ view: View, in state: inout State) {
         let old = state.view
         state.view = view
+        // A new view may bring other rows, as that of an ingest does, so it ends every watch.
+        let number = context.stamps.viewNumber.add(1, ordering: .sequentiallyConsistent).newValue
+        view.number.store(number, ordering: .relaxed)
         shown.store(Self.address(of: view), ordering: .sequentiallyConsistent)
         state.retired.append((old, store.cache.gate.closeEpoch()))
     }

@@ -1,4 +1,5 @@
 import SortedTable
+import Synchronization
 
 /// Everything a reader sees apart from a sequence: the tables, and the memtables before them.
 ///
@@ -17,6 +18,8 @@ final class View: Sendable {
     nonisolated(unsafe) let plans: UnsafeMutablePointer<ReadPlan>
     /// Nil when the tree holds all keys.
     let held: HeldRanges?
+    /// How many views the tree has shown before. It is set before readers can take the view.
+    let number: Atomic<UInt64> = Atomic(0)
 
     init(
         active: Memtable, frozen: [FrozenMemtable], keyspaces: [KeyspaceLevels], held: HeldRanges?

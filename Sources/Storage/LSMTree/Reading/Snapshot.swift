@@ -1,6 +1,7 @@
 import Bytes
 import Platform
 package import SortedTable
+import Synchronization
 
 /// The tree at one sequence. It never changes, whatever is written, cut or compacted meanwhile;
 /// it keeps the files it can see on disk, so it must not live for hours.
@@ -28,6 +29,11 @@ package final class Snapshot: Sendable {
             defer { tree.gate.leave(epochGuard) }
             return try find(keyspace, key, epochGuard).map { [UInt8]($0) }
         }
+    }
+
+    /// Begins to watch keys for changes since this snapshot. The watch does not keep the snapshot.
+    package func watch() -> RowWatch {
+        RowWatch(tree.stamps, sequence: sequence, viewNumber: view.number.load(ordering: .relaxed))
     }
 
     /// True when `key` has a value.
@@ -111,6 +117,7 @@ final class TreeContext: Sendable {
     let options: TreeOptions
     let places: KeyspacePlaces
     let gate: EpochGate
+    let stamps: WriteStamps = WriteStamps()
 
     init(options: TreeOptions, gate: EpochGate) {
         self.options = options
