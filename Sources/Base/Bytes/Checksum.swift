@@ -13,6 +13,11 @@ package enum Checksum {
         bytes.withUnsafeBytes { xxh3($0, seed: seed) }
     }
 
+    /// The same hash, with the processor's widest vectors. They pay for many kilobytes.
+    package static func xxh3(long bytes: UnsafeRawBufferPointer, seed: UInt64) -> UInt64 {
+        xxh3_wide(bytes.baseAddress, bytes.count, seed)
+    }
+
     /// The seed of a checksum that holds only at one place: mixes a file id with an offset, so
     /// bytes read from the wrong place fail their check.
     package static func seed(file: UInt64, offset: UInt64) -> UInt64 {

@@ -38,7 +38,7 @@ enum BlobFormat {
     /// The checksum of a page at `offset`.
     static func pageChecksum(_ page: UnsafeRawBufferPointer, salt: UInt64, offset: UInt64) -> UInt64
     {
-        Checksum.xxh3(page, seed: Checksum.seed(file: salt, offset: offset))
+        Checksum.xxh3(long: page, seed: Checksum.seed(file: salt, offset: offset))
     }
 }
 
