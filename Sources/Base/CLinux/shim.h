@@ -28,3 +28,10 @@ static inline void linux_schedule_as_batch(uint64_t slice_ns) {
     attributes.runtime = slice_ns;
     syscall(SYS_sched_setattr, 0, &attributes, 0);
 }
+
+// Reads into several buffers as preadv does, but only from the page cache: with RWF_NOWAIT, it
+// reads less or fails where it would wait for the disk. See preadv2(2).
+static inline long linux_read_cached(int descriptor, const void *parts, int count, int64_t offset) {
+    const long nowait = 8;
+    return syscall(SYS_preadv2, (long)descriptor, parts, (long)count, offset, 0L, nowait);
+}

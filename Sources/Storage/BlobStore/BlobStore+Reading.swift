@@ -28,6 +28,30 @@ extension BlobStore {
         }
     }
 
+    /// Fills `target` with whole pages of a blob from `offset` on, and checks them, without waiting
+    /// for the disk or for another thread. So an event loop may call it.
+    ///
+    /// - Returns: false if it cannot, for whatever reason. ``bytes(_:_:)`` then has the bytes or
+    ///   the error.
+    package func readIfCached(
+        _ hash: BlobHash, into target: UnsafeMutableRawBufferPointer, at offset: UInt64
+    ) -> Bool {
+        let found = state.withLockIfAvailable { state -> (BlobLocation, salt: UInt64)? in
+            guard let location = state.index.sound(hash),
+                let salt = state.index.volumes[location.volume]?.salt
+            else { return nil }
+            return (location, salt)
+        }
+        let count = UInt64(target.count)
+        guard let (location, salt) = found ?? nil, offset.isMultiple(of: Self.pageBytes),
+            offset < location.length, count <= location.length - offset,
+            count.isMultiple(of: Self.pageBytes) || offset + count == location.length,
+            let file = files.useIfOpen(location.volume)
+        else { return false }
+        let start = BlobFormat.pageOffset(record: location.offset, index: offset / Self.pageBytes)
+        return VolumePage.readIfCached(into: target, at: start, salt: salt, in: file)
+    }
+
     /// Checks every page of a blob, with little memory. `progress` is told the bytes of each step.
     package func verify(
         _ hash: BlobHash, progress: (UInt64) -> Void = { _ in }

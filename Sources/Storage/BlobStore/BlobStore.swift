@@ -155,6 +155,18 @@ package final class BlobStore: Sendable {
         try inSync { () throws(BlobError) in try syncAndMark() }
     }
 
+    /// Whether a blob of this length goes to the shared volume, and so shares its sync.
+    package func isShort(_ length: UInt64) -> Bool { length <= options.sharedBytesMax }
+
+    /// Has the disk begin to write the staged blobs, so that it works while the caller does. This
+    /// promises nothing.
+    package func startWriteback() {
+        guard let volume = state.withLock({ $0.shared }), volume.durableEnd < volume.end else {
+            return
+        }
+        volume.file.startWriteback(Int(volume.end - volume.durableEnd), at: volume.durableEnd)
+    }
+
     /// Returns once a short blob that was written to `location` is durable.
     func sync(_ hash: BlobHash, at location: BlobLocation) throws(BlobError) {
         try inSync { () throws(BlobError) in
@@ -194,15 +206,10 @@ package final class BlobStore: Sendable {
         let length = UInt64(bytes.count)
         let header = BlobRecordHeader(
             kind: .blob, length: length, mark: volume.durableEnd, hash: hash)
-        var record = header.encode(salt: volume.salt, offset: volume.end)
-        record.reserveCapacity(Int(BlobFormat.recordBytes(length)))
-        VolumePage.append(
-            bytes[...], salt: volume.salt, offset: volume.end + UInt64(BlobFormat.headerBytes),
-            to: &record)
-        let padding = Int(BlobFormat.recordBytes(length)) - record.count
-        record.append(contentsOf: repeatElement(0, count: padding))
         do throws(DiskError) {
-            try volume.file.write(record, at: volume.end)
+            try VolumePage.write(
+                bytes, behind: header.encode(salt: volume.salt, offset: volume.end),
+                at: volume.end, salt: volume.salt, to: volume.file)
         } catch {
             // Appending to a bad sector would fail every time.
             if error.reason == .inputOutput { state.withLock { $0.shared?.isSealed = true } }
@@ -213,7 +220,7 @@ package final class BlobStore: Sendable {
             throw .disk(error)
         }
         let location = BlobLocation(volume: volume.id, offset: volume.end, length: length)
-        let end = volume.end + UInt64(record.count)
+        let end = volume.end + BlobFormat.recordBytes(length)
         state.withLock { state in
             state.shared?.end = end
             state.shared?.blobEnd = end

@@ -60,6 +60,9 @@ final class VolumeFiles: Sendable {
     /// The volume's file, if it is open.
     func openFile(_ id: UInt64) -> (any File)? { state.withLock { $0.handles[id] } }
 
+    /// The same, which then counts as the latest used one.
+    func useIfOpen(_ id: UInt64) -> (any File)? { state.withLock { $0.use(id) } }
+
     /// Holds a handle that was opened elsewhere, as the latest used one.
     func keep(_ file: any File, of id: UInt64) {
         state.withLock { state in

@@ -3,6 +3,9 @@ import Platform
 
 /// Pages with their checksums.
 enum VolumePage {
+    /// From one page to the next.
+    private static let stepBytes: Int = BlobFormat.pageBytes + BlobFormat.checksumBytes
+
     /// The bytes of pages of a blob, checked.
     static func read(
         _ pages: Range<UInt64>, of location: BlobLocation, salt: UInt64, in file: any File
@@ -48,6 +51,62 @@ enum VolumePage {
         guard stored == computed else {
             throw corrupt("checksum \(String(stored, radix: 16))", String(computed, radix: 16))
         }
+    }
+
+    /// Fills `target` with whole pages from the one at `offset` on, if they are in the page cache
+    /// and intact. Only a blob's last page may be short.
+    static func readIfCached(
+        into target: UnsafeMutableRawBufferPointer, at offset: UInt64, salt: UInt64,
+        in file: any File
+    ) -> Bool {
+        let count = Int(BlobFormat.pages(UInt64(target.count)))
+        return withUnsafeTemporaryAllocation(of: UInt64.self, capacity: count) { checksums in
+            var parts: [UnsafeMutableRawBufferPointer] = []
+            parts.reserveCapacity(2 * count)
+            for index in 0..<count {
+                let page = target[(index * BlobFormat.pageBytes)...].prefix(BlobFormat.pageBytes)
+                parts.append(.init(rebasing: page))
+                parts.append(.init(checksums.extracting(index...index)))
+            }
+            guard file.readIfCached(into: parts, at: offset) else { return false }
+            return (0..<count).allSatisfy { index in
+                let place = offset + UInt64(index * stepBytes)
+                return UInt64(littleEndian: checksums[index])
+                    == BlobFormat.pageChecksum(.init(parts[2 * index]), salt: salt, offset: place)
+            }
+        }
+    }
+
+    /// Writes a record at `offset`: its header, the pages of `bytes` with their checksums, and its
+    /// padding. The bytes go to the file without a copy.
+    static func write(
+        _ bytes: [UInt8], behind header: [UInt8], at offset: UInt64, salt: UInt64, to file: any File
+    ) throws(DiskError) {
+        let count = Int(BlobFormat.pages(UInt64(bytes.count)))
+        let added = Int(BlobFormat.recordBytes(UInt64(bytes.count))) - bytes.count
+        let result = bytes.withUnsafeBytes { content in
+            // These are all other bytes of the record, in their order.
+            var frame = header + repeatElement(0, count: added - header.count)
+            return frame.withUnsafeMutableBytes { frame in
+                var parts = [UnsafeRawBufferPointer(rebasing: frame[..<header.count])]
+                var start = header.count
+                for index in 0..<count {
+                    let page = UnsafeRawBufferPointer(
+                        rebasing: content[(index * BlobFormat.pageBytes)...]
+                            .prefix(BlobFormat.pageBytes))
+                    let place = BlobFormat.pageOffset(record: offset, index: UInt64(index))
+                    let checksum = BlobFormat.pageChecksum(page, salt: salt, offset: place)
+                    frame.storeBytes(
+                        of: checksum.littleEndian, toByteOffset: start, as: UInt64.self)
+                    parts.append(page)
+                    parts.append(.init(rebasing: frame[start...].prefix(BlobFormat.checksumBytes)))
+                    start += BlobFormat.checksumBytes
+                }
+                parts.append(.init(rebasing: frame[start...]))
+                return Result { () throws(DiskError) in try file.write(parts: parts, at: offset) }
+            }
+        }
+        try result.get()
     }
 
     /// Appends the pages of `bytes`, the first at `offset`, with their checksums.

@@ -48,6 +48,14 @@ final class SimulatedFile: File {
         }
     }
 
+    func readIfCached(into parts: [UnsafeMutableRawBufferPointer], at offset: UInt64) -> Bool {
+        var position = offset
+        return parts.allSatisfy { part in
+            defer { position += UInt64(part.count) }
+            return (try? read(into: part, at: position)) == part.count
+        }
+    }
+
     func write(_ source: UnsafeRawBufferPointer, at offset: UInt64) throws(DiskError) {
         try checkWritable("pwrite")
         guard let position = Int(exactly: offset), position <= 1 << 40 else {

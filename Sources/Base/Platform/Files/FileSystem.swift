@@ -166,6 +166,9 @@ package protocol File: AnyObject, Sendable {
     /// Reads up to `target.count` bytes at `offset`; fewer only at the end of the file.
     func read(into target: UnsafeMutableRawBufferPointer, at offset: UInt64) throws(DiskError)
         -> Int
+    /// Fills `parts` with the bytes from `offset` on, if that needs no wait for the disk.
+    /// Otherwise, and after any error, it returns false. An event loop may call it.
+    func readIfCached(into parts: [UnsafeMutableRawBufferPointer], at offset: UInt64) -> Bool
     /// Says that a range will be read soon, so that the disk can fetch many ranges at once.
     func prefetch(_ count: Int, at offset: UInt64)
     /// The bytes of the file as they are now, to be read at any place. The file must not change
@@ -173,6 +176,8 @@ package protocol File: AnyObject, Sendable {
     func map() throws(DiskError) -> MappedBytes
     /// Writes all of `source` at `offset`.
     func write(_ source: UnsafeRawBufferPointer, at offset: UInt64) throws(DiskError)
+    /// Writes `parts` one behind the other, from `offset` on.
+    func write(parts: [UnsafeRawBufferPointer], at offset: UInt64) throws(DiskError)
     /// Makes all written bytes and the size durable (fdatasync). A failure is never retried: the
     /// caller must stop trusting the file.
     func sync() throws(DiskError)
@@ -203,6 +208,18 @@ extension File {
             }
         }
         return try read(into: target, at: offset)
+    }
+
+    /// A file that cannot tell leaves all reads to ``read(into:at:)``.
+    package func readIfCached(
+        into parts: [UnsafeMutableRawBufferPointer], at offset: UInt64
+    ) -> Bool { false }
+
+    /// Joins the parts for one write.
+    package func write(parts: [UnsafeRawBufferPointer], at offset: UInt64) throws(DiskError) {
+        var bytes: [UInt8] = []
+        for part in parts { bytes.append(contentsOf: part) }
+        try write(bytes, at: offset)
     }
 
     /// A file in memory has no holes.
