@@ -184,8 +184,15 @@ package final class MediaKeeper: Sendable {
     package func onReadLane(_ job: @escaping LanePool.Job) -> Bool { site.readers.run(job) }
 
     /// Reads from this node's volumes, blocking on the disk; nil unless the bytes are here intact.
-    package func readHere(_ record: BlobRecord, _ range: Range<UInt64>) -> [UInt8]? {
+    private func readHere(_ record: BlobRecord, _ range: Range<UInt64>) -> [UInt8]? {
         site.blobs.name(of: record).flatMap { site.read([$0], range) }
+    }
+
+    /// Fills `target` with checked bytes of a file if that needs no waiting; false if it does.
+    package func readIfCached(
+        _ record: BlobRecord, into target: UnsafeMutableRawBufferPointer, at offset: UInt64
+    ) -> Bool {
+        site.blobs.readIfCached(record.name, into: target, at: offset)
     }
 
     private func readFromPeers(

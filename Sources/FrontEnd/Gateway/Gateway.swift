@@ -51,7 +51,9 @@ package final class Gateway: Sendable {
                 loops: SocketLoops(
                     group, node: node.sockets, host: host, configuration: configuration,
                     audit: audit),
-                host: host, publicURL: node.sockets.facts.publicURL, nodeURLs: nodeURLs))
+                host: host, publicURL: node.sockets.facts.publicURL,
+                downloads: DownloadDesk(node.downloads, limits: configuration.linkCache),
+                nodeURLs: nodeURLs))
     }
 
     /// From now on this is a relay's front end: sockets ask `node`, and requests go to `forwarder`.

@@ -69,6 +69,8 @@ package struct GatewayConfiguration: Sendable {
     /// Bytes of a connection's first buffer to read into: small, since NIO keeps its buffers while
     /// the connection is idle. A browser's upgrade without cookies fits.
     package let firstReceiveBytes = 1_024
+    /// What is kept for repeated downloads.
+    var linkCache: LinkCache.Limits = LinkCache.Limits()
     /// An HTTP connection that fills its buffers gets larger ones, up to this size.
     package let httpReceiveBytes = 64 << 10
     /// The same for a WebSocket.

@@ -21,6 +21,12 @@ final class FakeNode: SocketPort, RegistrationPort, SignInPort, ProfilePort, Peo
         var readEnd: UInt64 = 0
         var damagedFrom = UInt64.max
         var closedBlobs = 0
+        var openedBlobs = 0
+        /// Links that were opened under the present number stay current; none do under nil.
+        var linkEpoch: Int?
+        var barrierRefusal: ServiceError?
+        var arePagesCached = true
+        var cachedReads = 0
         var networks: [String] = []
         var searches: [SearchQuery] = []
         /// How long users are to rest.
@@ -445,10 +451,8 @@ final class FakeNode: SocketPort, RegistrationPort, SignInPort, ProfilePort, Peo
         reply(answer, .failure(.diskIsFull))
     }
 
-    func openBlob(
-        _ access: BlobAccess, readAhead: UInt64,
-        answer: @escaping Answer<(port: any BlobPort, firstBytes: [UInt8])>
-    ) {
+    func openBlob(_ access: BlobAccess, answer: @escaping Answer<any BlobPort>) {
+        change { $0.openedBlobs += 1 }
         let id: BlobID
         var expiry: Milliseconds?
         switch access {
@@ -463,7 +467,7 @@ final class FakeNode: SocketPort, RegistrationPort, SignInPort, ProfilePort, Peo
             return reply(answer, .failure(ServiceError(.notFound, "no such media")))
         }
         let port = FakeBlob(self, id: id, type: blob.type, bytes: blob.bytes, expiresAtMs: expiry)
-        reply(answer, .success((port, Array(blob.bytes.prefix(Int(readAhead))))))
+        reply(answer, .success(port))
     }
 }
 

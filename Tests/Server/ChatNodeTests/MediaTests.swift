@@ -23,8 +23,8 @@ import Testing
         for (view, person) in zip(views, people) {
             let port = try #require(
                 try world.call {
-                    $0.ports.downloads.openBlob(.user(view.blob, person), readAhead: 0, answer: $1)
-                }?.get().port)
+                    $0.ports.downloads.openBlob(.user(view.blob, person), answer: $1)
+                }?.get())
             let read = world.call { port.read(0..<5_000, answer: $1) }
             #expect(try read?.get() == bytes)
         }

@@ -107,6 +107,11 @@ package struct ClusterRows: RowView, Sendable {
         return pieces
     }
 
+    /// Whether another node answers for a key.
+    func isRemote(_ keyspace: Keyspace, _ key: [UInt8]) -> Bool {
+        stretch(of: keyspace, at: key).remoteShard != nil
+    }
+
     /// Who has a key, and up to which first two bytes the keys behind it are theirs, too.
     private func stretch(of keyspace: Keyspace, at key: [UInt8]) -> (
         last: UInt16, remoteShard: UInt32?

@@ -13,10 +13,7 @@ package protocol UploadsPort: Sendable {
 
 /// Opens files for reading.
 package protocol DownloadPort: Sendable {
-    /// Opens a file, and may read up to `readAhead` of its first bytes on the way.
-    func openBlob(
-        _ access: BlobAccess, readAhead: UInt64,
-        answer: @escaping Answer<(port: any BlobPort, firstBytes: [UInt8])>)
+    func openBlob(_ access: BlobAccess, answer: @escaping Answer<any BlobPort>)
 }
 
 /// An upload to be.
@@ -128,4 +125,13 @@ package protocol BlobPort: Sendable {
     var expiresAtMs: Milliseconds? { get }
     /// Reads at most 1 MiB, checksums verified.
     func read(_ range: Range<UInt64>, answer: @escaping Answer<[UInt8]>)
+    /// Fills `target` with verified bytes from `offset` on, if that needs no waiting. It succeeds
+    /// only for bytes that begin at a multiple of 64 KiB, and end at one or with the file.
+    func readIfCached(into target: UnsafeMutableRawBufferPointer, at offset: UInt64) -> Bool
+    /// Passes the read barrier that opening the URL again would pass, and calls `next` with nil or
+    /// with a refusal. Unlike an answer, `next` runs inline if there is nothing to wait for.
+    func confirm(_ next: @escaping @Sendable (ServiceError?) -> Void)
+    /// True if the URL would open the same again, by what this node knows. Behind ``confirm(_:)``,
+    /// the node knows of all that was acknowledged before. False only says to open it again.
+    var isCurrent: Bool { get }
 }

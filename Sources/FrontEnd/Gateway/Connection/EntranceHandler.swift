@@ -53,7 +53,7 @@ final class EntranceHandler: ChannelDuplexHandler, RemovableChannelHandler {
     private let isFull: Bool
     private var neighbours: Neighbours
     /// Adds the HTTP handlers behind this one and returns those that a WebSocket does without.
-    private let becomeHTTP: () throws -> [any RemovableChannelHandler]
+    private let becomeHTTP: (FileHandler.Outlet) throws -> [any RemovableChannelHandler]
     /// Says that there will be none.
     private let becomeSocket: () -> Void
     private var state = State.open
@@ -70,7 +70,7 @@ final class EntranceHandler: ChannelDuplexHandler, RemovableChannelHandler {
 
     init(
         reception: Reception, isSecure: Bool, isFull: Bool, neighbours: Neighbours,
-        becomeHTTP: @escaping () throws -> [any RemovableChannelHandler],
+        becomeHTTP: @escaping (FileHandler.Outlet) throws -> [any RemovableChannelHandler],
         becomeSocket: @escaping () -> Void
     ) {
         self.reception = reception
@@ -217,7 +217,10 @@ final class EntranceHandler: ChannelDuplexHandler, RemovableChannelHandler {
             hasDecided = true
             idle = IdleWatch(context.channel, timeout: reception.configuration.idleTimeout)
             do {
-                neighbours.http = try becomeHTTP()
+                let encoder = try context.pipeline.syncOperations.context(
+                    handler: neighbours.encoder)
+                neighbours.http = try becomeHTTP(
+                    FileHandler.Outlet(encoder: encoder) { self.noteAnswer(context) })
             } catch {
                 context.close(promise: nil)
                 return
@@ -247,15 +250,20 @@ final class EntranceHandler: ChannelDuplexHandler, RemovableChannelHandler {
             context.write(data, promise: promise)
         case .end:
             context.write(data, promise: promise)
-            exchanges.answered()
-            noteActivity()
-            guard case .held = state, exchanges.areAnswered else { return }
-            // Behind the flush of this answer.
-            let turn = NIOLoopBound((self, context), eventLoop: context.eventLoop)
-            context.eventLoop.execute {
-                let (entrance, context) = turn.value
-                entrance.resume(context)
-            }
+            noteAnswer(context)
+        }
+    }
+
+    /// An answer is written in full, and is flushed next.
+    private func noteAnswer(_ context: ChannelHandlerContext) {
+        exchanges.answered()
+        noteActivity()
+        guard case .held = state, exchanges.areAnswered else { return }
+        // Behind the flush of this answer.
+        let turn = NIOLoopBound((self, context), eventLoop: context.eventLoop)
+        context.eventLoop.execute {
+            let (entrance, context) = turn.value
+            entrance.resume(context)
         }
     }
 

@@ -81,8 +81,8 @@ struct GatewayChannel: ServerChildChannel, HTTPChannelHandler {
         let entrance = EntranceHandler(
             reception: reception, isSecure: isSecure, isFull: isFull,
             neighbours: EntranceHandler.Neighbours(encoder: encoder, decoder: decoder),
-            becomeHTTP: {
-                let (asynchronous, removable) = try addHTTP(channel, logger, isSecure)
+            becomeHTTP: { outlet in
+                let (asynchronous, removable) = try addHTTP(channel, logger, isSecure, outlet)
                 http.succeed(asynchronous)
                 return removable
             }, becomeSocket: { http.succeed(nil) })
@@ -91,7 +91,7 @@ struct GatewayChannel: ServerChildChannel, HTTPChannelHandler {
 
     /// Returns Hummingbird's channel, and the handlers before it.
     private func addHTTP(
-        _ channel: any Channel, _ logger: Logger, _ isSecure: Bool
+        _ channel: any Channel, _ logger: Logger, _ isSecure: Bool, _ outlet: FileHandler.Outlet
     ) throws -> (HTTP, [any RemovableChannelHandler]) {
         let codec = HTTP1ToHTTPServerCodec(secure: isSecure)
         let connection = HTTPConnectionStateHandler(logger: logger)
@@ -99,7 +99,7 @@ struct GatewayChannel: ServerChildChannel, HTTPChannelHandler {
         try channel.syncOptions?.setOption(.tcpOption(Self.unsentMark), value: 64 << 10)
         let stall = StallHandler(interval: configuration.stallTimeout, answers: reception.answers)
         try channel.pipeline.syncOperations.addHandler(stall, position: .first)
-        let files = FileHandler(reception: reception, peer: channel.peer)
+        let files = FileHandler(reception: reception, peer: channel.peer, outlet: outlet)
         try channel.pipeline.syncOperations.addHandlers([files, codec, connection])
         let asynchronous = try HTTP(
             wrappingChannelSynchronously: channel,

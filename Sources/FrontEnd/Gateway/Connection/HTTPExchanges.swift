@@ -25,6 +25,7 @@ struct HTTPExchanges {
         isLast =
             !head.isKeepAlive || head.method == .CONNECT || head.headers.contains(name: "upgrade")
         isVersion10 = head.version == .http1_0
+        guard isLast || head.headers.contains(name: "connection") else { return head }
         var head = head
         head.headers.remove(name: "connection")
         if isLast { head.headers.add(name: "connection", value: "close") }

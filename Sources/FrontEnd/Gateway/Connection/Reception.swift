@@ -22,17 +22,22 @@ final class Reception: Sendable {
         let host: any EdgeHost
         let publicURL: String?
         let nodeURLs: @Sendable () -> [String]
+        /// Nil on a relay.
+        let downloads: DownloadDesk?
 
         init(
             _ back: Back, loops: SocketLoops, host: any EdgeHost, publicURL: String?,
-            nodeURLs: @escaping @Sendable () -> [String] = { [] }
+            downloads: DownloadDesk? = nil, nodeURLs: @escaping @Sendable () -> [String] = { [] }
         ) {
             self.back = back
             self.loops = loops
             self.host = host
             self.publicURL = publicURL
             self.nodeURLs = nodeURLs
+            self.downloads = downloads
         }
+
+        var node: NodePorts? { if case .node(let node, _, _) = back { node } else { nil } }
 
         var relayDesk: RelayDesk? { if case .node(_, _, let desk) = back { desk } else { nil } }
     }

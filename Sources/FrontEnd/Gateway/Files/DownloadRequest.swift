@@ -5,25 +5,32 @@ import Session
 
 /// What a request for a file asks for, and how it is answered: 200, 206, 304 or 416.
 struct DownloadRequest: Sendable {
-    /// The right that the URL claims; nil if it has no signature.
-    let signed: BlobAccess?
-    private let isSaved: Bool
+    /// Whether the file is to be saved, whatever its type.
+    let isSaved: Bool
     private let range: String?
     private let ifRange: String?
     private let ifNoneMatch: String?
 
-    init(_ blob: BlobID, _ query: FormQuery, _ fields: HTTPHeaders) throws {
-        if let signature = query["s"], let expiry = try query.number("e") {
-            let link = MediaLink(blob: blob, place: try Self.place(query), expiresAtMs: expiry)
-            signed = .signed(link, signature: signature)
-        } else {
-            signed = nil
-        }
+    init(_ query: FormQuery, _ fields: HTTPHeaders) {
         // Browsers ignore a link's `download` attribute if the link leads to another origin.
-        isSaved = query["download"] == "1"
+        self.init(isSaved: query["download"] == "1", fields)
+    }
+
+    init(isSaved: Bool, _ fields: HTTPHeaders) {
+        self.isSaved = isSaved
         range = fields.joined("range")
-        ifRange = fields.joined("if-range")
+        ifRange = range == nil ? nil : fields.joined("if-range")
         ifNoneMatch = fields.joined("if-none-match")
+    }
+
+    /// Whether the answer is the whole file in any case.
+    var isUnconditional: Bool { range == nil && ifNoneMatch == nil }
+
+    /// The right that a URL claims; nil if it has no signature.
+    static func signedAccess(to blob: BlobID, _ query: FormQuery) throws -> BlobAccess? {
+        guard let signature = query["s"], let expiry = try query.number("e") else { return nil }
+        let link = MediaLink(blob: blob, place: try place(query), expiresAtMs: expiry)
+        return .signed(link, signature: signature)
     }
 
     /// What a signed URL names.
@@ -47,30 +54,14 @@ struct DownloadRequest: Sendable {
         return .message(conversation, seq)
     }
 
-    /// Opens the file and reads the first piece, so that a file that can't be had gets an error
-    /// instead of a broken connection. The answer comes on a lane of the node.
-    func open(
-        _ access: BlobAccess, at node: any DownloadPort, nowMs: Milliseconds,
-        answer: @escaping Answer<FileAnswer>
-    ) {
-        let readAhead = range == nil && ifNoneMatch == nil ? UInt64(FileAnswer.pieceBytes) : 0
-        node.openBlob(access, readAhead: readAhead) { opened in
-            switch opened {
-            case .failure(let error): answer(.failure(error))
-            case .success(let (port, firstBytes)): deliver(port, firstBytes, nowMs, answer)
-            }
-        }
-    }
-
-    private func deliver(
-        _ port: any BlobPort, _ firstBytes: [UInt8], _ nowMs: Milliseconds,
-        _ answer: @escaping Answer<FileAnswer>
-    ) {
+    /// Answers with the first piece read, so that a file that can't be had gets an error instead of
+    /// a broken connection. The answer comes inline or on a lane of the node.
+    func deliver(_ port: any BlobPort, nowMs: Milliseconds, answer: @escaping Answer<FileAnswer>) {
         let view = port.view
-        let etag = "\"" + view.blob.description + "\""
-        let lifeMs = port.expiresAtMs.map { $0 - min($0, nowMs) }
-        var head = HTTPResponseHead(
-            version: .http1_1, status: .ok, headers: fields(view, etag, lifeMs: lifeMs))
+        let etag = Self.tag(of: view)
+        var head = HTTPResponseHead(version: .http1_1, status: .ok, headers: fields(of: view))
+        head.headers.add(
+            name: "Cache-Control", value: Self.caching(until: port.expiresAtMs, nowMs: nowMs))
         var wanted = 0..<view.size
         if EntityTag.matches(ifNoneMatch, etag) {
             (head.status, wanted) = (.notModified, 0..<0)
@@ -93,24 +84,32 @@ struct DownloadRequest: Sendable {
         }
         head.headers.add(name: "Content-Length", value: String(wanted.count))
         let body = FileAnswer.Rest(port: port, range: wanted)
-        guard firstBytes.isEmpty, !wanted.isEmpty else {
-            return answer(.success(FileAnswer(head: head, first: body.piece(firstBytes))))
+        if let first = body.readIfCached() {
+            return answer(.success(FileAnswer(head: head, first: first)))
         }
         body.read { [head] in answer($0.map { FileAnswer(head: head, first: $0) }) }
     }
 
-    private func fields(_ view: BlobView, _ etag: String, lifeMs: Milliseconds?) -> HTTPHeaders {
+    private static func tag(of view: BlobView) -> String { "\"" + view.blob.description + "\"" }
+
+    /// The value of `Cache-Control` for a file whose link is good until a time.
+    static func caching(until expiresAtMs: Milliseconds?, nowMs: Milliseconds) -> String {
+        guard let expiresAtMs else { return "private, no-cache" }
+        let seconds = (expiresAtMs - min(expiresAtMs, nowMs)) / 1_000
+        return "private, max-age=" + String(seconds) + ", immutable"
+    }
+
+    /// The fields that depend neither on the time nor on the range.
+    func fields(of view: BlobView) -> HTTPHeaders {
         let type = MediaDisposition.sanitized(view.type)
-        let caching = lifeMs.map { "private, max-age=\($0 / 1_000), immutable" }
         return [
-            "Content-Type": MediaDisposition.delivered(type), "ETag": etag,
+            "Content-Type": MediaDisposition.delivered(type), "ETag": Self.tag(of: view),
             "Accept-Ranges": "bytes",
             "Content-Disposition": MediaDisposition.field(type, name: view.name, isSaved: isSaved),
             "X-Content-Type-Options": "nosniff", "Content-Security-Policy": MediaDisposition.policy,
             // A cache must not give a page of another origin an answer without its permission.
             "Vary": "Origin",
             "Cross-Origin-Resource-Policy": "same-origin",
-            "Cache-Control": caching ?? "private, no-cache",
         ]
     }
 }

@@ -22,25 +22,42 @@ struct FileAnswer: Sendable {
         let port: any BlobPort
         let range: Range<UInt64>
 
+        /// The bytes of the next piece. It ends at a multiple of its size, so that later pieces
+        /// consist of whole pages.
+        private var next: Range<UInt64> {
+            let size = UInt64(FileAnswer.pieceBytes)
+            return range.prefix(Int(size - range.lowerBound % size))
+        }
+
+        /// Reads the next piece straight into its buffer, if that needs no waiting.
+        func readIfCached() -> Piece? {
+            let part = next
+            var bytes = ByteBufferAllocator().buffer(capacity: part.count)
+            if part.isEmpty { return piece(bytes) }
+            let count = bytes.writeWithUnsafeMutableBytes(minimumWritableBytes: part.count) {
+                let target = UnsafeMutableRawBufferPointer(rebasing: $0[..<part.count])
+                return port.readIfCached(into: target, at: part.lowerBound) ? part.count : 0
+            }
+            return count == 0 ? nil : piece(bytes)
+        }
+
         /// Reads the next piece. It is copied on the thread that read it, not on the event loop.
         func read(answer: @escaping Answer<Piece>) {
-            let part = range.prefix(FileAnswer.pieceBytes)
+            let part = next
             port.read(part) { result in
                 answer(
                     result.flatMap { bytes in
                         bytes.count == part.count
-                            ? .success(piece(bytes))
+                            ? .success(piece(ByteBuffer(bytes: bytes)))
                             : .failure(ServiceError(.internal, "the media ended early"))
                     })
             }
         }
 
         /// The piece that the first bytes of the range make.
-        func piece(_ bytes: [UInt8]) -> Piece {
-            let left = range.dropFirst(bytes.count)
-            return Piece(
-                bytes: ByteBuffer(bytes: bytes),
-                rest: left.isEmpty ? nil : Rest(port: port, range: left))
+        private func piece(_ bytes: ByteBuffer) -> Piece {
+            let left = range.dropFirst(bytes.readableBytes)
+            return Piece(bytes: bytes, rest: left.isEmpty ? nil : Rest(port: port, range: left))
         }
     }
 

@@ -1,5 +1,4 @@
 import ChatModel
-import HTTPTypes
 import NIOCore
 import NIOHTTP1
 import Session
@@ -8,8 +7,8 @@ import WireProtocol
 /// Answers each ``FileRequest`` on the event loop, ahead of Hummingbird's router.
 ///
 /// A routed request changes threads at every `await`, which costs more than moving a short file.
-/// Here it goes to the node's lanes and comes back, so the loop never waits for the disk. The
-/// handlers before this one see an ordinary exchange, and their limits on time and memory hold.
+/// Here it goes to the node's lanes only for what may wait for the disk. Answers leave encoded, but
+/// the connection's limits on time and memory hold for them as for any other.
 ///
 /// Answers keep the order of their requests. A transfer behind a request that the router still has
 /// goes to the router too. Whatever arrives behind a transfer waits here, and no more is read from
@@ -20,12 +19,20 @@ final class FileHandler: ChannelDuplexHandler, RemovableChannelHandler {
     typealias OutboundIn = HTTPServerResponsePart
     typealias OutboundOut = HTTPServerResponsePart
 
+    /// The way out for answers that are encoded already.
+    struct Outlet {
+        /// What is written to the encoder's context passes the encoder by.
+        let encoder: ChannelHandlerContext
+        /// Tells ``EntranceHandler`` that an answer is whole.
+        let noteAnswer: () -> Void
+    }
+
     private enum State {
         case idle
         /// The answer, or its next piece, is not here yet.
         case working
         /// These wait for room in the connection's buffer.
-        case beginning(FileAnswer)
+        case beginning(head: ByteBuffer, FileAnswer.Piece)
         case continuing(FileAnswer.Piece)
         case ending
     }
@@ -38,8 +45,9 @@ final class FileHandler: ChannelDuplexHandler, RemovableChannelHandler {
 
     private let reception: Reception
     private let peer: IPAddress?
-    /// Nil once the handler has left the pipeline.
+    /// These are nil once the handler has left the pipeline.
     private var context: ChannelHandlerContext?
+    private var outlet: Outlet?
     private var state = State.idle
     private var waiting = CircularBuffer<Arrival>(initialCapacity: 1)
     private var isReadHeld = false
@@ -51,8 +59,11 @@ final class FileHandler: ChannelDuplexHandler, RemovableChannelHandler {
     private var routedCount = 0
     /// The newest request is answered here, so the router must not see its body and its end.
     private var ownsRequest = false
+    /// What Hummingbird was last told of the connection's buffer.
+    private var isWritableForRouter: Bool = true
 
-    init(reception: Reception, peer: IPAddress?) {
+    init(reception: Reception, peer: IPAddress?, outlet: Outlet) {
+        self.outlet = outlet
         self.reception = reception
         self.peer = peer
     }
@@ -60,7 +71,7 @@ final class FileHandler: ChannelDuplexHandler, RemovableChannelHandler {
     func handlerAdded(context: ChannelHandlerContext) { self.context = context }
 
     func handlerRemoved(context: ChannelHandlerContext) {
-        self.context = nil
+        (self.context, outlet) = (nil, nil)
         upload.take()?.fail(Routes.brokenBody)
     }
 
@@ -90,14 +101,15 @@ final class FileHandler: ChannelDuplexHandler, RemovableChannelHandler {
 
     private func take(_ arrival: Arrival, _ context: ChannelHandlerContext) {
         waiting.append(arrival)
-        serveWaiting(context)
+        serveWaiting(context, hasWaited: false)
     }
 
     /// Goes on with whatever was held back.
     private func resume() {
         guard let context else { return }
+        passOnWritability(context)
         if !waiting.isEmpty {
-            serveWaiting(context)
+            serveWaiting(context, hasWaited: true)
             context.fireChannelReadComplete()
         }
         if isReadHeld { read(context: context) }
@@ -107,7 +119,7 @@ final class FileHandler: ChannelDuplexHandler, RemovableChannelHandler {
         }
     }
 
-    private func serveWaiting(_ context: ChannelHandlerContext) {
+    private func serveWaiting(_ context: ChannelHandlerContext, hasWaited: Bool) {
         while let arrival = waiting.popFirst() {
             switch (arrival, state) {
             case (.part(.body(var bytes)), _) where ownsRequest:
@@ -119,7 +131,7 @@ final class FileHandler: ChannelDuplexHandler, RemovableChannelHandler {
                 upload.take()?.fail(Routes.brokenBody)
                 waiting.prepend(.endOfInput)
             case (.part(.head(let head)), .idle):
-                ownsRequest = routedCount == 0 && begin(head, on: context.eventLoop)
+                ownsRequest = routedCount == 0 && begin(head, hasWaited, on: context.eventLoop)
                 if ownsRequest { continue }
                 routedCount += 1
                 context.fireChannelRead(wrapInboundOut(.head(head)))
@@ -132,62 +144,38 @@ final class FileHandler: ChannelDuplexHandler, RemovableChannelHandler {
         }
     }
 
-    /// Begins to answer a request; false if it is the router's.
-    private func begin(_ head: HTTPRequestHead, on loop: any EventLoop) -> Bool {
-        guard let house = reception.house, case .node(let node, _, _) = house.back,
+    /// Begins to answer a request; false if it is the router's. One that has waited behind another
+    /// takes a lane even if its link is known, so that a pipeline does not keep the loop to itself.
+    private func begin(_ head: HTTPRequestHead, _ hasWaited: Bool, on loop: any EventLoop) -> Bool {
+        guard let house = reception.house, let downloads = house.downloads,
             let request = FileRequest(
-                head, uploadBytesMax: node.sockets.facts.limits.mediaBytes)
+                head, links: hasWaited ? nil : downloads.links,
+                uploadBytesMax: house.node?.sockets.facts.limits.mediaBytes ?? 0)
         else { return false }
         state = .working
-        let answer = answering(head, in: house, on: loop)
+        let reply = FileReply(to: head, by: self, on: loop, reception, house)
         let caller = Caller(
             peer: peer, isSecure: false, host: nil, trusted: reception.policy.trustedProxies,
             field: { head.headers[$0] })
         if let refusal = reception.crowd.refusal(ofRequestFrom: caller.network) {
-            answer(.failure(refusal))
+            reply.send(.failure(refusal))
             return true
         }
         switch request {
-        case .download(let request, let access):
-            request.open(
-                access, at: node.downloads, nowMs: house.host.wallMilliseconds(),
-                answer: answer)
+        case .download(let download): downloads.serve(download, reply)
         case .upload(let request, let token, let encoding):
+            guard let node = house.node else { preconditionFailure("only a node has downloads") }
             let links = node.sockets.links
             upload = IncomingUpload(request, token: token, to: node, on: loop) { result in
                 // The node answers on the apply lane, which has no time for encoding.
-                loop.execute { answer(result.map { FileAnswer(uploaded: $0, encoding, links) }) }
+                loop.execute {
+                    reply.send(result.map { FileAnswer(uploaded: $0, encoding, links) })
+                }
             } madeRoom: { [weak self] in
                 self?.resume()
             }
         }
         return true
-    }
-
-    /// Completes an answer as ``FrontDesk`` and Hummingbird would, and brings it to the loop.
-    private func answering(
-        _ head: HTTPRequestHead, in house: Reception.House, on loop: any EventLoop
-    ) -> Answer<FileAnswer> {
-        let crossOrigin = CrossOrigin(
-            isOptions: false, field: { head.headers[$0.canonicalName] },
-            accepted: { reception.origins })
-        let bound = NIOLoopBound(self, eventLoop: loop)
-        return { [reception] result in
-            var answer =
-                switch result {
-                case .success(let answer): answer
-                case .failure(let error): FileAnswer(refusal: error)
-                }
-            for field in crossOrigin?.fields ?? []
-            where !answer.head.headers[field.name.rawName].contains(field.value) {
-                answer.head.headers.add(name: field.name.rawName, value: field.value)
-            }
-            answer.head.headers.add(
-                name: "Date", value: reception.date.text(nowMs: house.host.wallMilliseconds()))
-            let write = { @Sendable [answer] in bound.value.proceed(.beginning(answer)) }
-            guard answer.head.status == .tooManyRequests else { return loop.execute(write) }
-            loop.scheduleTask(in: reception.refusalPause(in: house), write)
-        }
     }
 
     // MARK: Answers
@@ -198,34 +186,49 @@ final class FileHandler: ChannelDuplexHandler, RemovableChannelHandler {
     }
 
     func channelWritabilityChanged(context: ChannelHandlerContext) {
-        context.fireChannelWritabilityChanged()
+        passOnWritability(context)
         proceed(state)
+    }
+
+    /// Each file of 64 KB fills the buffer for a moment, and Hummingbird has nothing to write then.
+    private func passOnWritability(_ context: ChannelHandlerContext) {
+        guard case .idle = state, context.channel.isWritable != isWritableForRouter else { return }
+        isWritableForRouter.toggle()
+        context.fireChannelWritabilityChanged()
+    }
+
+    /// Sends the answer to the request that this handler has taken.
+    func send(_ head: ByteBuffer, _ first: FileAnswer.Piece) {
+        proceed(.beginning(head: head, first))
     }
 
     /// Enters a state, and writes what it holds if there is room. A write may call back here, so
     /// the state is left before it.
     private func proceed(_ next: State) {
         state = next
-        guard let context, context.channel.isActive, context.channel.isWritable else { return }
+        guard let outlet, case let out = outlet.encoder, out.channel.isActive,
+            out.channel.isWritable
+        else { return }
         switch next {
         case .idle, .working: break
-        case .beginning(let answer):
+        case .beginning(let head, let first):
             state = .working
-            context.write(wrapOutboundOut(.head(answer.head)), promise: nil)
-            context.write(wrapOutboundOut(.body(.byteBuffer(answer.first.bytes))), promise: nil)
-            guard let rest = answer.first.rest else { return end(context) }
-            context.flush()
-            read(rest, on: context.eventLoop)
+            out.write(NIOAny(head), promise: nil)
+            guard let rest = first.rest else { return end(with: first.bytes, outlet) }
+            out.writeAndFlush(NIOAny(first.bytes), promise: nil)
+            read(rest, on: out.eventLoop)
         case .continuing(let piece):
             state = .working
-            context.writeAndFlush(wrapOutboundOut(.body(.byteBuffer(piece.bytes))), promise: nil)
-            if let rest = piece.rest { read(rest, on: context.eventLoop) } else { proceed(.ending) }
+            out.writeAndFlush(NIOAny(piece.bytes), promise: nil)
+            if let rest = piece.rest { read(rest, on: out.eventLoop) } else { proceed(.ending) }
         case .ending:
             state = .working
-            end(context)
+            end(with: ByteBuffer(), outlet)
         }
     }
 
+    /// Later pieces come from a lane. The loop runs all its tasks before it looks at its sockets
+    /// again, so a chain of reads on the loop would hold up the other connections.
     private func read(_ rest: FileAnswer.Rest, on loop: any EventLoop) {
         let bound = NIOLoopBound(self, eventLoop: loop)
         rest.read { result in
@@ -239,9 +242,12 @@ final class FileHandler: ChannelDuplexHandler, RemovableChannelHandler {
         }
     }
 
-    private func end(_ context: ChannelHandlerContext) {
+    private func end(with bytes: ByteBuffer, _ outlet: Outlet) {
+        let written = outlet.encoder.write(NIOAny(bytes))
+        outlet.noteAnswer()
+        outlet.encoder.flush()
         // A stop closes an idle connection, which would drop bytes that have not left yet.
-        context.writeAndFlush(wrapOutboundOut(.end(nil))).assumeIsolated().whenSuccess {
+        written.assumeIsolated().whenSuccess {
             self.state = .idle
             self.resume()
         }

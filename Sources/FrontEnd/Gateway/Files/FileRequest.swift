@@ -6,19 +6,28 @@ import WireProtocol
 /// A request that ``FileHandler`` answers: a well-formed transfer of a file on a kept connection.
 enum FileRequest {
     /// A GET of a signed link.
-    case download(DownloadRequest, BlobAccess)
+    struct Download: Sendable {
+        let target: String
+        let access: BlobAccess
+        let request: DownloadRequest
+        /// What an earlier download of the same URL has left.
+        let known: KnownLink?
+    }
+
+    case download(Download)
     /// A POST of a file with a known length.
     case upload(UploadRequest, token: String, answerIn: WireEncoding)
 
     private static let downloadPrefix = "/media/"
 
     /// Nil for a request that is the router's.
-    init?(_ head: HTTPRequestHead, uploadBytesMax: @autoclosure () -> UInt64) {
+    init?(_ head: HTTPRequestHead, links: LinkCache?, uploadBytesMax: @autoclosure () -> UInt64) {
         let fields = head.headers
         let isUpload = head.method == .POST && head.uri == Routes.uploadPath
         // ``HTTPExchanges`` leaves `Connection` only in a connection's last request.
         guard isUpload || head.method == .GET && head.uri.hasPrefix(Self.downloadPrefix),
-            !fields.contains(name: "connection"), !fields.contains(name: "transfer-encoding"),
+            head.version == .http1_1, !fields.contains(name: "connection"),
+            !fields.contains(name: "transfer-encoding"),
             !fields.contains(name: RelayFields.token)
         else { return nil }
         if isUpload {
@@ -32,11 +41,24 @@ enum FileRequest {
             self = .upload(request, token: token, answerIn: encoding)
         } else {
             guard !fields.contains(name: "content-length"),
-                let (blob, query) = Self.split(head.uri),
-                let request = try? DownloadRequest(blob, query, fields), let access = request.signed
+                let download = Self.download(head.uri, fields, known: links?[head.uri])
             else { return nil }
-            self = .download(request, access)
+            self = .download(download)
         }
+    }
+
+    private static func download(
+        _ target: String, _ fields: HTTPHeaders, known: KnownLink?
+    ) -> Download? {
+        if let known {
+            let request = DownloadRequest(isSaved: known.isSaved, fields)
+            return Download(target: target, access: known.access, request: request, known: known)
+        }
+        guard let (blob, query) = split(target),
+            let access = try? DownloadRequest.signedAccess(to: blob, query)
+        else { return nil }
+        return Download(
+            target: target, access: access, request: DownloadRequest(query, fields), known: nil)
     }
 
     private static func split(_ target: String) -> (BlobID, FormQuery)? {

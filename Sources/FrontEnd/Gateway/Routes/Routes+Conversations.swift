@@ -110,7 +110,7 @@ extension Routes {
         }
         if let picture = patch.profile.picture, patch.title != nil || !patch.rules.isEmpty {
             _ = try await answer {
-                node.downloads.openBlob(.user(picture, identity), readAhead: 0, answer: $0)
+                node.downloads.openBlob(.user(picture, identity), answer: $0)
             }
         }
         for rule in patch.rules { _ = try await submit(.setRule(id, rule), by: identity, context) }

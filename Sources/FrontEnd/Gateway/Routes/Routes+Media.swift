@@ -101,16 +101,22 @@ extension Routes {
         _ request: Request, _ context: GatewayContext
     ) async throws -> Response {
         let id: BlobID = try context.identifier("blob")
-        let asked = try DownloadRequest(
-            id, FormQuery(request.uri.query), HTTPHeaders(request.headers))
+        let query = FormQuery(request.uri.query)
+        let asked = DownloadRequest(query, HTTPHeaders(request.headers))
         let access: BlobAccess
-        if let signed = asked.signed {
+        if let signed = try DownloadRequest.signedAccess(to: id, query) {
             access = signed
         } else {
             access = .user(id, try await identity(request, reading: .slots([id.slot])))
         }
-        let download = try await answer {
-            asked.open(access, at: node.downloads, nowMs: host.wallMilliseconds(), answer: $0)
+        let download = try await answer { (done: @escaping Answer<FileAnswer>) in
+            node.downloads.openBlob(access) { [host] opened in
+                switch opened {
+                case .failure(let error): done(.failure(error))
+                case .success(let port):
+                    asked.deliver(port, nowMs: host.wallMilliseconds(), answer: done)
+                }
+            }
         }
         let head = try HTTPResponse(download.head)
         return Response(

@@ -41,6 +41,8 @@ package final class Read: Sendable {
     /// Whether it has asked another node.
     package var isBegun: Bool { number.load(ordering: .relaxed) > 0 }
 
+    var owners: SlotOwners { registry.store.owners }
+
     var map: ShardMap { rows.remote?.map ?? ownMap }
 
     /// Calls `done` on the apply lane once all requests are answered. False if too much waits.

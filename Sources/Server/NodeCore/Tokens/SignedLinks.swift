@@ -46,6 +46,9 @@ package struct SignedLinks: MediaLinks {
             type: record.type, contentHash: record.contentHash)
     }
 
+    /// The number of the key that signs now.
+    package var keyNumber: UInt64 { key.number }
+
     /// True when `signature` was made here for this link.
     package func isGenuine(_ link: MediaLink, signature text: String) -> Bool {
         HMAC.isEqual(Array(text.utf8), Array(signature(link).utf8))

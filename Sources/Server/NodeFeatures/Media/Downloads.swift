@@ -7,11 +7,17 @@ import ShardStore
 
 /// Opens files for those who may read them.
 package final class Downloads: DownloadPort {
-    typealias Opened = (port: any BlobPort, firstBytes: [UInt8])
+    /// All that a link's right to a file was derived from.
+    fileprivate struct Grounds {
+        let slots: [Slot]
+        let keyNumber: UInt64
+        /// Nil if the rows cannot be watched.
+        let rows: ReadWatch?
+    }
 
-    private let shards: Shards
-    private let media: MediaKeeper
-    private let signer: SignedLinks
+    fileprivate let shards: Shards
+    fileprivate let media: MediaKeeper
+    fileprivate let signer: SignedLinks
 
     package init(shards: Shards, media: MediaKeeper, signer: SignedLinks) {
         self.shards = shards
@@ -21,9 +27,11 @@ package final class Downloads: DownloadPort {
 
     /// Opens a blob for one with a signed URL, or for its uploader. The right follows from what
     /// shows it, as that is at this moment on any node.
-    func openBlob(_ access: BlobAccess, readAhead: UInt64, answer: @escaping Answer<Opened>) {
+    func openBlob(_ access: BlobAccess, answer: @escaping Answer<any BlobPort>) {
         switch access {
         case .signed(let link, let signature):
+            // The number comes first, so that a key that changes meanwhile ends the link.
+            let keyNumber = signer.keyNumber
             guard signer.isGenuine(link, signature: signature),
                 link.expiresAtMs > shards.wallMs
             else {
@@ -31,51 +39,83 @@ package final class Downloads: DownloadPort {
                     .permissionDenied, "the URL has expired or is not ours: read the entry again")
                 return shards.refuse(answer, error)
             }
-            open(link, readAhead: readAhead, answer: answer)
+            open(link, signedWith: keyNumber, answer: answer)
         case .user(let blob, let identity):
             shards.read(.slots([blob.slot]), by: identity, answer) { [self] queries in
-                (try find(blob, for: identity.user, by: nil, in: queries), [])
+                let (record, name) = try find(blob, for: identity.user, at: nil, in: queries)
+                return OpenBlob(self, record, name: name, expiresAtMs: nil, grounds: nil)
             }
         }
     }
 
-    /// A link names no user who would wait for a turn on the read lanes. So one job reads its rows
-    /// and its first bytes, on a lane that reads files.
-    private func open(_ link: MediaLink, readAhead: UInt64, answer: @escaping Answer<Opened>) {
+    /// A link names no user who would wait for a turn on the read lanes. So its rows are read on a
+    /// lane that reads files.
+    private func open(
+        _ link: MediaLink, signedWith keyNumber: UInt64, answer: @escaping Answer<any BlobPort>
+    ) {
         let slots = [link.blob.slot, link.place?.slot].compactMap { $0 }
         shards.run(shards.fresh(.slots(slots)), on: { [media] in media.onReadLane($0) }, answer) {
             [self] read in
-            let blob = try find(link.blob, for: nil, by: link, in: shards.queries(read))
-            return (blob, media.readHere(blob.record, 0..<min(readAhead, blob.record.size)) ?? [])
+            let ((record, name), rows) = try read.watching {
+                try find(link.blob, for: nil, at: link.place, in: $0)
+            }
+            return OpenBlob(
+                self, record, name: name, expiresAtMs: link.expiresAtMs,
+                grounds: Grounds(slots: slots, keyNumber: keyNumber, rows: rows))
         }
     }
 
     private func find(
-        _ blob: BlobID, for asker: UserID?, by link: MediaLink?, in queries: Queries
-    ) throws -> OpenBlob {
+        _ blob: BlobID, for asker: UserID?, at place: MediaPlace?,
+        in queries: ChatQueries<some RowView>
+    ) throws -> (BlobRecord, name: String?) {
         let none = ServiceError(.notFound, "no such blob")
         guard let record = try queries.blob(blob), asker == nil || record.uploader == asker else {
             throw none
         }
-        let place = link?.place
         let name = try place.map { try queries.name(of: record, at: $0) }
         guard try name.map({ $0 != nil }) ?? queries.mayLoad(asker, blob) else { throw none }
         guard media.mayHave(record) else { throw MediaKeeper.damaged }
-        let view = BlobView(
-            blob: blob, url: "", size: record.size, type: record.type,
-            contentHash: record.contentHash, name: name ?? nil)
-        return OpenBlob(media: media, record: record, view: view, expiresAtMs: link?.expiresAtMs)
+        return (record, name ?? nil)
     }
 }
 
 /// A blob that may be read: each piece is checked before it is shown.
-private struct OpenBlob: BlobPort {
-    let media: MediaKeeper
-    let record: BlobRecord
+private final class OpenBlob: BlobPort {
     let view: BlobView
     let expiresAtMs: Milliseconds?
+    private let node: Downloads
+    private let record: BlobRecord
+    /// Nil for a blob that was opened without a link.
+    private let grounds: Downloads.Grounds?
+
+    init(
+        _ node: Downloads, _ record: BlobRecord, name: String?, expiresAtMs: Milliseconds?,
+        grounds: Downloads.Grounds?
+    ) {
+        view = BlobView(
+            blob: record.blob, url: "", size: record.size, type: record.type,
+            contentHash: record.contentHash, name: name)
+        self.expiresAtMs = expiresAtMs
+        self.node = node
+        self.record = record
+        self.grounds = grounds
+    }
+
+    func confirm(_ next: @escaping @Sendable (ServiceError?) -> Void) {
+        node.shards.confirm(node.shards.fresh(.slots(grounds?.slots ?? [])), next)
+    }
+
+    var isCurrent: Bool {
+        grounds?.keyNumber == node.signer.keyNumber && expiresAtMs ?? 0 > node.shards.wallMs
+            && grounds?.rows?.isUnchanged == true
+    }
 
     func read(_ range: Range<UInt64>, answer: @escaping Answer<[UInt8]>) {
-        media.read(record, range.clamped(to: 0..<record.size), answer: answer)
+        node.media.read(record, range.clamped(to: 0..<record.size), answer: answer)
+    }
+
+    func readIfCached(into target: UnsafeMutableRawBufferPointer, at offset: UInt64) -> Bool {
+        node.media.readIfCached(record, into: target, at: offset)
     }
 }

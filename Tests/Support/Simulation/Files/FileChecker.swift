@@ -95,14 +95,15 @@ final class FileChecker: @unchecked Sendable {
         let expected = contents[blob]?.bytes ?? []
         let isHere = member.node?.blobs.contains(BlobName.file(blob).hash) == true
         world.call(member, timeoutMs: 30_000) { (node, answer: @escaping Answer<[UInt8]>) in
-            node.downloads.openBlob(
-                Self.access(node.sockets.links.url(for: blob, in: place), blob, place),
-                readAhead: 1_000
-            ) {
-                opened in
+            let access = Self.access(node.sockets.links.url(for: blob, in: place), blob, place)
+            node.downloads.openBlob(access) { opened in
                 switch opened {
-                case .success(let (port, first)):
-                    port.read(UInt64(first.count)..<port.view.size) {
+                case .success(let port):
+                    var first = [UInt8](repeating: 0, count: Int(min(port.view.size, 64 << 10)))
+                    if !first.withUnsafeMutableBytes({ port.readIfCached(into: $0, at: 0) }) {
+                        first = []
+                    }
+                    port.read(UInt64(first.count)..<port.view.size) { [first] in
                         answer($0.map { first + $0 })
                     }
                 case .failure(let error): answer(.failure(error))

@@ -102,13 +102,13 @@ private struct NodeOrigin: FileOrigin {
     }
 
     func authorize(answer: @escaping Answer<UInt64>) {
-        node.downloads.openBlob(access, readAhead: 0) { answer($0.map(\.port.view.size)) }
+        node.downloads.openBlob(access) { answer($0.map(\.view.size)) }
     }
 
     func fetch(_ range: Range<UInt64>, answer: @escaping Answer<[UInt8]>) {
-        node.downloads.openBlob(access, readAhead: 0) { result in
+        node.downloads.openBlob(access) { result in
             switch result {
-            case .success(let (port, _)): port.read(range, answer: answer)
+            case .success(let port): port.read(range, answer: answer)
             case .failure(let error): answer(.failure(error))
             }
         }
