@@ -156,6 +156,11 @@ package final class MediaKeeper: Sendable {
         return blob
     }
 
+    /// Draws an id in the slot of another, so that the records of both can share a log entry.
+    package func newBlobID(_ random: any RandomSource, beside other: BlobID) -> BlobID {
+        BlobID(hash: random.bytes(16)).moved(toSlotOf: other)
+    }
+
     /// Answers once a majority of the voters has synced a file that is durable here.
     package func spread(_ record: BlobRecord, answer: @escaping Answer<Void>) {
         guard stock.claim(record.name) else { return answer(.failure(Self.damaged)) }

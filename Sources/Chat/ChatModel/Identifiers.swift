@@ -95,6 +95,12 @@ package struct Identifier<Kind>: Hashable, Comparable, Sendable, CustomStringCon
             of: Kind.self == UserKind.self ? .accounts : .conversations)
     }
 
+    /// The identifier with its first bits, which name its slot, taken from another.
+    package func moved(toSlotOf other: Self) -> Self {
+        let rest: UInt64 = 1 << 50 - 1
+        return Self(high: other.high & ~rest | high & rest, low: low)
+    }
+
     /// UUID text in lower case.
     package var description: String {
         String(unsafeUninitializedCapacity: 36) { text in

@@ -26,7 +26,7 @@ package struct LocationFilter: Sendable {
     /// Takes the next bytes and returns those that are ready, which may be none.
     package mutating func take(_ bytes: [UInt8]) -> [UInt8] {
         if case .other = format, held.isEmpty { return bytes }
-        held += bytes
+        if held.isEmpty { held = bytes } else { held += bytes }
         // Waiting for twice the reach keeps the copying linear, however small the pieces are.
         return held.count < 2 * Self.reach ? [] : release(held.count - Self.reach)
     }

@@ -140,7 +140,8 @@ final class NodeBuilder {
         quota: quotas.media, signer: signer, bytesMax: limits.mediaBytes, random: random,
         fail: storage.opening.fail)
     lazy var uploads = Uploads(
-        shards: shards, writer: uploadWriter, seats: quotas.uploads, quota: quotas.media,
+        shards: shards, signIns: signIns, writer: uploadWriter, seats: quotas.uploads,
+        quota: quotas.media,
         signer: signer, lifeMs: configuration.media.strayMs)
 
     // MARK: Apply and live sessions

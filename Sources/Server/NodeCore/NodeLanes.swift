@@ -15,8 +15,9 @@ package final class NodeLanes: Sendable {
     package let hashers: FairLanes
     /// Writes uploads.
     package let blobs: LanePool
-    /// These sync uploads. A short file does not queue behind the megabytes of a long one.
-    package let shortSyncs: LanePool
+    /// Finishes short uploads in batches. They do not queue behind the megabytes of long ones.
+    package let shortUploads: LanePool
+    /// Syncs long uploads.
     package let longSyncs: LanePool
     package let searchers: FairLanes
     /// Runs the long reads of retention and backups.
@@ -36,8 +37,9 @@ package final class NodeLanes: Sendable {
             scheduler: scheduler)
         blobs = LanePool(
             name: "blob", count: pools.uploads, limit: NodeLimits.blobJobsMax, scheduler: scheduler)
-        shortSyncs = LanePool(
-            name: "blob-short", count: 1, limit: NodeLimits.blobJobsMax, scheduler: scheduler)
+        shortUploads = LanePool(
+            name: "blob-short", count: pools.uploads, limit: NodeLimits.blobJobsMax,
+            scheduler: scheduler)
         longSyncs = LanePool(
             name: "blob-long", count: pools.fileWrites, limit: NodeLimits.blobJobsMax,
             scheduler: scheduler)
@@ -53,7 +55,7 @@ package final class NodeLanes: Sendable {
         readers.stop()
         searchers.stop()
         blobs.stop()
-        shortSyncs.stop()
+        shortUploads.stop()
         longSyncs.stop()
         upkeep.stop()
     }

@@ -13,7 +13,7 @@ package struct PoolSizes: Sendable, Equatable {
     package var searches: Int
     /// Lanes for password hashes.
     package var hashes: Int
-    /// Lanes that write and hash uploads.
+    /// Lanes that write and hash the pieces of uploads, and as many that finish short uploads.
     package var uploads: Int
     /// Lanes that read files.
     package var fileReads: Int

@@ -438,6 +438,14 @@ final class FakeNode: SocketPort, RegistrationPort, SignInPort, ProfilePort, Peo
         reply(answer, .success(FakeUpload(self, type: request.type)))
     }
 
+    func beginUpload(
+        _ request: UploadRequest, token: String, answer: @escaping Answer<any UploadPort>
+    ) {
+        authenticate(.token(token), reading: .slots([])) { [self] result in
+            answer(result.map { _ in FakeUpload(self, type: request.type) })
+        }
+    }
+
     // Tests/Outside/files/test_resumable.py tries these with a real node.
     func createUpload(_: UploadRequest, by _: Identity, answer: @escaping Answer<UploadState>) {
         reply(answer, .failure(.diskIsFull))

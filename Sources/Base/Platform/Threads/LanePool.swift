@@ -5,6 +5,8 @@ package final class LanePool: Sendable {
     /// What a lane runs.
     package typealias Job = @Sendable () -> Void
 
+    /// How many jobs may wait in all.
+    package let limit: Int
     private let mailboxes: [Mailbox<Job>]
     private let lanes: [any Lane]
     private let next = Atomic<Int>(0)
@@ -12,6 +14,7 @@ package final class LanePool: Sendable {
     /// `count` lanes that share `limit` waiting jobs evenly.
     package init(name: String, count: Int, limit: Int, scheduler: any Scheduler) {
         precondition(count > 0, "a pool needs a lane")
+        self.limit = limit
         lanes = (0..<count).map { scheduler.lane("\(name)-\($0)") }
         mailboxes = lanes.map { lane in
             Mailbox(limit: max(1, limit / count), lane: lane) { jobs in
@@ -19,6 +22,9 @@ package final class LanePool: Sendable {
             }
         }
     }
+
+    /// How many lanes there are.
+    package var count: Int { lanes.count }
 
     /// Runs `job` on some lane; false when the queue is full, and then it never runs.
     package func run(_ job: @escaping Job) -> Bool {

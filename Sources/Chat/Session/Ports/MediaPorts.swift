@@ -4,6 +4,9 @@ package import ChatModel
 package protocol UploadsPort: Sendable {
     func beginUpload(
         _ request: UploadRequest, by identity: Identity, answer: @escaping Answer<any UploadPort>)
+    /// The same for whoever has this token, which saves a turn on the read lanes.
+    func beginUpload(
+        _ request: UploadRequest, token: String, answer: @escaping Answer<any UploadPort>)
     func createUpload(
         _ request: UploadRequest, by identity: Identity, answer: @escaping Answer<UploadState>)
     func resumeUpload(

@@ -24,20 +24,14 @@ final class IncomingUpload {
     /// Begins the upload. `answer` is called once, on any thread, and `madeRoom` on the loop
     /// whenever ``take(_:)`` may take more.
     init(
-        _ request: UploadRequest, token: String, to node: NodePorts, on loop: any EventLoop,
+        _ request: UploadRequest, token: String, to node: any UploadsPort, on loop: any EventLoop,
         answer: @escaping Answer<BlobView>, madeRoom: @escaping () -> Void
     ) {
         self.loop = loop
         self.answer = answer
         self.madeRoom = madeRoom
         missingBytes = request.size ?? 0
-        let (uploads, resume) = (node.uploads, resumption())
-        node.signIns.authenticate(.token(token), reading: .slots([])) { result in
-            switch result {
-            case .success(let identity): uploads.beginUpload(request, by: identity, answer: resume)
-            case .failure(let error): resume(.failure(error))
-            }
-        }
+        node.beginUpload(request, token: token, answer: resumption())
     }
 
     /// Takes as many of the bytes as there is room for, and leaves the others.
@@ -46,8 +40,11 @@ final class IncomingUpload {
             if case .over = state { return bytes.moveReaderIndex(to: bytes.writerIndex) }
             let room = min(FileAnswer.pieceBytes - piece.count, Int(clamping: missingBytes))
             let count = min(bytes.readableBytes, FileAnswer.pieceBytes - piece.count)
-            // A length that is only announced gets memory once the node has admitted the upload.
-            if case .opening = state {} else { piece.reserveCapacity(piece.count + room) }
+            if piece.capacity < piece.count + count {
+                // Until the upload is admitted, its memory follows the bytes that have come.
+                let trusted = if case .opening = state { piece.count + 2 * count } else { room }
+                piece.reserveCapacity(piece.count + min(room, trusted))
+            }
             bytes.readSlice(length: count)?.withUnsafeReadableBytes { piece.append(contentsOf: $0) }
             missingBytes -= min(missingBytes, UInt64(count))
             handOver()

@@ -160,7 +160,8 @@ final class ResumableUpload: @unchecked Sendable {
                 try sink.append(readPart(index))
                 return assemble(sink, from: index + 1)
             }
-            let made = try sink.stage(as: blob, by: terms.user).record
+            try sink.stage(as: blob)
+            let made = sink.record(of: blob, by: terms.user)
             try sink.sync(made)
             record = made
             writer.publish(made, answer: end)

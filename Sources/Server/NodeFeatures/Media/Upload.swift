@@ -7,6 +7,13 @@ import Synchronization
 
 /// An upload in one request. Its pieces go to the sink on a blob lane, one at a time.
 final class Upload: UploadPort {
+    /// An upload with its last bytes, and who waits for it.
+    struct Ending: Sendable {
+        fileprivate let upload: Upload
+        fileprivate let last: [UInt8]
+        fileprivate let answer: Answer<BlobView>
+    }
+
     private static let over = ServiceError(.conflict, "the upload is over")
 
     private let writer: UploadWriter
@@ -32,7 +39,8 @@ final class Upload: UploadPort {
     func append(_ bytes: [UInt8], answer: @escaping Answer<Void>) {
         writer.onBlobLane(orRefuse: answer) { [self] in
             guard !isOver.load(ordering: .relaxed) else { throw Self.over }
-            try take(bytes)
+            try admit(bytes)
+            try sink.append(bytes)
             answer(.success(()))
         }
     }
@@ -43,30 +51,70 @@ final class Upload: UploadPort {
             reservation.release()
             answer(result)
         }
+        if writer.blobs.isShort(sink.sentBytes + UInt64(last.count)) {
+            let ending = Ending(upload: self, last: last, answer: end)
+            return writer.addToBatch(ending, bytes: Int(sink.sentBytes) + last.count, orRefuse: end)
+        }
         writer.onBlobLane(orRefuse: end) { [self] in
-            guard !isOver.exchange(true, ordering: .relaxed) else { throw Self.over }
-            do {
-                if !last.isEmpty { try take(last) }
-            } catch {
-                sink.abandon()
-                throw error
-            }
-            let (record, sharesSync) = try sink.stage(as: writer.newBlobID(), by: reservation.user)
-            writer.onSyncLane(isShared: sharesSync, orRefuse: end) { [self] in
+            let blob = writer.newBlobID()
+            try stage(with: last, as: blob)
+            let record = sink.record(of: blob, by: reservation.user)
+            writer.onSyncLane(orRefuse: end) { [self] in
                 try sink.sync(record)
-                writer.publish(record, mayBeGuest: isGuest, answer: end) { [writer] in
-                    writer.blobs.remove(record.name)
-                }
+                publish(record, answer: end)
             }
         }
     }
 
-    private func take(_ bytes: [UInt8]) throws {
+    /// Finishes short uploads together. They are hashed while the disk writes them, one sync makes
+    /// all durable, and their records reach the log at once. An upload that fails fails alone.
+    static func finish(_ batch: [Ending]) {
+        guard let writer = batch.first?.upload.writer else { return }
+        func succeeds(_ ending: Ending, _ step: (Upload) throws -> Void) -> Bool {
+            do {
+                try step(ending.upload)
+                return true
+            } catch {
+                ending.answer(.failure(writer.blobFailure(error)))
+                return false
+            }
+        }
+        let staged = zip(batch, writer.newBlobIDs(count: batch.count)).filter { ending, blob in
+            succeeds(ending) { try $0.stage(with: ending.last, as: blob) }
+        }
+        writer.blobs.startWriteback()
+        let hashed = staged.map { ending, blob in
+            (ending, ending.upload.sink.record(of: blob, by: ending.upload.reservation.user))
+        }
+        let durable = hashed.filter { ending, record in
+            succeeds(ending) { try $0.sink.sync(record) }
+        }
+        for (ending, record) in durable { ending.upload.publish(record, answer: ending.answer) }
+    }
+
+    private func stage(with last: [UInt8], as blob: BlobID) throws {
+        guard !isOver.exchange(true, ordering: .relaxed) else { throw Self.over }
+        do {
+            if !last.isEmpty { try admit(last) }
+        } catch {
+            sink.abandon()
+            throw error
+        }
+        try sink.stage(with: last, as: blob)
+    }
+
+    private func publish(_ record: BlobRecord, answer: @escaping Answer<BlobView>) {
+        writer.publish(record, mayBeGuest: isGuest, answer: answer) { [writer] in
+            writer.blobs.remove(record.name)
+        }
+    }
+
+    /// Throws unless the limit, the quota and the disk allow these bytes, too.
+    private func admit(_ bytes: [UInt8]) throws {
         let total = sink.sentBytes + UInt64(bytes.count)
         try writer.requireAllowed(size: total)
         try reservation.grow(to: total)
         try writer.requireRoom(for: UInt64(bytes.count))
-        try sink.append(bytes)
     }
 
     func abandon() {

@@ -19,43 +19,52 @@ final class UploadSink: @unchecked Sendable {
     private var sentDigest = SHA256Stream()
     /// Of what is stored.
     private var digest = SHA256Stream()
+    /// What is written and not in `digest` yet.
+    private var unhashed: [[UInt8]] = []
+    private let isPicture: Bool
     /// The beginning of a picture, which says how large it is.
     private var head: [UInt8] = []
     private(set) var sentBytes: UInt64 = 0
 
     init(_ request: UploadRequest, into blobs: BlobStore) throws {
         self.request = request
+        isPicture = request.type.lowercased().hasPrefix("image/")
         writer = try blobs.begin()
     }
 
     func append(_ bytes: [UInt8]) throws {
-        sentBytes += UInt64(bytes.count)
-        if request.contentHash != nil { sentDigest.update(bytes) }
-        try write(filter.take(bytes))
+        try take(bytes)
+        hash()
     }
 
-    /// Checks and writes the whole file; a refusal leaves nothing. ``sync(_:)`` must follow.
-    func stage(as blob: BlobID, by user: UserID) throws -> (record: BlobRecord, sharesSync: Bool) {
+    /// Takes the last bytes, and checks and writes the whole file; a refusal leaves nothing.
+    /// ``record(of:by:)`` and ``sync(_:)`` must follow. The last bytes are not hashed yet, so
+    /// that the disk can work meanwhile.
+    func stage(with last: [UInt8] = [], as blob: BlobID) throws {
         do {
-            let record = try finish(as: blob, by: user)
-            return (record, try writer.stage(as: record.name))
+            try take(last)
+            try write(filter.finish())
+            if let claimed = request.contentHash, claimed != sentDigest.finish() {
+                throw ServiceError(
+                    .invalidArgument, "X-Content-SHA256: the content has another hash")
+            }
+            if let size = request.size, size != sentBytes {
+                throw ServiceError(.invalidArgument, "Content-Length: the content has another size")
+            }
+            #if PlantedBugs
+                // The name is then made of the hash, so ``sync(_:)`` stages the file.
+                if PlantedBug.shareBytes.isOn { return }
+            #endif
+            _ = try writer.stage(as: BlobName.file(blob).hash)
         } catch {
             writer.abandon()
             throw error
         }
     }
 
-    /// Makes the staged file durable on this node.
-    func sync(_ record: BlobRecord) throws { _ = try writer.finish(as: record.name) }
-
-    private func finish(as blob: BlobID, by user: UserID) throws -> BlobRecord {
-        try write(filter.finish())
-        if let claimed = request.contentHash, claimed != sentDigest.finish() {
-            throw ServiceError(.invalidArgument, "X-Content-SHA256: the content has another hash")
-        }
-        if let size = request.size, size != sentBytes {
-            throw ServiceError(.invalidArgument, "Content-Length: the content has another size")
-        }
+    /// Hashes what is left of the staged file, and returns its record.
+    func record(of blob: BlobID, by user: UserID) -> BlobRecord {
+        hash()
         var record = BlobRecord(
             blob: blob, contentHash: digest.finish(), uploader: user, type: request.type,
             size: sentBytes)
@@ -67,14 +76,29 @@ final class UploadSink: @unchecked Sendable {
         return record
     }
 
+    /// Makes the staged file durable on this node.
+    func sync(_ record: BlobRecord) throws { _ = try writer.finish(as: record.name) }
+
     /// Removes what was written. Any thread that may block.
     func abandon() { writer.abandon() }
 
-    private func write(_ bytes: [UInt8]) throws {
-        try writer.append(bytes)
-        digest.update(bytes)
-        if isPicture { head += bytes.prefix(Self.headBytes - head.count) }
+    private func take(_ bytes: [UInt8]) throws {
+        sentBytes += UInt64(bytes.count)
+        if request.contentHash != nil { sentDigest.update(bytes) }
+        try write(filter.take(bytes))
     }
 
-    private var isPicture: Bool { request.type.lowercased().hasPrefix("image/") }
+    private func write(_ bytes: [UInt8]) throws {
+        if bytes.isEmpty { return }
+        try writer.append(bytes)
+        unhashed.append(bytes)
+        guard isPicture else { return }
+        let wanted = bytes.prefix(Self.headBytes - head.count)
+        // An array that is made of a whole array shares its memory.
+        if head.isEmpty { head = Array(wanted) } else { head += wanted }
+    }
+
+    private func hash() {
+        for bytes in exchange(&unhashed, with: []) { digest.update(bytes) }
+    }
 }

@@ -12,13 +12,13 @@ import ShardStore
 ///
 /// A file is synced on this node, then on a majority of the nodes, and then the log learns of it.
 ///
-/// Blob lanes hash and write. If they waited for the last sync, no more uploads could share one
-/// than there are lanes. So a written file goes on to a sync lane. While that waits for the disk,
-/// more short files are written, and the sync of the first of them covers them all.
+/// Blob lanes hash and write the pieces. The last piece of a short file joins a batch, which shares
+/// one sync. A long file has a sync of its own, on a lane that does nothing else.
 package final class UploadWriter: Sendable {
     /// The volumes of this node.
     let blobs: BlobStore
     private let lanes: NodeLanes
+    private let batches: UploadBatches<Upload.Ending>
     private let shards: Shards
     private let media: MediaKeeper
     private let disk: DiskAdmission
@@ -34,6 +34,7 @@ package final class UploadWriter: Sendable {
         fail: @escaping @Sendable (NodeFailure) -> Void
     ) {
         self.lanes = lanes
+        batches = UploadBatches(lanes: lanes.shortUploads) { Upload.finish($0) }
         self.shards = shards
         self.media = media
         self.disk = disk
@@ -48,9 +49,17 @@ package final class UploadWriter: Sendable {
     /// An id for a new file.
     func newBlobID() -> BlobID { media.newBlobID(random) }
 
-    /// Refuses at once what could not be finished, and reserves the user's quota.
+    /// Ids for files whose records are to share a log entry.
+    func newBlobIDs(count: Int) -> [BlobID] {
+        let first = newBlobID()
+        return (0..<count).map { $0 == 0 ? first : media.newBlobID(random, beside: first) }
+    }
+
+    /// Refuses at once what could not be finished, and reserves the user's quota. `next` may run
+    /// inline for a user who is known to be no guest.
     func admit<Value>(
         _ request: UploadRequest, by identity: Identity, times: UInt64 = 1,
+        mayBeGuest: Bool = true,
         orRefuse answer: @escaping Answer<Value>,
         _ next: @escaping @Sendable (MediaQuota.Reservation, _ isGuest: Bool) -> Void
     ) {
@@ -64,6 +73,9 @@ package final class UploadWriter: Sendable {
             return shards.refuse(answer, refusal)
         }
         guard disk.admits(upload: times * size) else { return shards.refuse(answer, .diskIsFull) }
+        guard mayBeGuest else {
+            return reserve(size, for: identity, orRefuse: answer) { next($0, false) }
+        }
         refuseFormerGuest(identity.user, answer) { [self] isGuest in
             reserve(size, for: identity, orRefuse: answer) { next($0, isGuest) }
         }
@@ -167,13 +179,18 @@ package final class UploadWriter: Sendable {
         if !isQueued { shards.refuse(answer, .overloaded) }
     }
 
-    /// Runs `body` on the lane that syncs the shared volume, or on one of those for long files.
-    func onSyncLane<Value>(
-        isShared: Bool, orRefuse answer: @escaping Answer<Value>,
-        _ body: @escaping @Sendable () throws -> Void
+    /// Has a short upload finished with the next batch.
+    func addToBatch(
+        _ ending: Upload.Ending, bytes: Int, orRefuse answer: @escaping Answer<BlobView>
     ) {
-        let pool = isShared ? lanes.shortSyncs : lanes.longSyncs
-        if !pool.run(job(body, orRefuse: answer)) { shards.refuse(answer, .overloaded) }
+        if !batches.add(ending, bytes: bytes) { shards.refuse(answer, .overloaded) }
+    }
+
+    /// Runs `body` on a lane that syncs long files.
+    func onSyncLane<Value>(
+        orRefuse answer: @escaping Answer<Value>, _ body: @escaping @Sendable () throws -> Void
+    ) {
+        if !lanes.longSyncs.run(job(body, orRefuse: answer)) { shards.refuse(answer, .overloaded) }
     }
 
     private func job<Value>(

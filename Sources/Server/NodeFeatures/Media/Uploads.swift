@@ -6,6 +6,7 @@ import Session
 /// Begins, resumes and cancels users' uploads, and drops those that nobody finishes.
 package final class Uploads: UploadsPort {
     private let shards: Shards
+    private let signIns: SignIns
     private let writer: UploadWriter
     private let seats: UploadSeats
     private let signer: SignedLinks
@@ -13,10 +14,12 @@ package final class Uploads: UploadsPort {
     private let resumables: ResumableUploads
 
     package init(
-        shards: Shards, writer: UploadWriter, seats: UploadSeats, quota: MediaQuota,
+        shards: Shards, signIns: SignIns, writer: UploadWriter, seats: UploadSeats,
+        quota: MediaQuota,
         signer: SignedLinks, lifeMs: Milliseconds
     ) {
         self.shards = shards
+        self.signIns = signIns
         self.writer = writer
         self.seats = seats
         self.signer = signer
@@ -28,7 +31,26 @@ package final class Uploads: UploadsPort {
     func beginUpload(
         _ request: UploadRequest, by identity: Identity, answer: @escaping Answer<any UploadPort>
     ) {
-        writer.admit(request, by: identity, orRefuse: answer) { [self] reservation, isGuest in
+        begin(request, by: identity, mayBeGuest: true, answer: answer)
+    }
+
+    /// The same with a token. The job that has checked the token also reads the account.
+    func beginUpload(
+        _ request: UploadRequest, token: String, answer: @escaping Answer<any UploadPort>
+    ) {
+        let signedIn: Answer<Identity> = unlessRefused(answer) { [self] identity in
+            let isGuest = shards.attempt { try $0.account(identity.user).isGuest }
+            begin(request, by: identity, mayBeGuest: isGuest != .success(false), answer: answer)
+        }
+        signIns.authenticate(.token(token), reading: .slots([]), answer: signedIn)
+    }
+
+    private func begin(
+        _ request: UploadRequest, by identity: Identity, mayBeGuest: Bool,
+        answer: @escaping Answer<any UploadPort>
+    ) {
+        writer.admit(request, by: identity, mayBeGuest: mayBeGuest, orRefuse: answer) {
+            [self] reservation, isGuest in
             do {
                 let seat = try seats.take(by: identity.user)
                 let sink = try UploadSink(request, into: writer.blobs)

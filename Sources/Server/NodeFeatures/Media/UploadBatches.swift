@@ -1,0 +1,74 @@
+import Platform
+import Synchronization
+
+/// Gathers short uploads whose last bytes have come, and has lanes finish them in batches.
+///
+/// A sync, a log entry and the threads that they wake cost the same for one upload as for many. So
+/// a lane takes all that waits, and what comes meanwhile waits for its next turn. A lone upload
+/// never waits. Another lane joins in only when enough waits to make a good batch for it.
+final class UploadBatches<Item: Sendable>: Sendable {
+    private struct State {
+        var waiting: [(item: Item, bytes: Int)] = []
+        var bytes: Int = 0
+        /// The lanes that have no job.
+        var idle: [Int]
+        /// Whether a lane was woken that has not looked yet.
+        var isAwaitingLane: Bool = false
+    }
+
+    /// Hashing so many bytes takes a few milliseconds.
+    private static var joiningBytes: Int { 512 << 10 }
+    /// This bounds how long the first upload of a batch waits for the last.
+    private static var batchBytesMax: Int { 4 << 20 }
+    /// A shorter upload takes about as long as one of this size.
+    private static var itemBytesMin: Int { 16 << 10 }
+
+    private let lanes: LanePool
+    private let finish: @Sendable ([Item]) -> Void
+    private let state: Mutex<State>
+
+    /// `finish` gets each batch on one of the `lanes`, which run nothing else.
+    init(lanes: LanePool, finish: @escaping @Sendable ([Item]) -> Void) {
+        self.lanes = lanes
+        self.finish = finish
+        state = Mutex(State(idle: Array(0..<lanes.count)))
+    }
+
+    /// Adds an upload. False if too many wait or the lanes have stopped, and then nothing happens.
+    func add(_ item: Item, bytes: Int) -> Bool {
+        state.withLock { state in
+            guard state.waiting.count < lanes.limit else { return false }
+            let bytes = max(bytes, Self.itemBytesMin)
+            let isWanted =
+                state.idle.count == lanes.count
+                || !state.isAwaitingLane && state.bytes + bytes >= Self.joiningBytes
+            if isWanted, let lane = state.idle.last {
+                guard lanes.run(at: lane, { [self] in work(on: lane) }) else { return false }
+                state.idle.removeLast()
+                state.isAwaitingLane = true
+            }
+            state.waiting.append((item, bytes))
+            state.bytes += bytes
+            return true
+        }
+    }
+
+    private func work(on lane: Int) {
+        while let batch = takeBatch(on: lane) { finish(batch) }
+    }
+
+    private func takeBatch(on lane: Int) -> [Item]? {
+        state.withLock { state in
+            state.isAwaitingLane = false
+            var (batch, bytes) = ([Item](), 0)
+            for waiting in state.waiting where bytes < Self.batchBytesMax {
+                batch.append(waiting.item)
+                bytes += waiting.bytes
+            }
+            state.waiting.removeFirst(batch.count)
+            state.bytes -= bytes
+            if batch.isEmpty { state.idle.append(lane) }
+            return batch.isEmpty ? nil : batch
+        }
+    }
+}
