@@ -128,6 +128,45 @@ import Testing
         #expect(try restless(20))
     }
 
+    @Test("a flush gives way less as the next memtable fills, and not once that is half full")
+    func flushUrgency() throws {
+        func urgency(_ meanwhile: (TreeStage) -> Void) throws -> Double {
+            let stage = try makeStage { $0.memtableBytes = 1 << 20 }
+            let seen = Recorded<Double>()
+            stage.scheduler.pauses.observe { seen.add($0) }
+            stage.writeLarge()
+            stage.cut([])
+            meanwhile(stage)
+            stage.scheduler.runUntilIdle()
+            return try #require(seen.all.first)
+        }
+        func fill(_ stage: TreeStage, to bytes: Int) {
+            while stage.tree.memtableBytes < bytes { stage.writeLarge() }
+        }
+        #expect(try urgency { _ in } < 0.2)
+        #expect((0.5..<0.9).contains(try urgency { fill($0, to: 1 << 18) }))
+        #expect(try urgency { fill($0, to: 1 << 19) } == 1)
+        #expect(try urgency { $0.cut([]) } == 1, "a second memtable waits")
+    }
+
+    @Test("a compaction gives way while little is due, and not when much is")
+    func compactionUrgency() throws {
+        func urgencies(memtableBytes: Int) throws -> [Double] {
+            let stage = try makeStage { $0.memtableBytes = memtableBytes }
+            let (tree, seen) = (stage.tree, Recorded<Double>())
+            stage.scheduler.pauses.observe { [weak tree] in
+                if tree?.isCutting == false { seen.add($0) }
+            }
+            for _ in 0..<3 {
+                stage.writeLarge()
+                stage.flush()
+            }
+            return seen.all
+        }
+        #expect(try #require(urgencies(memtableBytes: 1 << 20).max()) < 0.1)
+        #expect(try urgencies(memtableBytes: 1_000).min() == 1)
+    }
+
     @Test("closing in the middle of a merge leaves no file behind that nobody lists")
     func close() throws {
         let stage = try deepStage { $0.compactionBytesPerSecond = 10 }
@@ -194,6 +233,16 @@ extension TreeStage {
         }
         write(batch)
         cut(Harness.state(cuts + 1))
+    }
+
+    /// Two rows that are each worth a pause, and that do not compress.
+    fileprivate func writeLarge() {
+        var (batch, generator) = (WriteBatch(), SplitMix64(seed: UInt64(cuts)))
+        for key in 0..<UInt8(2) {
+            let value = (0..<10_000).map { _ in UInt8(truncatingIfNeeded: generator.next()) }
+            batch.put(Harness.heads, key: [key], value: value)
+        }
+        write(batch)
     }
 
     fileprivate func level(_ place: Int, _ level: Int) -> TreeStatistics.Level {

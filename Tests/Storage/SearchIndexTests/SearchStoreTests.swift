@@ -211,4 +211,32 @@ struct SearchStoreTests {
         #expect(MergePolicy.pick(candidates([(5000, 0), (100, 25)])) == [1])
         #expect(MergePolicy.pick(candidates([(5000, 0), (100, 24)])) == nil)
     }
+
+    @Test("merges are behind once a tier holds more segments than one merge takes")
+    func debt() {
+        func debt(small: Int, large: Int = 0) -> Double {
+            let sizes = Array(repeating: 10, count: small) + Array(repeating: 5000, count: large)
+            return MergePolicy.debt(sizes.map { .init(documents: $0, dead: 0, minTime: 0) })
+        }
+        #expect(debt(small: 0) == 0 && debt(small: 8, large: 8) == 0)
+        #expect(debt(small: 12) == 0.5 && debt(small: 9, large: 12) == 0.5)
+        #expect(debt(small: 16) == 1 && debt(small: 100) == 1)
+    }
+
+    @Test("a commit and a merge pause again and again")
+    func pauses() throws {
+        var script = StoreScript(seed: 1)
+        var store = try SimulatedFileSystem(seed: 1).openIndex()
+        var pauses = 0
+        for _ in 0..<2 {
+            let builder = SegmentBuilder(
+                (0..<2_000).map { _ in script.maker.message(script.maker.key()) })
+            try store.commit(builder, cursor: []) { pauses += 1 }
+        }
+        #expect(pauses > 10)
+        pauses = 0
+        let plan = store.planFullMerge()
+        _ = try #require(plan).run(pause: { pauses += 1 })
+        #expect(pauses > 10)
+    }
 }

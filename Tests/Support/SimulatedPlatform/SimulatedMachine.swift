@@ -45,6 +45,8 @@ package struct SimulatedMachine: Scheduler {
         scheduler.makeLane(name, group: group)
     }
 
+    package func pacer() -> any Pacer { scheduler.pauses }
+
     /// Drops all its jobs and refuses further ones, as a crash does.
     package func kill() {
         let lanes = scheduler.state.withLock { exchange(&$0.groups[group].lanes, with: []) }

@@ -69,6 +69,8 @@ package final class SimulatedScheduler: Scheduler {
 
     /// The time that delays follow.
     package let clock: SimulatedClock
+    /// Where background work pauses.
+    package let pauses = SimulatedPacer()
     let state: Mutex<State>
 
     /// A scheduler without lanes.
@@ -80,6 +82,8 @@ package final class SimulatedScheduler: Scheduler {
     package func lane(_ name: String) -> any Lane {
         makeLane(name, group: 0)
     }
+
+    package func pacer() -> any Pacer { pauses }
 
     /// A scheduler for one simulated machine, whose lanes can be killed and paused together.
     package func group() -> SimulatedMachine {

@@ -20,6 +20,7 @@ extension SimulatedWorld {
         configuration.pools.reads = 1
         configuration.pools.searches = 1
         configuration.pools.hashes = 1
+        if options.hasLargePools { configuration.pools = PoolSizes(cores: 32, megabytes: 65_536) }
         configuration.dataShards = options.dataShards
         configuration.searchTailEventsMax = options.searchTailEvents
         configuration.newestLevel = member.program

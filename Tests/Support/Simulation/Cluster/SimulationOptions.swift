@@ -33,6 +33,8 @@ package struct SimulationOptions: Sendable, CustomStringConvertible {
     var memtableBytesMax: Int { memoryBudget / 8 * 3 + (256 << 10) }
     /// Changes that a shard's search index holds in memory.
     package var searchTailEvents = 64
+    /// Nodes have the pools of a machine with 32 cores, instead of the smallest.
+    package var hasLargePools = false
     /// People.
     package var users = 5
     /// Sockets more than people.
@@ -123,6 +125,7 @@ package struct SimulationOptions: Sendable, CustomStringConvertible {
         } else if count == nil, nodes == 5 || nodes == 6 {
             spreadsFiles = seed / 96 % 2 == 1
         }
+        hasLargePools = seed % 7 == 4
         if seed % 3 == 0 { splits = 4 - Int(dataShards) }
         splitsByKind = seed % 6 == 3
         if !hasLearners {
@@ -149,7 +152,7 @@ package struct SimulationOptions: Sendable, CustomStringConvertible {
         return """
             seed \(seed): \(nodes) nodes, \(dataShards) data shards, tick \(tickMs) ms, \
             segments \(segmentBytes >> 10) KiB, memory \(memoryBudget >> 10) KiB, \
-            search tail \(searchTailEvents), \
+            search tail \(searchTailEvents), \(hasLargePools ? "large" : "small") pools, \
             \(isMixed ? "older programs too" : "one program")
               \(zoneDelayMs.map { "zones \($0) ms apart" } ?? "no zones"), \(relays) relays, \
             \(splits) splits\(splitsByKind ? " and one by kind" : ""), \
