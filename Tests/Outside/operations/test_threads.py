@@ -59,6 +59,8 @@ def test_the_threads_of_32_cores_serve_many_at_once(serve: Serve) -> None:
         ada.say(ada.direct(ben), f"word{number}")
         assert ben.hits(f"word{number}") == [f"word{number}"]
 
+    # The first socket starts the event loop that all sockets of the tests share.
+    live(32)
     with ThreadPoolExecutor(32) as pool:
         list(pool.map(live, range(32)))
     server.process.terminate()
