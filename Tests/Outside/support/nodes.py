@@ -45,7 +45,7 @@ class Node:
         self.number, self.port, self.peer_port = number, free_port(), free_port()
         self.site = Site(f"http://127.0.0.1:{self.port}")
         self.data, self.log = folder / f"node-{number}", folder / f"node-{number}.log"
-        self.clock = folder / "clock"
+        self.clock, self.program = folder / "clock", BINARIES / "magpie"
         self.settings: dict[str, Any] = {
             "data": str(self.data),
             "listen": f"127.0.0.1:{self.port}",
@@ -74,7 +74,7 @@ class Node:
             self.process = subprocess.Popen(
                 # faketime's first process changes its environment, which hides a Swift
                 # program's arguments from it.
-                ["env", str(BINARIES / "magpie"), "serve", "--config", str(file)],
+                ["env", str(self.program), "serve", "--config", str(file)],
                 stdout=log,
                 stderr=log,
                 env=os.environ | self.clock_variables() | self.variables,

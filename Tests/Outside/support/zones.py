@@ -16,17 +16,17 @@ from typing import Any
 from keeping import Chat, admin
 from nodes import Node
 from rooms import Caller
-from servers import BINARIES, wait_until
+from servers import wait_until
 
 PATIENCE_SECONDS = 120
 
 
 class ZoneNode(Node):
-    """A node with labels, which may run another release. It keeps the machine's clock."""
+    """A node with labels. It keeps the machine's clock."""
 
     def __init__(self, folder: Path, number: int, **labels: object) -> None:
         super().__init__(folder, number)
-        self.labels, self.program = labels, BINARIES / "magpie"
+        self.labels = labels
         self.peer = f"127.0.0.1:{self.peer_port}"
         self.settings["backups"] = "off"
 
@@ -166,7 +166,7 @@ def meanwhile(step: Callable[[], None]) -> Iterator[None]:
         repeating.result()
 
 
-def send(chat: Chat, node: ZoneNode) -> None:
+def send(chat: Chat, node: Node) -> None:
     """Sends a message as clients do: again with the same cid while a shard has no leader."""
     body = {"cid": str(uuid.uuid4()), "text": secrets.token_hex(8)}
 
