@@ -55,7 +55,12 @@ struct TreeComparison {
             let (left, right) = (try read(path), try read(other))
             add(left)
             add(right)
-            let isComparable = left.positions == right.positions
+            let isComparable = left.positions.elementsEqual(right.positions) {
+                // Replicas of one shard have different ids and generations.
+                ($0.shard, $0.index, $0.term, $0.isVacant) == (
+                    $1.shard, $1.index, $1.term, $1.isVacant
+                )
+            }
             if !isComparable {
                 report.add(
                     "positions",
