@@ -100,12 +100,15 @@ def assert_same_rows(one: Node, other: Node) -> None:
             admin(node, "flush")
         done = subprocess.run([BINARIES / "magpie-dump", *words], capture_output=True, check=False)
         findings[:] = map(json.loads, done.stdout.splitlines())
-        return {"kind": "positions", "areEqual": True} in findings
+        # Each directory has a line for each shard.
+        places = [(f["shard"], f["index"], f["hash"]) for f in findings if f["kind"] == "shard"]
+        return len(places) == 2 * len(set(places)) > 0
 
-    wait_until(are_level, "both nodes have applied the same entries", 120)
+    wait_until(are_level, "both nodes have the same entries and hashes", 120)
     keyspaces = [finding for finding in findings if finding["kind"] == "compared"]
     assert sum(each["keys"] for each in keyspaces) > 1_000, findings
     assert [each for each in keyspaces if each["differences"]] == [], findings
+    assert {"kind": "positions", "areEqual": False} not in findings
 
 
 @pytest.mark.slow

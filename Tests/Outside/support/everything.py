@@ -153,15 +153,16 @@ class Story:
         """The second import lies behind a newer message, so it expires by its own commands."""
         friend, title = f"Friend {secrets.token_hex(4)}", secrets.token_hex(4)
         export = self.folder / f"WhatsApp Chat with {title}.txt"
-        options = ["--time-zone", "UTC", "--as", f"Ada={self.ada.name}", *access(self.node)]
-        lines = ["14/03/2024, 09:15 - Ada: morning\n", f"14/03/2024, 09:16 - {friend}: hello\n"]
+        name = self.ada.name
+        options = ["--time-zone", "UTC", "--as", f"{name}={name}", *access(self.node)]
+        lines = [f"14/03/2024, 09:15 - {name}: morning\n", f"14/03/2024, 09:16 - {friend}: hello\n"]
         known = set(self.ada.listed())
         export.write_text("".join(lines))
         [code] = re.findall(r"#invite=(\S+)", magpie("import", export, *options))
         Member(self.site, self.site.register(invite=code))
         [room] = set(self.ada.listed()) - known
         self.ada.say(room, "newer")
-        export.write_text("".join([*lines, "15/03/2024, 10:00 - Ada: later\n"]))
+        export.write_text("".join([*lines, f"15/03/2024, 10:00 - {name}: later\n"]))
         magpie("import", export, *options)
         self.ada.configure(room, retention={"text": {"seconds": 86_400}})
 
