@@ -58,6 +58,41 @@ import Testing
         #expect(beyond == 0)
     }
 
+    @Test("Parts are written one behind the other", arguments: Kind.allCases, [0, 3, 1_500])
+    func parts(_ kind: Kind, count: Int) throws {
+        let place = try Place(kind)
+        let file = try place.files.open("\(place.root)/a", .create)
+        try file.write([9, 9], at: 0)
+        let bytes = (0..<2 * count).map { UInt8(truncatingIfNeeded: $0) }
+        try bytes.withUnsafeBytes { raw in
+            let parts = (0..<count).reversed().map { raw[(2 * $0)..<(2 * $0 + $0 % 3)] }
+            try file.write(parts: parts.map { UnsafeRawBufferPointer(rebasing: $0) }, at: 2)
+            #expect(try place.read("a") == [9, 9] + parts.joined())
+        }
+    }
+
+    @Test("A read from the cache fills all its parts, or fails", arguments: Kind.allCases)
+    func cachedRead(_ kind: Kind) throws {
+        let place = try Place(kind)
+        try place.write("a", [1, 2, 3, 4, 5])
+        let file = try place.files.open("\(place.root)/a", .read)
+        func read(at offset: UInt64) -> [UInt8]? {
+            var bytes: [UInt8] = [0, 0, 0]
+            let isRead = bytes.withUnsafeMutableBytes { raw in
+                let parts = [raw[1...], raw[..<1]].map {
+                    UnsafeMutableRawBufferPointer(rebasing: $0)
+                }
+                return file.readIfCached(into: parts, at: offset)
+            }
+            return isRead ? bytes : nil
+        }
+        // Some real file systems, such as tmpfs, cannot tell what is cached.
+        #expect(read(at: 1) == [4, 2, 3] || kind == .linux && read(at: 1) == nil)
+        #expect(read(at: 3) == nil && read(at: .max) == nil)
+        file.close()
+        #expect(read(at: 1) == nil)
+    }
+
     @Test(
         "A mapping has the bytes of the file, also when it is closed and unlinked",
         arguments: Kind.allCases, [0, 1, 4096, 100_000, 131_072])
