@@ -94,7 +94,10 @@ extension Tree {
             case .loads: if options.compactsForReads { self?.wakeCompaction() }
             }
         }
-        for (fileID, error) in damagedTables { noteCorruption(fileID, error) }
+        // Noting the first one wakes compaction, which must not pick another one meanwhile.
+        let damaged = damagedTables
+        state.withLock { $0.quarantined.formUnion(damaged.map(\.fileID)) }
+        for (fileID, error) in damaged { noteCorruption(fileID, error) }
         wakeCompaction()
     }
 
