@@ -126,7 +126,10 @@ final class FakeServer: Sendable {
                 + "Connection: Upgrade\r\nSec-WebSocket-Accept: \(accept)\r\n"
                 + "Sec-WebSocket-Protocol: \(offered)\r\n\r\n"
             context.write(wrapOutboundOut(ByteBuffer(string: head)), promise: nil)
-            write(ClientCoreTests.hello, nil, context)
+            // It answers no ping, and a test may wait for a thread for minutes.
+            let hello = Hello(
+                version: 1, node: "n", serverTimeMs: 1, heartbeatSeconds: 3_600, limits: Limits())
+            write(.hello(hello), nil, context)
             let ping = WebSocketFrame.encode(.ping, ByteBuffer(string: "?"))
             context.writeAndFlush(wrapOutboundOut(ping), promise: nil)
         }
