@@ -88,7 +88,7 @@ import Testing
         }
         // Some real file systems, such as tmpfs, cannot tell what is cached.
         #expect(read(at: 1) == [4, 2, 3] || kind == .linux && read(at: 1) == nil)
-        #expect(read(at: 3) == nil && read(at: .max) == nil)
+        #expect(read(at: 3) == nil && read(at: 1 << 63) == nil)
         file.close()
         #expect(read(at: 1) == nil)
     }

@@ -194,7 +194,7 @@ private func showing(_ blob: BlobID) -> MessageContent {
         world.kill(2)
         let found = ask()
         world.run { found.value != nil }
-        #expect(found.value?.error?.code == .unavailable)
+        #expect(found.value?.error?.code == .noQuorum)
     }
 
     @Test("After a split, the barrier is that of the child")
@@ -202,7 +202,9 @@ private func showing(_ blob: BlobID) -> MessageContent {
         let slot = UInt64(sent.conversation.slot.rawValue)
         _ = try #require(world.call(1) { $0.splits.split(1, at: slot, answer: $1) }).get()
         #expect(world.run { world.node(3)?.store.replicator.leader(of: 2) != nil })
+        #expect(world.run { world.node(1)?.store.cluster.map.layout?.leaders.count == 3 })
         try world.call(1) { $0.placements.transfer(shard: 2, to: 1, answer: $1) }?.get()
+        #expect(world.run { world.node(1)?.store.leadership.leads(2) == true })
         var found = Box<Result<Bool, ServiceError>?>(nil)
         world.peers.delayLog(to: 3) {
             erase()

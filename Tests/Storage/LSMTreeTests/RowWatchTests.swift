@@ -7,7 +7,8 @@ import Testing
 /// Watches of rows that were read from a snapshot.
 @Suite struct RowWatchTests {
     private let run: IngestRun
-    private let (one, other) = (Harness.keyspaces[0].keyspace, Harness.keyspaces[1].keyspace)
+    private let one = Harness.keyspaces[0].keyspace
+    private let other = Harness.keyspaces[1].keyspace
 
     init() throws { run = try IngestRun(seed: 1, SimulatedFileSystem(seed: 1)) }
 
