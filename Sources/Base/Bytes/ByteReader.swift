@@ -66,6 +66,12 @@ package struct ByteReader {
         return Value(littleEndian: raw.loadUnaligned(as: Value.self))
     }
 
+    /// Takes two words, each big endian.
+    package mutating func readHighAndLow() throws(DecodeError) -> (high: UInt64, low: UInt64) {
+        let (high, low) = (try readFixed(UInt64.self), try readFixed(UInt64.self))
+        return (UInt64(bigEndian: high), UInt64(bigEndian: low))
+    }
+
     /// Takes an unsigned varint of at most 10 bytes.
     package mutating func readVarint() throws(DecodeError) -> UInt64 {
         let start = offset
@@ -109,13 +115,35 @@ package struct ByteReader {
         [UInt8](try readPrefixed())
     }
 
+    /// Takes a varint length and that many bytes of valid UTF-8, without a copy.
+    package mutating func readUTF8() throws(DecodeError) -> UnsafeRawBufferPointer {
+        let start = offset
+        let raw = try readPrefixed()
+        guard raw.isUTF8 else { throw .invalid(offset: start, what: "UTF-8") }
+        return raw
+    }
+
     /// Takes a varint length and that many bytes of valid UTF-8.
     package mutating func readText() throws(DecodeError) -> String {
         let start = offset
-        let raw = try readPrefixed()
-        guard let text = String(validating: raw, as: UTF8.self) else {
+        let units = try readPrefixed().assumingMemoryBound(to: UInt8.self)
+        do {
+            return String(copying: try UTF8Span(validating: units.span))
+        } catch {
             throw .invalid(offset: start, what: "UTF-8")
         }
-        return text
+    }
+}
+
+extension UnsafeRawBufferPointer {
+    /// Whether the bytes are well-formed UTF-8.
+    package var isUTF8: Bool {
+        let units = assumingMemoryBound(to: UInt8.self)
+        do {
+            _ = try UTF8Span(validating: units.span)
+            return true
+        } catch {
+            return false
+        }
     }
 }

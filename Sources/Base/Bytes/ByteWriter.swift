@@ -2,67 +2,134 @@
 ///
 /// The one way to lay out bytes for disk or peers; ``ByteReader`` is its other half. Ordered keys
 /// (big endian) are in ``OrderedKey``.
+@usableFromInline
 package struct ByteWriter: Sendable {
-    /// Everything written so far.
-    package private(set) var bytes: [UInt8]
+    @usableFromInline var storage: [UInt8]
 
     /// An empty writer with room for `capacity` bytes.
     package init(capacity: Int = 64) {
-        bytes = []
-        bytes.reserveCapacity(capacity)
+        storage = []
+        if capacity > 0 { storage.reserveCapacity(capacity) }
     }
 
+    /// Everything written so far.
+    @inlinable package var bytes: [UInt8] { storage }
+
     /// Bytes written so far.
-    package var count: Int { bytes.count }
+    @inlinable package var count: Int { storage.count }
 
     /// Forgets the content, keeps the capacity.
     package mutating func removeAll() {
-        bytes.removeAll(keepingCapacity: true)
+        storage.removeAll(keepingCapacity: true)
+    }
+
+    /// Appends `count` bytes, all of which `fill` must set. It costs a third of appending a
+    /// sequence to an array, so all wider writes come here.
+    @inlinable @inline(__always)
+    package mutating func write(count: Int, _ fill: (UnsafeMutableRawBufferPointer) -> Void) {
+        storage.append(addingCapacity: count) { span in
+            span.withUnsafeMutableBufferPointer { room, filled in
+                fill(UnsafeMutableRawBufferPointer(start: room.baseAddress, count: count))
+                filled = count
+            }
+        }
     }
 
     /// Appends one byte.
-    package mutating func write(_ value: UInt8) {
-        bytes.append(value)
+    @inlinable package mutating func write(_ value: UInt8) {
+        storage.append(value)
     }
 
     /// Appends a fixed-width integer, little endian.
     @specialized(where Value == UInt64)
-    package mutating func write<Value: FixedWidthInteger>(fixed value: Value) {
-        withUnsafeBytes(of: value.littleEndian) { bytes.append(contentsOf: $0) }
+    @specialized(where Value == UInt32)
+    @specialized(where Value == UInt16)
+    package mutating func write<Value: FixedWidthInteger & BitwiseCopyable>(fixed value: Value) {
+        write(count: MemoryLayout<Value>.size) {
+            $0.storeBytes(of: value.littleEndian, as: Value.self)
+        }
+    }
+
+    /// Appends two words, each big endian.
+    package mutating func write(high: UInt64, low: UInt64) {
+        write(count: 16) {
+            $0.storeBytes(of: high.bigEndian, as: UInt64.self)
+            $0.storeBytes(of: low.bigEndian, toByteOffset: 8, as: UInt64.self)
+        }
     }
 
     /// Appends an unsigned LEB128 varint of 1…10 bytes.
     package mutating func write(varint value: UInt64) {
-        var rest = value
-        while rest >= 0x80 {
-            bytes.append(UInt8(truncatingIfNeeded: rest) | 0x80)
-            rest >>= 7
-        }
-        bytes.append(UInt8(truncatingIfNeeded: rest))
+        if value < 0x80 { return storage.append(UInt8(value)) }
+        write(count: Self.varintBytes(value)) { Self.store(varint: value, in: $0) }
     }
 
     /// Appends bytes as they are.
     package mutating func write(raw source: some Sequence<UInt8>) {
-        bytes.append(contentsOf: source)
+        storage.append(contentsOf: source)
+    }
+
+    /// Appends bytes as they are.
+    package mutating func write(raw source: [UInt8]) {
+        source.withUnsafeBytes { write(raw: $0) }
     }
 
     /// Appends bytes as they are.
     package mutating func write(raw source: UnsafeRawBufferPointer) {
-        bytes.append(contentsOf: source)
+        write(count: source.count) { $0.copyMemory(from: source) }
     }
 
     /// Appends a varint length, then the bytes.
     package mutating func write(prefixed source: some Collection<UInt8>) {
         write(varint: UInt64(source.count))
-        bytes.append(contentsOf: source)
+        storage.append(contentsOf: source)
+    }
+
+    /// Appends a varint length, then the bytes.
+    package mutating func write(prefixed source: [UInt8]) {
+        source.withUnsafeBytes { write(prefixed: $0) }
+    }
+
+    /// Appends a varint length, then the bytes.
+    package mutating func write(prefixed source: UnsafeRawBufferPointer) {
+        let lengthBytes = Self.varintBytes(UInt64(source.count))
+        write(count: lengthBytes + source.count) { room in
+            Self.store(varint: UInt64(source.count), in: room)
+            UnsafeMutableRawBufferPointer(rebasing: room[lengthBytes...]).copyMemory(from: source)
+        }
     }
 
     /// Appends a varint length, then the text as UTF-8.
     package mutating func write(text: String) {
         var copy = text
-        copy.withUTF8 { utf8 in
-            write(varint: UInt64(utf8.count))
-            bytes.append(contentsOf: utf8)
+        copy.withUTF8 { write(prefixed: UnsafeRawBufferPointer($0)) }
+    }
+
+    /// Puts a varint length before what was written from `start` on.
+    package mutating func prefixLength(from start: Int) {
+        precondition((0...count).contains(start), "the start lies in what was written")
+        let length = count - start
+        let lengthBytes = Self.varintBytes(UInt64(length))
+        for _ in 0..<lengthBytes { storage.append(0) }
+        storage.withUnsafeMutableBytes { all in
+            let part = UnsafeMutableRawBufferPointer(rebasing: all[start...])
+            UnsafeMutableRawBufferPointer(rebasing: part[lengthBytes...])
+                .copyMemory(from: UnsafeRawBufferPointer(rebasing: part[..<length]))
+            Self.store(varint: UInt64(length), in: part)
         }
+    }
+
+    private static func varintBytes(_ value: UInt64) -> Int {
+        (70 - (value | 1).leadingZeroBitCount) / 7
+    }
+
+    @inline(__always)
+    private static func store(varint value: UInt64, in room: UnsafeMutableRawBufferPointer) {
+        var (rest, index) = (value, 0)
+        while rest >= 0x80 {
+            room[index] = UInt8(truncatingIfNeeded: rest) | 0x80
+            (rest, index) = (rest >> 7, index &+ 1)
+        }
+        room[index] = UInt8(truncatingIfNeeded: rest)
     }
 }

@@ -1,6 +1,7 @@
 /// Hexadecimal text of bytes, for people.
 package enum Hex {
     private static let digits = [UInt8]("0123456789abcdef".utf8)
+    private static let ones: UInt64 = 0x0101_0101_0101_0101
 
     /// Two lower-case digits a byte.
     package static func encode(_ bytes: some Sequence<UInt8>) -> String {
@@ -32,6 +33,31 @@ package enum Hex {
             }
         }
         return high == nil ? bytes : nil
+    }
+
+    /// The eight digits of `value` as the bytes of a word, the first digit in its highest byte.
+    package static func digits(of value: UInt32) -> UInt64 {
+        var spread = UInt64(value)
+        spread = (spread | spread << 16) & 0x0000_FFFF_0000_FFFF
+        spread = (spread | spread << 8) & 0x00FF_00FF_00FF_00FF
+        spread = (spread | spread << 4) & (ones &* 0x0F)
+        let letters = (spread &+ ones &* 6) >> 4 & ones
+        return spread &+ ones &* 0x30 &+ letters &* 0x27
+    }
+
+    /// The reverse of ``digits(of:)``, for either case; nil unless all eight bytes are digits.
+    package static func value(ofDigits word: UInt64) -> UInt32? {
+        // Adding 0x80 - c sets the top bit of each byte below 0x80 that is at least c.
+        func isWithin(_ word: UInt64, _ first: UInt64, _ last: UInt64) -> UInt64 {
+            (word &+ ones &* (0x80 - first)) & ~(word &+ ones &* (0x7F - last))
+        }
+        let tops = ones &* 0x80
+        let letters = isWithin(word | ones &* 0x20, 0x61, 0x66) & tops
+        guard (isWithin(word, 0x30, 0x39) | letters) & ~word & tops == tops else { return nil }
+        var packed = (word & (ones &* 0x0F)) &+ (letters >> 7) &* 9
+        packed = (packed | packed >> 4) & 0x00FF_00FF_00FF_00FF
+        packed = (packed | packed >> 8) & 0x0000_FFFF_0000_FFFF
+        return UInt32(truncatingIfNeeded: packed | packed >> 16)
     }
 
     /// The 16 digits of `word`, the most significant first.

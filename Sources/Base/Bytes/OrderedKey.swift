@@ -1,27 +1,37 @@
 /// Builds keys whose byte order is the order of their parts: integers big endian, text last.
 @usableFromInline
 package struct OrderedKey: Sendable {
-    /// The key so far.
-    package private(set) var bytes: [UInt8]
+    private var writer: ByteWriter
 
     /// An empty key with room for `capacity` bytes.
-    package init(capacity: Int = 40) {
-        bytes = []
-        bytes.reserveCapacity(capacity)
-    }
+    package init(capacity: Int = 40) { writer = ByteWriter(capacity: capacity) }
+
+    /// The key so far.
+    package var bytes: [UInt8] { writer.bytes }
+
+    /// Forgets the key, keeps the capacity.
+    package mutating func removeAll() { writer.removeAll() }
 
     /// Appends an unsigned integer, big endian.
     @specialized(where Value == UInt64)
     @specialized(where Value == UInt16)
     @specialized(where Value == UInt8)
-    package mutating func append<Value: FixedWidthInteger & UnsignedInteger>(_ value: Value) {
-        withUnsafeBytes(of: value.bigEndian) { bytes.append(contentsOf: $0) }
+    package mutating func append<Value: FixedWidthInteger & UnsignedInteger & BitwiseCopyable>(
+        _ value: Value
+    ) {
+        writer.write(count: MemoryLayout<Value>.size) {
+            $0.storeBytes(of: value.bigEndian, as: Value.self)
+        }
     }
 
+    /// Appends a number of 128 bits.
+    package mutating func append(high: UInt64, low: UInt64) { writer.write(high: high, low: low) }
+
     /// Appends bytes as they are; only one part of variable length may stand in a key, last.
-    package mutating func append(raw: some Sequence<UInt8>) {
-        bytes.append(contentsOf: raw)
-    }
+    package mutating func append(raw: some Sequence<UInt8>) { writer.write(raw: raw) }
+
+    /// The same for an array, which is quicker.
+    package mutating func append(raw: [UInt8]) { writer.write(raw: raw) }
 
     /// The smallest key above every key that starts with `prefix`, or nil when there is none.
     package static func successor(ofPrefix prefix: [UInt8]) -> [UInt8]? {

@@ -31,9 +31,8 @@ extension [UInt8] {
     func withRaw<Value, Failure: Error>(
         _ body: (UnsafeRawBufferPointer) throws(Failure) -> Value
     ) throws(Failure) -> Value {
-        let result = withUnsafeBytes { raw in
-            Result { () throws(Failure) in try body(raw) }
+        try withUnsafeBufferPointer { bytes throws(Failure) in
+            try body(UnsafeRawBufferPointer(bytes))
         }
-        return try result.get()
     }
 }

@@ -161,7 +161,7 @@ package final class Tree: Sendable {
     package var levelZeroTables: Int { state.withLock { levelZeroTables($0) } }
 
     func levelZeroTables(_ state: State) -> Int {
-        state.view.keyspaces.map(\.levelZeroRuns).max() ?? 0
+        state.view.keyspaces.reduce(0) { max($0, $1.levelZeroRuns) }
     }
 
     /// Freezes all keyspaces at this batch boundary. In the background the rows become tables, and

@@ -1,3 +1,5 @@
+import Bytes
+
 /// Rows that become visible, and durable, together. A later row of a batch wins over an earlier
 /// one.
 ///
@@ -6,25 +8,25 @@
 ///
 /// Layout: docs/formats/cut-state.md.
 package struct WriteBatch: Sendable {
-    private(set) var bytes: [UInt8] = []
+    private var writer: ByteWriter
     /// Rows in the batch.
     package private(set) var count = 0
     /// Range deletes among them.
     package private(set) var rangeDeletes = 0
 
     /// An empty batch, with room for `capacity` bytes.
-    package init(capacity: Int = 0) {
-        if capacity > 0 { bytes.reserveCapacity(capacity) }
-    }
+    package init(capacity: Int = 0) { writer = ByteWriter(capacity: capacity) }
+
+    var bytes: [UInt8] { writer.bytes }
 
     /// Bytes of the flat form.
-    package var byteCount: Int { bytes.count }
+    package var byteCount: Int { writer.count }
     /// True without rows.
     package var isEmpty: Bool { count == 0 }
 
     /// Forgets all rows.
     package mutating func removeAll(keepingCapacity: Bool = true) {
-        bytes.removeAll(keepingCapacity: keepingCapacity)
+        if keepingCapacity { writer.removeAll() } else { writer = ByteWriter(capacity: 0) }
         count = 0
         rangeDeletes = 0
     }
@@ -42,7 +44,7 @@ package struct WriteBatch: Sendable {
     ) {
         precondition(value.count <= TreeOptions.valueBytesMax, "value too long")
         begin(.put, keyspace, key)
-        append(value)
+        writer.write(prefixed: value)
     }
 
     /// Removes `key`, which need not exist.
@@ -72,17 +74,20 @@ package struct WriteBatch: Sendable {
         precondition(upper.count <= TreeOptions.keyBytesMax, "key too long")
         begin(.rangeDelete, keyspace, lower)
         rangeDeletes += 1
-        append(upper)
+        writer.write(prefixed: upper)
     }
 
     /// Adds all rows of `other` after those here.
     package mutating func append(_ other: WriteBatch) {
-        bytes.append(contentsOf: other.bytes)
+        writer.write(raw: other.bytes)
         count += other.count
         rangeDeletes += other.rangeDeletes
     }
 
-    /// The flat form, e.g. for a state hash.
+    /// The checksum of the flat form, for a state hash.
+    package func checksum(seed: UInt64) -> UInt64 { Checksum.xxh3(bytes, seed: seed) }
+
+    /// The flat form.
     package func withBytes<Result, Failure: Error>(
         _ body: (UnsafeRawBufferPointer) throws(Failure) -> Result
     ) throws(Failure) -> Result {
@@ -133,20 +138,10 @@ package struct WriteBatch: Sendable {
         _ kind: Kind, _ keyspace: Keyspace, _ key: UnsafeRawBufferPointer
     ) {
         precondition(key.count <= TreeOptions.keyBytesMax, "key too long")
-        bytes.append(kind.rawValue)
-        bytes.append(keyspace.rawValue)
-        append(key)
+        writer.write(kind.rawValue)
+        writer.write(keyspace.rawValue)
+        writer.write(prefixed: key)
         count += 1
-    }
-
-    private mutating func append(_ part: UnsafeRawBufferPointer) {
-        var rest = part.count
-        while rest >= 0x80 {
-            bytes.append(UInt8(truncatingIfNeeded: rest) | 0x80)
-            rest >>= 7
-        }
-        bytes.append(UInt8(truncatingIfNeeded: rest))
-        bytes.append(contentsOf: part)
     }
 
     @inline(__always)

@@ -140,9 +140,7 @@ final class StoreFiles: @unchecked Sendable {
         if batch.rangeDeletes > 0 { hasRangeDeletes = true }
         positions[place].index = index
         positions[place].term = term
-        positions[place].hash = batch.withBytes {
-            Checksum.xxh3($0, seed: positions[place].hash ^ index)
-        }
+        positions[place].hash = batch.checksum(seed: positions[place].hash ^ index)
         if let configuration { positions[place].configuration = configuration }
         appliedBytes += payloadBytes
         if isErasing { erased.insert(shard) }

@@ -1,0 +1,57 @@
+/// A hash for tables in memory that costs a tenth of Swift's SipHash.
+///
+/// It multiplies two words and folds the product, as wyhash and foldhash do. Both words are mixed
+/// with secrets of this process first, so a client that chooses keys cannot make them collide. The
+/// secrets come from Swift's own `Hasher`, and must never show in stored bytes or in answers.
+@usableFromInline
+package enum KeyedHash {
+    private static let secrets: (UInt64, UInt64, UInt64) = (secret(1), secret(2), secret(3))
+
+    /// The hash of two words. Tables that are copied into each other need different seeds.
+    package static func of(_ first: UInt64, _ second: UInt64, seed: Int = 0) -> Int {
+        let secrets = secrets
+        let mixed = fold(first ^ secrets.0, second ^ secrets.1)
+        return Int(truncatingIfNeeded: fold(mixed ^ UInt64(truncatingIfNeeded: seed), secrets.2))
+    }
+
+    /// The hash of bytes.
+    package static func of(_ bytes: UnsafeRawBufferPointer, seed: Int = 0) -> Int {
+        var (rest, seed) = (bytes, seed &+ bytes.count)
+        while rest.count > 16 {
+            let (first, second) = rest.loadUnaligned(as: (UInt64, UInt64).self)
+            seed = of(first, second, seed: seed)
+            rest = UnsafeRawBufferPointer(rebasing: rest[16...])
+        }
+        let (first, second) = words(of: rest)
+        return of(first, second, seed: seed)
+    }
+
+    /// Two words that tell apart all runs of one length, which is at most 16 bytes.
+    @inlinable @inline(__always)
+    package static func words(of bytes: UnsafeRawBufferPointer) -> (UInt64, UInt64) {
+        let count = bytes.count
+        if count >= 8 {
+            return (
+                bytes.loadUnaligned(as: UInt64.self),
+                bytes.loadUnaligned(fromByteOffset: count &- 8, as: UInt64.self)
+            )
+        }
+        if count >= 4 {
+            return (
+                UInt64(bytes.loadUnaligned(as: UInt32.self)),
+                UInt64(bytes.loadUnaligned(fromByteOffset: count &- 4, as: UInt32.self))
+            )
+        }
+        if count == 0 { return (0, 0) }
+        return (UInt64(bytes[0]) << 8 | UInt64(bytes[count >> 1]), UInt64(bytes[count &- 1]))
+    }
+
+    private static func fold(_ first: UInt64, _ second: UInt64) -> UInt64 {
+        let (high, low) = first.multipliedFullWidth(by: second)
+        return high ^ low
+    }
+
+    private static func secret(_ number: Int) -> UInt64 {
+        UInt64(truncatingIfNeeded: number.hashValue) | 1
+    }
+}
