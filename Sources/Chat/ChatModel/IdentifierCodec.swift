@@ -10,8 +10,7 @@ extension Identifier: Portable {
 extension ByteWriter {
     /// Appends the 16 bytes of an identifier.
     package mutating func write<Kind>(id: Identifier<Kind>) {
-        write(fixed: id.high.bigEndian)
-        write(fixed: id.low.bigEndian)
+        write(high: id.high, low: id.low)
     }
 
     /// Appends a varint count, then 16 bytes each.
@@ -37,8 +36,7 @@ extension ByteReader {
     package mutating func readID<Kind>(
         _ type: Identifier<Kind>.Type = Identifier<Kind>.self
     ) throws(DecodeError) -> Identifier<Kind> {
-        let high = UInt64(bigEndian: try readFixed(UInt64.self))
-        let low = UInt64(bigEndian: try readFixed(UInt64.self))
+        let (high, low) = try readHighAndLow()
         return Identifier(high: high, low: low)
     }
 

@@ -4,11 +4,12 @@ import Bytes
 ///
 /// Its first 14 bits are the *slot*: an identifier says where its rows live. `Kind` keeps users,
 /// conversations, devices and blobs apart at compile time.
+@usableFromInline
 package struct Identifier<Kind>: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// Bytes 0…7, big endian.
-    package let high: UInt64
+    @usableFromInline package let high: UInt64
     /// Bytes 8…15, big endian.
-    package let low: UInt64
+    @usableFromInline package let low: UInt64
 
     /// An identifier of exactly these bits.
     package init(high: UInt64, low: UInt64) {
@@ -38,33 +39,14 @@ package struct Identifier<Kind>: Hashable, Comparable, Sendable, CustomStringCon
     /// Parses UUID text (8-4-4-4-12, either case); nil when it is not that.
     package init?(_ text: String) {
         var text = text
-        guard let (high, low) = text.withUTF8(Self.parse) else { return nil }
+        guard let id = text.withUTF8({ Self(utf8: UnsafeRawBufferPointer($0)) }) else { return nil }
+        self = id
+    }
+
+    /// Parses UUID text (8-4-4-4-12, either case); nil when it is not that.
+    package init?(utf8 text: UnsafeRawBufferPointer) {
+        guard let (high, low) = UUIDText.parse(text) else { return nil }
         self.init(high: high, low: low)
-    }
-
-    private static func parse(_ text: UnsafeBufferPointer<UInt8>) -> (UInt64, UInt64)? {
-        guard text.count == 36 else { return nil }
-        var (high, low): (UInt64, UInt64) = (0, 0)
-        for index in 0..<36 {
-            let byte = text[index]
-            if isDash(index) {
-                guard byte == 0x2D else { return nil }
-                continue
-            }
-            let digit: UInt8
-            switch byte {
-            case 0x30...0x39: digit = byte - 0x30
-            case 0x41...0x46, 0x61...0x66: digit = (byte | 0x20) - 0x61 + 10
-            default: return nil
-            }
-            high = high << 4 | low >> 60
-            low = low << 4 | UInt64(digit)
-        }
-        return (high, low)
-    }
-
-    private static func isDash(_ index: Int) -> Bool {
-        index == 8 || index == 13 || index == 18 || index == 23
     }
 
     /// The identifier of 16 bytes as they are; nil for another count.
@@ -83,8 +65,7 @@ package struct Identifier<Kind>: Hashable, Comparable, Sendable, CustomStringCon
     /// The 16 bytes in order.
     package var bytes: [UInt8] {
         var key = OrderedKey(capacity: 16)
-        key.append(high)
-        key.append(low)
+        key.append(high: high, low: low)
         return key.bytes
     }
 
@@ -102,25 +83,26 @@ package struct Identifier<Kind>: Hashable, Comparable, Sendable, CustomStringCon
     }
 
     /// UUID text in lower case.
-    package var description: String {
-        String(unsafeUninitializedCapacity: 36) { text in
-            var (high, low) = (high, low)
-            for index in 0..<36 {
-                if Self.isDash(index) {
-                    text[index] = 0x2D
-                    continue
-                }
-                let digit = UInt8(truncatingIfNeeded: high >> 60)
-                text[index] = digit < 10 ? 0x30 + digit : 0x61 - 10 + digit
-                high = high << 4 | low >> 60
-                low <<= 4
-            }
-            return 36
+    @usableFromInline package var description: String {
+        String(unsafeUninitializedCapacity: UUIDText.byteCount) {
+            UUIDText.store(high, low, in: UnsafeMutableRawBufferPointer($0))
+            return UUIDText.byteCount
         }
     }
 
+    /// The standard library's tables ask for this before `hash(into:)`, whose SipHash would be most
+    /// of a look-up.
+    @usableFromInline package func _rawHashValue(seed: Int) -> Int {
+        KeyedHash.of(high, low, seed: seed)
+    }
+
+    /// The same bits.
+    @inlinable package static func == (left: Self, right: Self) -> Bool {
+        left.high == right.high && left.low == right.low
+    }
+
     /// Byte order.
-    package static func < (left: Self, right: Self) -> Bool {
+    @inlinable package static func < (left: Self, right: Self) -> Bool {
         left.high != right.high ? left.high < right.high : left.low < right.low
     }
 }
