@@ -41,7 +41,7 @@ extension Applier {
     /// - Parameter revision: the entry that will tell of it, if any.
     func scrub(_ stored: StoredEntry, onlyFiles: Bool, revision: EntrySequence?) throws -> Bool {
         guard case .message(var message) = stored.entry.body, !message.isErased,
-            !onlyFiles || !message.content.media.isEmpty
+            !onlyFiles || message.content.hasMedia
         else { return false }
         let keepsText = onlyFiles && message.content.hasWords
         try eraseTraces(of: stored.entry, message, keepingText: keepsText)

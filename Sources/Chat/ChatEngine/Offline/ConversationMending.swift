@@ -73,7 +73,7 @@ struct ConversationMending {
         switch entry.body {
         case .message(let message):
             senders.insert(entry.from)
-            if message.content.encrypted != nil { isEncrypted = true }
+            if message.content.isEncrypted { isEncrypted = true }
             try mend(message, of: stored)
             if !message.isErased,
                 try entry.seq <= expiredSeq

@@ -54,7 +54,7 @@ package struct Erasures: Equatable, Sendable {
     package func wouldChange(_ entry: Entry) -> Bool {
         guard case .message(let message) = entry.body, !message.isErased else { return false }
         if messages.contains(Self.fingerprint(entry)) { return true }
-        guard !message.content.media.isEmpty, let files = files[entry.conversation] else {
+        guard message.content.hasMedia, let files = files[entry.conversation] else {
             return false
         }
         return entry.seq <= files.upTo && entry.atMs <= files.atMs

@@ -34,7 +34,7 @@ extension ChatQueries {
             throw ServiceError(.notFound, "seq: no such message of this user")
         }
         let content = message.content
-        guard content.encrypted == nil, !message.isErased else { return report.copy }
+        guard !content.isEncrypted, !message.isErased else { return report.copy }
         let lines = ([content.text] + content.media.map { "📎 \($0.name)" }).filter { !$0.isEmpty }
         return lines.isEmpty
             ? nil : Report.Copy(text: lines.joined(separator: "\n"), isQuoted: false)

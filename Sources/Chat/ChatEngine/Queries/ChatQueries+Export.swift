@@ -82,7 +82,7 @@ extension ChatQueries {
         let messages = found?.entries.compactMap { entry -> ExportedMessage? in
             guard case .message(var message) = entry.body, !message.isErased else { return nil }
             // Without their keys, the files are of no use to anybody.
-            if message.content.encrypted != nil { message.content.media = [] }
+            if message.content.isEncrypted { message.content.media = [] }
             return (entry, message, pins.contains(entry.seq))
         }
         return (messages ?? [], found?.hasMoreAfter == true ? found?.entries.last?.seq : nil)
@@ -91,7 +91,7 @@ extension ChatQueries {
     /// The line of a message.
     package func exportLine(_ exported: ExportedMessage) throws -> String {
         let (entry, message, isPinned) = exported
-        let (content, isEncrypted) = (message.content, message.content.encrypted != nil)
+        let (content, isEncrypted) = (message.content, message.content.isEncrypted)
         let files = content.media.enumerated().map { place, file in
             object([
                 "path": text(file.exportPath(seq: entry.seq, place: place)),

@@ -13,12 +13,12 @@ package struct ClientFrame: Equatable, Sendable {
 
 /// What a client says over its socket.
 package enum ClientFrameBody: Equatable, Sendable {
-    case auth(AuthProof, resume: Resume?)
+    indirect case auth(AuthProof, resume: Resume?)
     case message(MessageRequest)
     case mark([MarkRequest])
     case typing(ConversationID)
     case pull(ConversationID, PageAnchor, limit: Int?)
-    case search(SearchQuery)
+    indirect case search(SearchQuery)
     case watch(conversations: [ConversationID], users: [UserID])
     case unwatch(conversations: [ConversationID], users: [UserID])
     case activity(isActive: Bool)
@@ -85,8 +85,8 @@ package struct MarkRequest: Equatable, Sendable {
 
 /// A frame to a client. `id` of the request is added when it is encoded.
 package enum ServerFrame: Equatable, Sendable {
-    case hello(Hello)
-    case ready(Ready)
+    indirect case hello(Hello)
+    indirect case ready(Ready)
     case changed([ChangedView], isComplete: Bool)
     case sent(Sent)
     case entry(Entry)
@@ -94,14 +94,14 @@ package enum ServerFrame: Equatable, Sendable {
     case mark(ConversationID, MarkView)
     case typing(ConversationID, UserID)
     case presence(PresenceView)
-    case page(PageView)
-    case results(SearchView)
+    indirect case page(PageView)
+    indirect case results(SearchView)
     case pong(serverTimeMs: Milliseconds, position: FeedPosition)
     case done
     case error(ServiceError)
     case closing(CloseCode, waitMs: Milliseconds)
-    case user(UserView)
-    case mine(ConversationID, OwnSettings)
+    indirect case user(UserView)
+    indirect case mine(ConversationID, OwnSettings)
     case relation(RelationView)
 }
 

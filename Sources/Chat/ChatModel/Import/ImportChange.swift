@@ -109,7 +109,7 @@ package struct ImportedMessage: Equatable, Sendable {
         for _ in 0..<(try reader.readCount(max: ImportChange.messagesMax)) {
             var message = Self(
                 author: Author(user: try reader.readID(), cid: try reader.readID()),
-                atMs: try reader.readVarint(), content: try EntryCodec.readContent(&reader))
+                atMs: try reader.readVarint(), content: try MessageContent(from: &reader))
             // Only plain conversations take imports, and older nodes could not read the command.
             guard message.content.encrypted == nil else {
                 throw .invalid(offset: reader.offset, what: "imported content")
@@ -138,7 +138,7 @@ package struct ImportedMessage: Equatable, Sendable {
         writer.write(id: author.user)
         writer.write(id: author.cid)
         writer.write(varint: atMs)
-        EntryCodec.write(content, to: &writer)
+        content.write(to: &writer)
         writer.write(optionalVarint: editedAtMs)
         writer.write(optionalID: replyTo)
         writer.write(varint: UInt64(reactions.count))

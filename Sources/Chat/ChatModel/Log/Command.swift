@@ -2,7 +2,7 @@
 /// apply may use besides the rows and the leader's stamp.
 package enum Command: Equatable, Sendable {
     /// Registers a user and the first device. Partition: the user.
-    case createAccount(NewAccount)
+    indirect case createAccount(NewAccount)
     /// Signs in another device. Partition: the user.
     case openDevice(user: UserID, device: DeviceID, name: String)
     /// Notes that a device is in use. Partition: the user.
@@ -10,7 +10,7 @@ package enum Command: Equatable, Sendable {
     /// Signs a device out for good. Partition: the user.
     case revokeDevice(user: UserID, device: DeviceID)
     /// Changes a profile; nil keeps. Partition: the user.
-    case updateProfile(user: UserID, change: ProfileChange)
+    indirect case updateProfile(user: UserID, change: ProfileChange)
     /// Opens the pair's conversation. Partition: the pair.
     case createDirect(conversation: ConversationID, by: UserID, peer: UserID)
     /// Founds a group. Partition: the group.
@@ -34,7 +34,7 @@ package enum Command: Equatable, Sendable {
     /// Clears a dirty mark worked off up to `change`. Partition: the conversation.
     case clearWork(conversation: ConversationID, work: WorkKind, change: UInt64)
     /// Records an upload. Partition: the blob.
-    case registerBlob(BlobRecord)
+    indirect case registerBlob(BlobRecord)
     /// Ends the link that the uploader was given, since a message that showed the upload is erased.
     /// Partition: the blob.
     case retireBlob(BlobID)
@@ -48,17 +48,17 @@ package enum Command: Equatable, Sendable {
     /// The same for many users of one shard.
     case setLastSeenBatch([LastSeenRow])
     /// Replaces the cluster's map by the one with the next epoch. The meta shard's.
-    case setMap(ClusterMap)
+    indirect case setMap(ClusterMap)
     /// Replaces the key that the cluster signs with by the next one. The meta shard's.
     case setKey(ClusterKey)
     /// Accounts, invitations, friends and blocks.
-    case people(PeopleCommand)
+    indirect case people(PeopleCommand)
     /// Subscriptions to Web Push, and how far a shard's messages are pushed.
-    case push(PushCommand)
+    indirect case push(PushCommand)
     /// Partition: the conversation.
-    case retention(ConversationID, RetentionChange)
+    indirect case retention(ConversationID, RetentionChange)
     /// Partition: the conversation.
-    case imported(ConversationID, ImportChange)
+    indirect case imported(ConversationID, ImportChange)
     /// Identities and key epochs.
     indirect case encryption(EncryptionCommand)
     /// Webhooks and bots.

@@ -11,7 +11,11 @@ package enum CommandCodec {
 
     /// The bytes of `command`.
     package static func encode(_ command: Command) -> [UInt8] {
-        var writer = ByteWriter(capacity: 128)
+        var capacity = 128
+        if case .message(_, _, _, let change) = command {
+            capacity += change.content?.byteCount ?? 0
+        }
+        var writer = ByteWriter(capacity: capacity)
         writer.write(kind(of: command))
         writer.write(version)
         switch command {

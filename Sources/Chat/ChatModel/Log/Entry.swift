@@ -1,32 +1,88 @@
 /// One entry of a conversation's log: everything durable that happens in it.
+///
+/// Search, push, caches, the hub and every session get a new entry. So it is a single reference to
+/// its fields, which are copied only when somebody changes one.
 package struct Entry: Equatable, Sendable {
-    /// Where it stands.
-    package var conversation: ConversationID
-    /// Dense position from 1.
-    package var seq: EntrySequence
-    /// Displayable messages up to and including this entry.
-    package var m: MessageNumber
-    /// The sender's id of this entry; nil for entries the server made.
-    package var cid: ClientMessageID?
-    /// Who caused it.
-    package var from: UserID
-    /// The leader's clock.
-    package var atMs: Milliseconds
-    /// What happened.
-    package var body: EntryBody
+    private struct Fields: Equatable {
+        var conversation: ConversationID
+        var seq: EntrySequence
+        var m: MessageNumber
+        var cid: ClientMessageID?
+        var from: UserID
+        var atMs: Milliseconds
+        var body: EntryBody
+    }
+
+    // Only the one entry that refers to it changes it.
+    private final class Storage: @unchecked Sendable {
+        var fields: Fields
+
+        init(_ fields: Fields) { self.fields = fields }
+    }
+
+    private var storage: Storage
 
     /// An entry with all its parts.
     package init(
         conversation: ConversationID, seq: EntrySequence, m: MessageNumber, cid: ClientMessageID?,
         from: UserID, atMs: Milliseconds, body: EntryBody
     ) {
-        self.conversation = conversation
-        self.seq = seq
-        self.m = m
-        self.cid = cid
-        self.from = from
-        self.atMs = atMs
-        self.body = body
+        storage = Storage(
+            Fields(
+                conversation: conversation, seq: seq, m: m, cid: cid, from: from, atMs: atMs,
+                body: body))
+    }
+
+    /// Where it stands.
+    package var conversation: ConversationID {
+        get { storage.fields.conversation }
+        set { ownStorage().fields.conversation = newValue }
+    }
+
+    /// Dense position from 1.
+    package var seq: EntrySequence {
+        get { storage.fields.seq }
+        set { ownStorage().fields.seq = newValue }
+    }
+
+    /// Displayable messages up to and including this entry.
+    package var m: MessageNumber {
+        get { storage.fields.m }
+        set { ownStorage().fields.m = newValue }
+    }
+
+    /// The sender's id of this entry; nil for entries the server made.
+    package var cid: ClientMessageID? {
+        get { storage.fields.cid }
+        set { ownStorage().fields.cid = newValue }
+    }
+
+    /// Who caused it.
+    package var from: UserID {
+        get { storage.fields.from }
+        set { ownStorage().fields.from = newValue }
+    }
+
+    /// The leader's clock.
+    package var atMs: Milliseconds {
+        get { storage.fields.atMs }
+        set { ownStorage().fields.atMs = newValue }
+    }
+
+    /// What happened.
+    package var body: EntryBody {
+        get { storage.fields.body }
+        set { ownStorage().fields.body = newValue }
+    }
+
+    /// The same fields.
+    package static func == (left: Self, right: Self) -> Bool {
+        left.storage.fields == right.storage.fields
+    }
+
+    private mutating func ownStorage() -> Storage {
+        if !isKnownUniquelyReferenced(&storage) { storage = Storage(storage.fields) }
+        return storage
     }
 
     /// About what it takes in memory or as JSON without escapes.
@@ -48,6 +104,13 @@ package struct Entry: Equatable, Sendable {
         var entry = self
         entry.body = body.withoutContent ?? body
         return entry
+    }
+}
+
+extension Entry: CustomReflectable {
+    /// Shows the fields instead of their storage.
+    package var customMirror: Mirror {
+        Mirror(self, children: Mirror(reflecting: storage.fields).children, displayStyle: .struct)
     }
 }
 
@@ -91,45 +154,6 @@ package enum EntryBody: Equatable, Sendable {
             .encryption:
             nil
         }
-    }
-}
-
-/// What a sender wrote.
-package struct MessageContent: Equatable, Sendable {
-    /// UTF-8 text, at most ``Limits/textBytes``.
-    package var text: String
-    /// The seq answered to.
-    package var replyTo: EntrySequence?
-    /// Users named in the text.
-    package var mentions: [UserID]
-    /// Attached blobs.
-    package var media: [MediaReference]
-    /// An ``EncryptedMessage``, which holds the text and the seq answered to in their stead.
-    package var encrypted: [UInt8]?
-    /// Their ids and those of their thumbnails.
-    package var blobs: [BlobID] { media.flatMap(\.blobs) }
-    /// Whether anything may remain without the files. Only members know that of encrypted content.
-    package var hasWords: Bool { !text.isEmpty || encrypted != nil }
-    /// The text for those who cannot decrypt.
-    package var shownText: String { encrypted == nil ? text : EncryptedMessage.placeholder }
-
-    /// Content with all its parts.
-    package init(
-        text: String, replyTo: EntrySequence? = nil, mentions: [UserID] = [],
-        media: [MediaReference] = [], encrypted: [UInt8]? = nil
-    ) {
-        self.text = text
-        self.replyTo = replyTo
-        self.mentions = mentions
-        self.media = media
-        self.encrypted = encrypted
-    }
-
-    /// About as many bytes as it takes in JSON.
-    package var estimatedBytes: Int {
-        var bytes = text.utf8.count + mentions.count * 40 + (encrypted?.count ?? 0) * 4 / 3
-        for item in media { bytes += 320 + item.name.utf8.count + item.type.utf8.count }
-        return bytes
     }
 }
 

@@ -39,11 +39,11 @@ package enum EntryCodec {
                 writer.write(varint: edits)
             }
             if let user = message.replyToUser { writer.write(id: user) }
-            write(message.content, to: &writer)
+            message.content.write(to: &writer)
         case .edit(let target, let content):
             writer.write(varint: target)
             writer.write(varint: previous)
-            write(content, to: &writer)
+            content.write(to: &writer)
         case .erase(let target):
             writer.write(varint: target)
         case .membership(let user, let change, let role):
@@ -144,14 +144,15 @@ package enum EntryCodec {
             if bits & 1 != 0 { edits = try reader.readVarint() }
             let replyToUser: UserID? = bits & 4 == 0 ? nil : try reader.readID()
             var message = Message(
-                content: try readContent(&reader), editedAtMs: editedAtMs, isErased: bits & 2 != 0,
+                content: try MessageContent(from: &reader), editedAtMs: editedAtMs,
+                isErased: bits & 2 != 0,
                 revision: revision)
             message.replyToUser = replyToUser
             return .message(message)
         case 2:
             let target = try reader.readVarint()
             previous = try reader.readVarint()
-            return .edit(target: target, content: try readContent(&reader))
+            return .edit(target: target, content: try MessageContent(from: &reader))
         case 3:
             return .erase(target: try reader.readVarint())
         case 4:
@@ -178,55 +179,6 @@ package enum EntryCodec {
         default:
             throw .invalid(offset: 1, what: "entry kind")
         }
-    }
-
-    /// Appends content as this format and the command format hold it.
-    package static func write(_ content: MessageContent, to writer: inout ByteWriter) {
-        writer.write(text: content.text)
-        var bits: UInt8 = content.replyTo == nil ? 0 : 1
-        if !content.mentions.isEmpty { bits |= 2 }
-        if !content.media.isEmpty { bits |= 4 }
-        if content.encrypted != nil { bits |= 8 }
-        writer.write(bits)
-        if let replyTo = content.replyTo { writer.write(varint: replyTo) }
-        if !content.mentions.isEmpty { writer.write(ids: content.mentions) }
-        if let encrypted = content.encrypted { writer.write(prefixed: encrypted) }
-        guard !content.media.isEmpty else { return }
-        writer.write(varint: UInt64(content.media.count))
-        for item in content.media {
-            writer.write(id: item.blob)
-            writer.write(text: item.name)
-            writer.write(text: item.type)
-            writer.write(varint: item.size)
-            item.look.write(to: &writer)
-        }
-    }
-
-    /// Takes what ``write(_:to:)`` appended.
-    package static func readContent(
-        _ reader: inout ByteReader
-    ) throws(DecodeError) -> MessageContent {
-        var content = MessageContent(text: try reader.readText())
-        let start = reader.offset
-        let bits = try reader.readByte()
-        guard bits < 16 else { throw .invalid(offset: start, what: "content bits") }
-        if bits & 1 != 0 { content.replyTo = try reader.readVarint() }
-        if bits & 2 != 0 { content.mentions = try reader.readIDs() }
-        if bits & 8 != 0 { content.encrypted = try reader.readPrefixedBytes() }
-        guard bits & 4 != 0 else { return content }
-        // The least a reference takes is 20 bytes, so a count cannot make us reserve much.
-        let count = try reader.readCount(max: reader.remaining / 20)
-        content.media.reserveCapacity(count)
-        for _ in 0..<count {
-            let blob = try reader.readID(BlobID.self)
-            let name = try reader.readText()
-            let type = try reader.readText()
-            let size = try reader.readVarint()
-            content.media.append(
-                MediaReference(
-                    blob: blob, name: name, type: type, size: size, look: try Look(from: &reader)))
-        }
-        return content
     }
 }
 

@@ -19,15 +19,15 @@ package enum Event: Sendable {
     /// A user's view of another has changed.
     case relation(user: UserID, RelationView)
     /// A user's own settings of a conversation have changed.
-    case own(user: UserID, ConversationID, OwnSettings)
+    indirect case own(user: UserID, ConversationID, OwnSettings)
     /// A user does not want to be seen any more.
     case hidden(user: UserID)
     /// A user has another name or picture.
     case profile(user: UserID)
     /// A blob is registered, and every node is to have its bytes; or it is deleted.
-    case blob(BlobRecord, isDeleted: Bool)
+    indirect case blob(BlobRecord, isDeleted: Bool)
     /// The cluster has another map.
-    case map(ClusterMap)
+    indirect case map(ClusterMap)
     /// The cluster signs with another key.
     case key(ClusterKey)
     /// The shard's messages are pushed up to here.

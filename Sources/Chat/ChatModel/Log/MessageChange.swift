@@ -55,8 +55,8 @@ extension MessageChange {
 
     init(kind: UInt8, from reader: inout ByteReader) throws(DecodeError) {
         switch kind {
-        case Self.sendKind: self = .send(try EntryCodec.readContent(&reader))
-        case 8: self = .edit(try reader.readVarint(), try EntryCodec.readContent(&reader))
+        case Self.sendKind: self = .send(try MessageContent(from: &reader))
+        case 8: self = .edit(try reader.readVarint(), try MessageContent(from: &reader))
         case 9: self = .erase(try reader.readVarint())
         case 22: self = .annotate(try reader.readVarint(), try Annotation(from: &reader))
         default: throw .invalid(offset: 0, what: "command kind")
@@ -65,7 +65,7 @@ extension MessageChange {
 
     func write(to writer: inout ByteWriter) {
         writeTarget(to: &writer)
-        if let content { EntryCodec.write(content, to: &writer) }
+        content?.write(to: &writer)
     }
 
     /// Appends what the sender chose: two changes under one id are the same if these bytes are.
@@ -75,7 +75,7 @@ extension MessageChange {
         if case .send = self { writer.write(varint: 0) }
         writeTarget(to: &writer)
         let content = content ?? MessageContent(text: "")
-        writer.write(text: content.text)
+        content.withText { writer.write(prefixed: $0) }
         writer.write(optionalVarint: content.replyTo)
         writer.write(ids: content.mentions)
         for item in content.media {

@@ -123,7 +123,7 @@ package final class ChangeLookUp: Sendable {
                 found.readers = try queries.readers(of: encrypted, by: user, in: conversation)
             }
             found.media = try attachments.lookUp(
-                content.media, areEncrypted: content.encrypted != nil, for: user, queries)
+                content.media, areEncrypted: content.isEncrypted, for: user, queries)
             found.showsBlobs = !found.media.isEmpty
         }
         return found
@@ -203,7 +203,9 @@ package final class ChangeLookUp: Sendable {
 
     /// The change with what is known of its files.
     private func fill(_ change: MessageChange, _ media: [MediaReference]) -> MessageChange {
-        guard var content = change.content else { return change }
+        guard var content = change.content, content.hasMedia || !media.isEmpty else {
+            return change
+        }
         content.media = media
         return change.with(content)
     }

@@ -13,10 +13,18 @@ extension ChangeRequest {
         }
     }
 
+    /// True if it sends a message without files or encryption to a conversation that has a name.
+    var isTextInConversation: Bool {
+        guard case .message(let message) = self, case .conversation = message.target,
+            case .send(let content) = message.change
+        else { return false }
+        return !content.hasMedia && !content.isEncrypted
+    }
+
     /// True if the change has encrypted content, whose command older nodes could not read.
     var isEncrypted: Bool {
         guard case .message(let message) = self else { return false }
-        return message.change.content?.encrypted != nil
+        return message.change.content?.isEncrypted == true
     }
 
     /// What the change takes from its user's share of work, in microseconds.
@@ -32,6 +40,7 @@ extension ChangeRequest {
         case .createGroup(_, let title, _), .setTitle(_, let title):
             objection = ShownName.objection(to: title, field: "title")
         case .message(let message):
+            guard message.change.content?.hasMedia == true else { return nil }
             objection =
                 message.change.content?.media.lazy
                 .compactMap { ShownName.objection(to: $0.name, field: "media.name") }.first
@@ -49,7 +58,7 @@ extension ChangeRequest {
             if case .erase = message.change {
                 true
             } else {
-                message.conversation == nil || message.change.content?.media.isEmpty == false
+                message.conversation == nil || message.change.content?.hasMedia == true
             }
         case .changeMember(_, let member, let role): role != nil || member == user
         case .setGroupProfile(_, let change): change.picture != nil

@@ -40,14 +40,18 @@ package final class Changes: ChangePort {
         if let refusal = quotas.work.refusal(of: .user(user), taking: request.cost) {
             return shards.refuse(answer, refusal)
         }
-        if request.isEncrypted, !shards.level.hasEncryption {
+        // Each question to a request copies it, and most are text that passes all but the rate.
+        let isText = request.isTextInConversation
+        if !isText, request.isEncrypted, !shards.level.hasEncryption {
             return shards.refuse(answer, .olderNodes)
         }
-        let rateRefusal = request.countsAsMessage ? quotas.messageRefusal(user) : nil
-        if let refusal = rateRefusal ?? request.nameRefusal {
+        let rateRefusal = isText || request.countsAsMessage ? quotas.messageRefusal(user) : nil
+        if let refusal = rateRefusal ?? (isText ? nil : request.nameRefusal) {
             return answerIfDuplicate(request, user, orRefuse: refusal, answer)
         }
-        if !queues.isUnderWay(user), !needsLookUp(request, identity) {
+        if !queues.isUnderWay(user),
+            isText ? isKnownOpen(identity) : !needsLookUp(request, identity)
+        {
             return shards.propose(lookUp.command(request, user, Found()), answer: answer)
         }
         let isQueued = queues.run(user) { [self] done in

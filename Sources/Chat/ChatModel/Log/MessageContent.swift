@@ -1,0 +1,220 @@
+package import Bytes
+
+/// What a sender wrote, held as the bytes that commands and rows have of it.
+///
+/// A message passes a socket, a command, a row, the search index and the sockets of its readers.
+/// As one array it is copied in and out whole, and whoever hands it on retains a single reference.
+/// The price is that reading a part decodes it, and setting one encodes all anew. So hot paths ask
+/// ``isOnlyText``, ``isEncrypted`` and ``withText(_:)``, which allocate nothing.
+///
+/// The bytes are always the shortest encoding, so equal content has equal bytes. Layout:
+/// docs/formats/rows.md.
+@usableFromInline
+package struct MessageContent: Equatable, Sendable {
+    /// Everything but the text.
+    private struct Extras {
+        var replyTo: EntrySequence?
+        var mentions: [UserID] = []
+        var media: [MediaReference] = []
+        var encrypted: [UInt8]?
+    }
+
+    /// The bits of the byte behind the text.
+    private enum Has {
+        static let replyTo: UInt8 = 1
+        static let mentions: UInt8 = 2
+        static let media: UInt8 = 4
+        static let encrypted: UInt8 = 8
+    }
+
+    @usableFromInline let bytes: [UInt8]
+
+    /// Content with all its parts.
+    package init(
+        text: String, replyTo: EntrySequence? = nil, mentions: [UserID] = [],
+        media: [MediaReference] = [], encrypted: [UInt8]? = nil
+    ) {
+        var text = text
+        let extras = Extras(
+            replyTo: replyTo, mentions: mentions, media: media, encrypted: encrypted)
+        self = text.withUTF8 { Self(UnsafeRawBufferPointer($0), extras) }
+    }
+
+    /// Text alone; nil unless it is UTF-8.
+    package init?(utf8 text: UnsafeRawBufferPointer) {
+        guard text.isUTF8 else { return nil }
+        self.init(text, nil)
+    }
+
+    /// Takes what ``write(to:)`` appended.
+    package init(from reader: inout ByteReader) throws(DecodeError) {
+        self.init(try reader.readUTF8(), try Self.readExtras(&reader))
+    }
+
+    private init(_ text: UnsafeRawBufferPointer, _ extras: Extras?) {
+        var writer = ByteWriter(capacity: text.count + 4 + (extras?.encrypted?.count ?? 0))
+        writer.write(prefixed: text)
+        if let extras { Self.write(extras, to: &writer) } else { writer.write(UInt8(0)) }
+        bytes = writer.bytes
+    }
+
+    /// What ``write(to:)`` appends.
+    var byteCount: Int { bytes.count }
+
+    /// Appends the content as commands and rows hold it.
+    package func write(to writer: inout ByteWriter) { writer.write(raw: bytes) }
+
+    // MARK: Parts
+
+    /// UTF-8 text, at most ``Limits/textBytes``.
+    package var text: String {
+        get { withText { String(decoding: $0, as: UTF8.self) } }
+        set {
+            var text = newValue
+            self = text.withUTF8 { Self(UnsafeRawBufferPointer($0), extras) }
+        }
+    }
+
+    /// The seq answered to.
+    package var replyTo: EntrySequence? {
+        get { bits & Has.replyTo == 0 ? nil : extras.replyTo }
+        set { change { $0.replyTo = newValue } }
+    }
+
+    /// Users named in the text.
+    package var mentions: [UserID] {
+        get { bits & Has.mentions == 0 ? [] : extras.mentions }
+        set { change { $0.mentions = newValue } }
+    }
+
+    /// Attached blobs.
+    package var media: [MediaReference] {
+        get { hasMedia ? extras.media : [] }
+        set { change { $0.media = newValue } }
+    }
+
+    /// An ``EncryptedMessage``, which holds the text and the seq answered to in their stead.
+    package var encrypted: [UInt8]? {
+        get { isEncrypted ? extras.encrypted : nil }
+        set { change { $0.encrypted = newValue } }
+    }
+
+    /// Lends the UTF-8 of the text.
+    @inlinable package func withText<Value>(_ body: (UnsafeRawBufferPointer) -> Value) -> Value {
+        let range = textRange
+        return bytes.withUnsafeBytes { body(UnsafeRawBufferPointer(rebasing: $0[range])) }
+    }
+
+    /// The length of the text.
+    package var textBytes: Int { textRange.count }
+    /// True if it answers nothing, names nobody, has no files and is not encrypted.
+    package var isOnlyText: Bool { bits == 0 }
+    /// Whether it has ``media``.
+    package var hasMedia: Bool { bits & Has.media != 0 }
+    /// Whether it has ``encrypted`` bytes.
+    package var isEncrypted: Bool { bits & Has.encrypted != 0 }
+    /// The ids of the media and those of their thumbnails.
+    package var blobs: [BlobID] { hasMedia ? extras.media.flatMap(\.blobs) : [] }
+    /// Whether anything may remain without the files. Only members know that of encrypted content.
+    package var hasWords: Bool { textBytes > 0 || isEncrypted }
+    /// The text for those who cannot decrypt.
+    package var shownText: String { isEncrypted ? EncryptedMessage.placeholder : text }
+
+    /// About as many bytes as it takes in JSON.
+    package var estimatedBytes: Int {
+        if isOnlyText { return textBytes }
+        let extras = extras
+        var bytes = textBytes + extras.mentions.count * 40 + (extras.encrypted?.count ?? 0) * 4 / 3
+        for item in extras.media { bytes += 320 + item.name.utf8.count + item.type.utf8.count }
+        return bytes
+    }
+
+    // MARK: Bytes
+
+    @usableFromInline var textRange: Range<Int> {
+        var (length, start) = (0, 0)
+        while true {
+            let byte = bytes[start]
+            length |= Int(byte & 0x7F) &<< (7 &* start)
+            start &+= 1
+            if byte < 0x80 { return start..<(start + length) }
+        }
+    }
+
+    private var bits: UInt8 { bytes[textRange.upperBound] }
+
+    private var extras: Extras {
+        let start = textRange.upperBound
+        return bytes.withUnsafeBytes { all in
+            var reader = ByteReader(UnsafeRawBufferPointer(rebasing: all[start...]))
+            do {
+                return try Self.readExtras(&reader) ?? Extras()
+            } catch {
+                preconditionFailure("content reads what it has written: \(error)")
+            }
+        }
+    }
+
+    private mutating func change(_ body: (inout Extras) -> Void) {
+        var extras = extras
+        body(&extras)
+        self = withText { Self($0, extras) }
+    }
+
+    private static func write(_ extras: Extras, to writer: inout ByteWriter) {
+        var bits: UInt8 = extras.replyTo == nil ? 0 : Has.replyTo
+        if !extras.mentions.isEmpty { bits |= Has.mentions }
+        if !extras.media.isEmpty { bits |= Has.media }
+        if extras.encrypted != nil { bits |= Has.encrypted }
+        writer.write(bits)
+        if let replyTo = extras.replyTo { writer.write(varint: replyTo) }
+        if !extras.mentions.isEmpty { writer.write(ids: extras.mentions) }
+        if let encrypted = extras.encrypted { writer.write(prefixed: encrypted) }
+        guard !extras.media.isEmpty else { return }
+        writer.write(varint: UInt64(extras.media.count))
+        for item in extras.media {
+            writer.write(id: item.blob)
+            writer.write(text: item.name)
+            writer.write(text: item.type)
+            writer.write(varint: item.size)
+            item.look.write(to: &writer)
+        }
+    }
+
+    private static func readExtras(_ reader: inout ByteReader) throws(DecodeError) -> Extras? {
+        let start = reader.offset
+        let bits = try reader.readByte()
+        if bits == 0 { return nil }
+        guard bits < 16 else { throw .invalid(offset: start, what: "content bits") }
+        var extras = Extras()
+        if bits & Has.replyTo != 0 { extras.replyTo = try reader.readVarint() }
+        if bits & Has.mentions != 0 { extras.mentions = try reader.readIDs() }
+        if bits & Has.encrypted != 0 { extras.encrypted = try reader.readPrefixedBytes() }
+        guard bits & Has.media != 0 else { return extras }
+        // The least a reference takes is 20 bytes, so a count cannot make us reserve much.
+        let count = try reader.readCount(max: reader.remaining / 20)
+        extras.media.reserveCapacity(count)
+        for _ in 0..<count {
+            let blob = try reader.readID(BlobID.self)
+            let name = try reader.readText()
+            let type = try reader.readText()
+            let size = try reader.readVarint()
+            extras.media.append(
+                MediaReference(
+                    blob: blob, name: name, type: type, size: size, look: try Look(from: &reader)))
+        }
+        return extras
+    }
+}
+
+extension MessageContent: CustomReflectable {
+    /// Shows the parts instead of the bytes.
+    @usableFromInline package var customMirror: Mirror {
+        Mirror(
+            self,
+            children: [
+                "text": text, "replyTo": replyTo as Any, "mentions": mentions, "media": media,
+                "encrypted": encrypted as Any,
+            ], displayStyle: .struct)
+    }
+}
