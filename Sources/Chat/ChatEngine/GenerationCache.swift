@@ -46,7 +46,7 @@ struct GenerationCache<Key: Hashable, Value> {
     }
 
     mutating func removeAll() {
-        self = Self(budget: budget, cost: cost)
+        (young, old, youngCost) = ([:], [:], 0)
     }
 }
 

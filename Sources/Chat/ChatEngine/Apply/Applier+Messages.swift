@@ -46,9 +46,7 @@ extension Applier {
             try openDirect(conversation, by: author.user, peer: peer)
         }
         var (head, member) = try access(conversation, author.user)
-        if let refusal = try rows.objection(toWriter: author.user, member, in: conversation, head) {
-            throw refusal
-        }
+        try admitWriter(author.user, member, in: conversation, head)
         var message = Message(content: content, revision: head.seq + 1)
         if !isNew {
             try check(content, under: head.keyEpoch)
@@ -76,12 +74,24 @@ extension Applier {
         for blob in content.blobs {
             rows.put(.media, KeySchema.shown(conversation, blob, at: entry.seq), [])
         }
-        if level >= .careful, content.replyTo != nil || !content.mentions.isEmpty {
+        if level >= .careful, !content.isOnlyText {
             try index(rows.mentioned(in: entry, message), mentionedIn: entry, by: entry.seq)
         }
         let newcomers = head.m == 1 ? listedByFirstMessage(head, audience) : []
         noteChange(conversation, &head, cameOrWent: newcomers)
         return entry
+    }
+
+    /// Throws unless a member may send and edit.
+    private func admitWriter(
+        _ user: UserID, _ member: MemberRow, in conversation: ConversationID, _ head: HeadRow
+    ) throws {
+        let refusal =
+            try head.kind == .direct
+            ? rows.objection(
+                under: rows.hot(conversation)?.relation(of: user, rows), in: conversation)
+            : rows.objection(toWriter: user, member, in: conversation, head)
+        if let refusal { throw refusal }
     }
 
     /// An erased message may be answered: the reply and the erasure can cross.
@@ -99,16 +109,14 @@ extension Applier {
         _ content: MessageContent
     ) throws -> Entry {
         var (head, member) = try access(conversation, author.user)
-        if let refusal = try rows.objection(toWriter: author.user, member, in: conversation, head) {
-            throw refusal
-        }
+        try admitWriter(author.user, member, in: conversation, head)
         var (stored, message) = try targetMessage(conversation, target, head, member)
         guard stored.entry.from == author.user else {
             throw ServiceError(.permissionDenied, "only the sender edits a message")
         }
         try check(content, under: head.keyEpoch)
         // Otherwise a message that the server has read would look as if it had not.
-        guard content.encrypted == nil || message.content.encrypted != nil else {
+        guard !content.isEncrypted || message.content.isEncrypted else {
             throw ServiceError(.permissionDenied, "a message from before encryption is not edited")
         }
         guard stored.edits < limits.editsPerMessage else {
@@ -284,12 +292,13 @@ extension Applier {
     /// Checks the limits of what a sender wrote, and that it answers something they may read;
     /// nil: what it answers was checked before.
     func check(_ content: MessageContent, answering readable: Stretches?) throws {
-        if !content.hasWords, content.media.isEmpty {
+        if !content.hasWords, !content.hasMedia {
             throw ServiceError(.invalidArgument, "text: must not be empty without media")
         }
-        if content.text.utf8.count > limits.textBytes {
+        if content.textBytes > limits.textBytes {
             throw ServiceError(.tooLarge, "text: more than \(limits.textBytes) bytes")
         }
+        if content.isOnlyText { return }
         if content.mentions.count > limits.mentionsPerMessage {
             throw ServiceError(
                 .invalidArgument, "mentions: more than \(limits.mentionsPerMessage)")

@@ -17,6 +17,9 @@ package struct ChatEngine {
     private var audiences: ConversationCache<Audience>
     private var conversations: ConversationCache<HotConversation>
     private var splits: SplitsRow?
+    private var lastStamp: StampRow?
+    private let stampKey: [UInt8]
+    private var buffer: WriteBuffer = WriteBuffer()
 
     /// An engine that knows rules up to level `newest`, and whose caches hold about
     /// `audienceMembersMax` members and `conversationsMax` conversations.
@@ -31,6 +34,7 @@ package struct ChatEngine {
         self.shard = shard
         self.limits = limits
         self.newest = newest
+        stampKey = KeySchema.stamp(shard: shard)
         accountSlots = (map ?? ShardMap(only: UInt32(shard))).slots(of: UInt32(shard), .accounts)
         // An empty audience takes as much as eight members.
         audiences = ConversationCache(budget: audienceMembersMax) { $0.members.count + 8 }
@@ -44,9 +48,14 @@ package struct ChatEngine {
     /// batch was applied.
     package mutating func apply(_ batch: CommandBatch, view: some RowView) throws -> Applied {
         let rows = RowTransaction(
-            over: view, conversations: conversations, expecting: 4 * batch.commands.count + 1)
-        let stampKey = KeySchema.stamp(shard: shard)
-        let last = try rows.row(.meta, stampKey, StampRow.self) ?? StampRow()
+            over: view, conversations: conversations,
+            buffer: exchange(&buffer, with: WriteBuffer()),
+            expecting: 4 * batch.commands.count + 1)
+        defer {
+            swap(&buffer, &rows.buffer)
+            buffer.trim()
+        }
+        let last = try lastStamp ?? rows.row(.meta, stampKey, StampRow.self) ?? StampRow()
         var stamp = last.after(batch)
         guard stamp.level <= newest else { throw LaterRelease() }
         if stamp != last { rows.put(.meta, stampKey, stamp) }
@@ -68,6 +77,7 @@ package struct ChatEngine {
             stamp.turn = applier.turn
             rows.put(.meta, stampKey, stamp)
         }
+        lastStamp = stamp
         return Applied(
             batch: rows.batch(), results: results, events: applier.events,
             innerMs: stamp.innerMs, level: stamp.level, turn: stamp.turn,
@@ -80,7 +90,7 @@ package struct ChatEngine {
     package mutating func forgetCaches() {
         audiences.removeAll()
         conversations.removeAll()
-        splits = nil
+        (splits, lastStamp) = (nil, nil)
     }
 
     private static func decode(_ bytes: UnsafeRawBufferPointer, at index: Int) throws -> Command {

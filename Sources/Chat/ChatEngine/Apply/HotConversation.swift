@@ -1,8 +1,9 @@
 import ChatModel
 import LSMTree
 
-/// The rows that each message reads, decoded: a conversation's head, and the membership and marks
-/// of those who were active in it lately. ``RowTransaction`` writes through to them.
+/// The rows that each message reads, decoded: a conversation's head, a pair's relation, and the
+/// membership and marks of those who were active in it lately. ``RowTransaction`` writes through to
+/// them.
 final class HotConversation {
     /// So many members are kept; then it begins anew.
     private static let seatsMax = 16
@@ -14,10 +15,12 @@ final class HotConversation {
         var marks: MarkRow?
     }
 
-    private let id: ConversationID
+    fileprivate let id: ConversationID
     fileprivate let headKey: [UInt8]
     fileprivate(set) var head: HeadRow
     private var seats: [Seat] = []
+    /// Nil until the row is read.
+    private var relation: RelationRow??
 
     init(_ id: ConversationID, _ head: HeadRow) {
         (self.id, self.head, headKey) = (id, head, KeySchema.head(id))
@@ -34,6 +37,17 @@ final class HotConversation {
         let seat = try seat(of: user, rows)
         return seats[seat].marks
     }
+
+    /// The relation of the pair as one of the two sees it.
+    func relation(of user: UserID, _ rows: RowTransaction) throws -> RelationRow? {
+        if case .none = relation {
+            relation = .some(try rows.row(.conversations, KeySchema.relation(id), RelationRow.self))
+        }
+        guard case .some(let row?) = relation else { return nil }
+        return row.own.user == user ? row : row.flipped
+    }
+
+    func forgetRelation() { relation = nil }
 
     private func seat(of user: UserID, _ rows: RowTransaction) throws -> Int {
         if let known = knownSeat(of: user) { return known }
@@ -64,26 +78,35 @@ final class HotConversation {
 extension RowTransaction {
     /// A conversation that exists.
     func hot(_ conversation: ConversationID) throws -> HotConversation? {
-        if let hot = conversations.get(conversation) { return hot }
-        guard let head = try head(conversation) else { return nil }
-        let hot = HotConversation(conversation, head)
-        conversations.set(conversation, hot)
-        return hot
+        if let lastConversation, lastConversation.id == conversation { return lastConversation }
+        lastConversation = conversations.get(conversation)
+        if lastConversation == nil, let head = try head(conversation) {
+            let hot = HotConversation(conversation, head)
+            conversations.set(conversation, hot)
+            lastConversation = hot
+        }
+        return lastConversation
+    }
+
+    /// The conversation if it is in memory, without counting as a use.
+    func cached(_ conversation: ConversationID) -> HotConversation? {
+        if let lastConversation, lastConversation.id == conversation { return lastConversation }
+        return conversations.peek(conversation)
     }
 
     func put(_ head: HeadRow, of conversation: ConversationID) {
-        let hot = conversations.peek(conversation)
+        let hot = cached(conversation)
         hot?.head = head
         put(.conversations, hot?.headKey ?? KeySchema.head(conversation), head)
     }
 
     func put(_ member: MemberRow, of user: UserID, in conversation: ConversationID) {
         put(.conversations, KeySchema.member(conversation, user), member)
-        conversations.peek(conversation)?.take(member, of: user)
+        cached(conversation)?.take(member, of: user)
     }
 
     func put(_ marks: MarkRow, of user: UserID, in conversation: ConversationID) {
-        let key = conversations.peek(conversation)?.take(marks, of: user)
+        let key = cached(conversation)?.take(marks, of: user)
         put(.conversations, key ?? KeySchema.marks(conversation, user), marks)
     }
 }

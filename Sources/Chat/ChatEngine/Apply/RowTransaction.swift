@@ -1,4 +1,5 @@
 import Bytes
+import ChatModel
 import LSMTree
 
 /// Rows written by the commands of one batch, over the rows that stood before it.
@@ -7,16 +8,6 @@ import LSMTree
 /// key is in that batch once, with its last value, in the order in which keys were first written:
 /// the same commands over the same rows give the same bytes.
 final class RowTransaction: RowView {
-    private struct Address: Hashable {
-        let keyspace: Keyspace
-        let key: [UInt8]
-
-        /// One word is far quicker to hash than an array.
-        func hash(into hasher: inout Hasher) {
-            hasher.combine(Checksum.xxh3(key, seed: UInt64(keyspace.rawValue)))
-        }
-    }
-
     /// The first bytes of a key, without an allocation for each: 18 of the 24, the keyspace behind.
     private struct Partition: Hashable {
         private var words: (UInt64, UInt64, UInt64)
@@ -40,17 +31,16 @@ final class RowTransaction: RowView {
     }
 
     private let base: any RowView
-    /// Each with the place of its value in `values`; nil deletes.
-    private var writes: [(address: Address, value: Range<Int>?)] = []
-    /// One buffer saves an allocation for each row.
-    private var values: ByteWriter
-    private var indexes: [Address: Int] = [:]
+    /// It outlasts the batch, for its memory.
+    var buffer: WriteBuffer
     /// Which writes lie in a partition: scans never leave one. Most batches have no scan, so it is
     /// brought up to date by the scans.
-    private var partitions: [Partition: [Int]] = [:]
+    private var partitions: [Partition: [(key: [UInt8], index: Int)]] = [:]
     private var partitionedCount = 0
     /// Conversations in use. They outlast the batch.
     var conversations: ConversationCache<HotConversation>
+    /// The one that was asked for last: a command asks for its conversation many times.
+    var lastConversation: HotConversation?
     /// During a split: the shard whose tables take the rows that are written to the parent's.
     var tableHeir: UInt16?
     /// Counts every put and delete.
@@ -60,31 +50,22 @@ final class RowTransaction: RowView {
     init(
         over base: any RowView,
         conversations: ConversationCache<HotConversation> = ConversationCache(budget: 2) { _ in 1 },
-        expecting count: Int = 0
+        buffer: consuming WriteBuffer = WriteBuffer(), expecting count: Int = 0
     ) {
         self.base = base
         self.conversations = conversations
-        values = ByteWriter(capacity: 128 * count)
-        writes.reserveCapacity(count)
-        indexes.reserveCapacity(count)
+        buffer.reset(expecting: count)
+        self.buffer = buffer
     }
 
     func get(_ keyspace: Keyspace, _ key: [UInt8]) throws -> [UInt8]? {
-        if let index = indexes[Address(keyspace: keyspace, key: key)] {
-            return value(at: index)
-        }
+        if let index = buffer.find(keyspace, key) { return buffer.value(at: index) }
         return try base.get(keyspace, key)
-    }
-
-    private func value(at index: Int) -> [UInt8]? {
-        writes[index].value.map { [UInt8](values.bytes[$0]) }
     }
 
     /// The value is what `write` appends.
     func put(_ keyspace: Keyspace, _ key: [UInt8], write: (inout ByteWriter) -> Void) {
-        let start = values.count
-        write(&values)
-        set(Address(keyspace: keyspace, key: key), start..<values.count)
+        buffer.put(keyspace, target(keyspace, key), write: write)
     }
 
     func put(_ keyspace: Keyspace, _ key: [UInt8], _ value: [UInt8]) {
@@ -96,41 +77,23 @@ final class RowTransaction: RowView {
     }
 
     func delete(_ keyspace: Keyspace, _ key: [UInt8]) {
-        set(Address(keyspace: keyspace, key: key), nil)
+        buffer.delete(keyspace, target(keyspace, key))
     }
 
-    private func set(_ address: Address, _ value: Range<Int>?) {
-        guard let tableHeir, address.keyspace == .meta, ShardTable.followsSlot(address.key) else {
-            return store(address, value)
-        }
-        store(address, nil)
-        store(Address(keyspace: .meta, key: ShardTable.key(address.key, movedTo: tableHeir)), value)
-    }
-
-    private func store(_ address: Address, _ value: Range<Int>?) {
+    /// Begins a write, and returns the key to which it goes. A row that moves to ``tableHeir`` is
+    /// deleted in its old place.
+    private func target(_ keyspace: Keyspace, _ key: [UInt8]) -> [UInt8] {
         revision += 1
-        // A subscript that changes in place hashes the address once.
-        let index = { (index: inout Int) in index }(&indexes[address, default: writes.count])
-        if index == writes.count {
-            writes.append((address, value))
-        } else {
-            writes[index].value = value
+        if keyspace == .conversations, let pair = KeySchema.pair(ofRelation: key) {
+            cached(pair)?.forgetRelation()
         }
+        guard let tableHeir, keyspace == .meta, ShardTable.followsSlot(key) else { return key }
+        buffer.delete(keyspace, key)
+        return ShardTable.key(key, movedTo: tableHeir)
     }
 
     /// Everything written, as one batch.
-    func batch() -> WriteBatch {
-        var batch = WriteBatch(capacity: values.count + 48 * writes.count)
-        values.bytes.withUnsafeBytes { values in
-            for (address, value) in writes {
-                address.key.withUnsafeBytes { key in
-                    guard let value else { return batch.delete(address.keyspace, key: key) }
-                    batch.put(address.keyspace, key: key, value: .init(rebasing: values[value]))
-                }
-            }
-        }
-        return batch
-    }
+    func batch() -> WriteBatch { buffer.batch() }
 
     /// - Precondition: `lower` names the partition in which the whole range lies.
     func scan(
@@ -146,19 +109,17 @@ final class RowTransaction: RowView {
         var next = 0
         var isStopped = false
         func visitOwn() throws {
-            let index = own[next]
+            let (key, index) = own[next]
             next += 1
-            guard let value = value(at: index) else { return }
-            let goesOn = try writes[index].address.key.withUnsafeBytes { key in
+            guard let value = buffer.value(at: index) else { return }
+            let goesOn = try key.withUnsafeBytes { key in
                 try value.withUnsafeBytes { try body(key, $0) }
             }
             isStopped = !goesOn
         }
         try base.scan(keyspace, from: lower, to: upper, isReversed: isReversed) { key, value in
             while next < own.count, !isStopped {
-                let order = writes[own[next]].address.key.withUnsafeBytes {
-                    OrderedKey.compare($0, key)
-                }
+                let order = own[next].key.withUnsafeBytes { OrderedKey.compare($0, key) }
                 if order == 0 {
                     try visitOwn()
                     return !isStopped
@@ -176,23 +137,18 @@ final class RowTransaction: RowView {
     /// The writes in a range, in the scan's order.
     private func writesInside(
         _ keyspace: Keyspace, _ lower: [UInt8], _ upper: [UInt8], _ isReversed: Bool
-    ) -> [Int] {
-        for index in partitionedCount..<writes.count {
-            let address = writes[index].address
-            partitions[Partition(address.keyspace, of: address.key), default: []].append(index)
+    ) -> [(key: [UInt8], index: Int)] {
+        for index in partitionedCount..<buffer.writes.count {
+            let key = buffer.key(at: index)
+            partitions[Partition(buffer.writes[index].keyspace, of: key), default: []]
+                .append((key, index))
         }
-        partitionedCount = writes.count
-        let candidates = partitions[Partition(keyspace, of: lower)] ?? []
+        partitionedCount = buffer.writes.count
         func precedes(_ left: [UInt8], _ right: [UInt8]) -> Bool {
             left.withUnsafeBytes { left in right.withUnsafeBytes { OrderedKey.less(left, $0) } }
         }
-        let inside = candidates.filter { index in
-            let key = writes[index].address.key
-            return !precedes(key, lower) && precedes(key, upper)
-        }
-        return inside.sorted { left, right in
-            let (left, right) = (writes[left].address.key, writes[right].address.key)
-            return isReversed ? precedes(right, left) : precedes(left, right)
-        }
+        return (partitions[Partition(keyspace, of: lower)] ?? [])
+            .filter { !precedes($0.key, lower) && precedes($0.key, upper) }
+            .sorted { isReversed ? precedes($1.key, $0.key) : precedes($0.key, $1.key) }
     }
 }

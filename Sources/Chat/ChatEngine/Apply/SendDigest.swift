@@ -18,13 +18,19 @@ struct SendDigest {
         self.conversation = conversation
         self.author = author
         shortKey = KeySchema.dedup(conversation, author, isShort: true)
-        guard change.content?.encrypted == nil else {
+        guard change.content?.isEncrypted != true else {
             contentHash = nil
             return
         }
+        // These are the bytes of the long key, without an array for them.
+        writer.removeAll()
+        writer.write(fixed: conversation.slot.rawValue.bigEndian)
+        writer.write(id: conversation)
+        writer.write(id: author.user)
+        writer.write(id: author.cid)
+        let seed = Checksum.xxh3(writer.bytes)
         writer.removeAll()
         change.writeChoice(to: &writer)
-        let seed = Checksum.xxh3(KeySchema.dedup(conversation, author))
         contentHash = Checksum.xxh3(writer.bytes, seed: seed)
     }
 

@@ -66,7 +66,12 @@ extension RowView {
 
     /// Why a user may not write in a direct conversation; nil if they may.
     func objection(toWriter user: UserID, in pair: ConversationID) throws -> ServiceError? {
-        guard let relation = try relation(pair, of: user) else { return nil }
+        try objection(under: relation(pair, of: user), in: pair)
+    }
+
+    /// The same, given the relation as the writer sees it.
+    func objection(under relation: RelationRow?, in pair: ConversationID) throws -> ServiceError? {
+        guard let relation else { return nil }
         #if PlantedBugs
             if PlantedBug.ignoreBlock.isOn, relation.other.blocks { return nil }
         #endif

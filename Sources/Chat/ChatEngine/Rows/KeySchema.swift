@@ -42,8 +42,7 @@ package enum KeySchema {
     static func partition<Kind>(_ id: Identifier<Kind>, capacity: Int = 43) -> OrderedKey {
         var key = OrderedKey(capacity: capacity)
         key.append(id.slot.rawValue)
-        key.append(id.high)
-        key.append(id.low)
+        key.append(high: id.high, low: id.low)
         return key
     }
 
@@ -58,8 +57,7 @@ package enum KeySchema {
     ) -> [UInt8] {
         var key = partition(id)
         key.append(kind.field)
-        key.append(other.high)
-        key.append(other.low)
+        key.append(high: other.high, low: other.low)
         return key.bytes
     }
 
@@ -117,6 +115,13 @@ package enum KeySchema {
     static func pins(_ conversation: ConversationID) -> [UInt8] { key(conversation, .pin) }
 
     static func relation(_ pair: ConversationID) -> [UInt8] { key(pair, .relation) }
+    /// The pair whose relation has this key in `conversations`; nil for other rows.
+    static func pair(ofRelation key: [UInt8]) -> ConversationID? {
+        guard key.count == partitionBytes + 1, key.last == ChatRowKind.relation.field else {
+            return nil
+        }
+        return ConversationID(bytes: key[2..<partitionBytes])
+    }
     static func ownSettings(_ conversation: ConversationID, _ user: UserID) -> [UInt8] {
         key(conversation, .ownSettings, user)
     }
@@ -214,13 +219,10 @@ package enum KeySchema {
         var key = partition(conversation, capacity: isShort ? 34 : 50)
         if isShort {
             let cid = (author.cid.high.bigEndian, author.cid.low.bigEndian)
-            key.append(author.user.low)
-            key.append(withUnsafeBytes(of: cid) { Checksum.xxh3($0) })
+            key.append(high: author.user.low, low: withUnsafeBytes(of: cid) { Checksum.xxh3($0) })
         } else {
-            key.append(author.user.high)
-            key.append(author.user.low)
-            key.append(author.cid.high)
-            key.append(author.cid.low)
+            key.append(high: author.user.high, low: author.user.low)
+            key.append(high: author.cid.high, low: author.cid.low)
         }
         return key.bytes
     }
