@@ -1,3 +1,4 @@
+import Bytes
 import ChatModel
 import SearchIndex
 
@@ -5,10 +6,12 @@ import SearchIndex
 enum SearchDocuments {
     /// What gives a document its terms.
     struct Content {
-        /// The text, then the names of the files.
-        let texts: [String]
+        let written: MessageContent
         /// The term of the message that it answers.
         let reply: [UInt8]?
+
+        /// The text, then the names of the files.
+        var texts: [String] { [written.text] + written.media.map(\.name) }
     }
 
     /// The term of all replies to a message. No word, so no query, begins with its first byte.
@@ -20,19 +23,20 @@ enum SearchDocuments {
     /// erased.
     static func document(_ entry: Entry) -> (document: SearchDocument, content: Content)? {
         guard case .message(let message) = entry.body, !message.isErased,
-            message.content.encrypted == nil
+            !message.content.isEncrypted
         else { return nil }
         let document = SearchDocument(
             key: DocumentKey(conversation: SearchID(entry.conversation), seq: entry.seq),
             time: entry.atMs, sender: SearchID(entry.from), flags: flags(message.content))
         let content = Content(
-            texts: [message.content.text] + message.content.media.map(\.name),
+            written: message.content,
             reply: message.content.replyTo.map { replyTerm(entry.conversation, $0) })
         return (document, content)
     }
 
     private static func flags(_ content: MessageContent) -> DocumentFlags {
-        var flags: DocumentFlags = []
+        // An empty literal would go through generic code of the standard library.
+        var flags = DocumentFlags(rawValue: 0)
         for item in content.media {
             switch item.type.prefix(while: { $0 != "/" }) {
             case "image": flags.insert(.image)
@@ -42,20 +46,22 @@ enum SearchDocuments {
             }
         }
         if !content.mentions.isEmpty { flags.insert(.mention) }
-        if hasLink(content.text) { flags.insert(.link) }
+        if content.withText(hasLink) { flags.insert(.link) }
         return flags
     }
 
     /// True when a text has a web address: `http://` or `https://`, in any case, and something
     /// behind it.
-    static func hasLink(_ text: String) -> Bool {
-        var text = text
-        return text.withUTF8 { bytes in
-            bytes.indices.contains { bytes[$0] == UInt8(ascii: ":") && isLink(bytes, colon: $0) }
+    static func hasLink(_ text: UnsafeRawBufferPointer) -> Bool {
+        var start = 0
+        while let colon = ByteScan.first(UInt8(ascii: ":"), in: text, from: start) {
+            if isLink(text, colon: colon) { return true }
+            start = colon + 1
         }
+        return false
     }
 
-    private static func isLink(_ bytes: UnsafeBufferPointer<UInt8>, colon: Int) -> Bool {
+    private static func isLink(_ bytes: UnsafeRawBufferPointer, colon: Int) -> Bool {
         guard colon + 3 < bytes.count, bytes[(colon + 1)...].starts(with: "//".utf8),
             bytes[colon + 3] > 0x20
         else { return false }
@@ -90,15 +96,18 @@ extension SegmentBuilder {
         put(document) { give in
             content.reply?.withUnsafeBytes { give($0, 0) }
             var first: UInt32 = 0
-            for var text in content.texts {
-                var last = first
-                text.withUTF8 { bytes in
-                    tokenizer.tokenize(UnsafeRawBufferPointer(bytes)) { word, position, _, _ in
-                        last = first &+ position
-                        give(word, last)
-                    }
+            func add(_ text: UnsafeRawBufferPointer) {
+                let start = first
+                var last = start
+                tokenizer.tokenize(text) { word, position, _, _ in
+                    last = start &+ position
+                    give(word, last)
                 }
                 first = last &+ 2
+            }
+            content.written.withText(add)
+            for var item in content.written.media {
+                item.name.withUTF8 { add(UnsafeRawBufferPointer($0)) }
             }
         }
     }

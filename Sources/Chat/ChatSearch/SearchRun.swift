@@ -298,8 +298,8 @@ struct SearchRun {
         if let sight = former[conversation], !sight.sees(message) { return nil }
         // Only an edit can have changed it since it was put into the index.
         if copy != nil || message.editedAtMs != nil, try !isHit(document, content) { return nil }
-        var shown = highlighter.snippet(of: content.texts[0])
-        for name in content.texts.dropFirst() where shown.highlights.isEmpty {
+        var shown = highlighter.snippet(of: content.written.text)
+        for name in content.written.media.map(\.name) where shown.highlights.isEmpty {
             let named = highlighter.snippet(of: name)
             if !named.highlights.isEmpty { shown = named }
         }

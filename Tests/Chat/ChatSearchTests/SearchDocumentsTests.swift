@@ -6,10 +6,10 @@ import Testing
     @Test("A link is a web scheme in any case, with something behind it")
     func links() {
         for text in ["http://a", "see: HTTPS://a.b", "(hTTp://ü)", "ftp://a http://b"] {
-            #expect(SearchDocuments.hasLink(text), "\(text)")
+            #expect(Array(text.utf8).withUnsafeBytes(SearchDocuments.hasLink), "\(text)")
         }
         for text in ["", "://a", "http://", "http:// a", "http:/a", "ftp://a", "ttp://a"] {
-            #expect(!SearchDocuments.hasLink(text), "\(text)")
+            #expect(!Array(text.utf8).withUnsafeBytes(SearchDocuments.hasLink), "\(text)")
         }
     }
 }

@@ -4,47 +4,71 @@ internal import Bytes
 struct TermTable {
     private var arena: [UInt8] = []
     private var starts: [UInt32] = [0]
-    private var hashes: [UInt32] = []
+    /// What nearly always tells a word from others, without a look into the arena.
+    private var marks: [Mark] = []
     /// Term number + 1, or 0; the size is a power of two.
     private var slots: [UInt32]
 
+    /// The length of a word, and two words of its bytes: all of them, up to 16.
+    private struct Mark: Equatable {
+        let first: UInt64
+        let second: UInt64
+        let count: Int
+
+        @inline(__always)
+        init(_ word: UnsafeRawBufferPointer) {
+            count = word.count
+            (first, second) =
+                count <= 16
+                ? KeyedHash.words(of: word) : (UInt64(truncatingIfNeeded: KeyedHash.of(word)), 0)
+        }
+
+        var hash: Int { KeyedHash.of(first, second, seed: count) }
+    }
+
     init() { slots = [UInt32](repeating: 0, count: 1024) }
 
-    var count: Int { hashes.count }
+    var count: Int { marks.count }
 
     /// Bytes of memory in use.
-    var memoryBytes: Int { arena.count + starts.count * 8 + slots.count * 4 }
+    var memoryBytes: Int { arena.count + starts.count * 28 + slots.count * 4 }
 
     /// The number of a word; a new one when it was not there.
+    @inline(__always)
     mutating func number(of word: UnsafeRawBufferPointer) -> UInt32 {
-        let hash = Checksum.xxh3(word)
-        let short = UInt32(truncatingIfNeeded: hash >> 32)
-        let mask = slots.count - 1
-        var slot = Int(truncatingIfNeeded: hash) & mask
-        while slots[slot] != 0 {
-            let found = slots[slot] - 1
-            if hashes[Int(found)] == short, isEqual(found, word) { return found }
-            slot = (slot + 1) & mask
+        let mark = Mark(word)
+        let mask = slots.count &- 1
+        var slot = mark.hash & mask
+        while case let taken = slots[slot], taken != 0 {
+            let found = taken &- 1
+            if marks[Int(found)] == mark, mark.count <= 16 || isEqual(found, word) { return found }
+            slot = (slot &+ 1) & mask
         }
-        let number = UInt32(hashes.count)
+        return add(word, mark, at: slot)
+    }
+
+    @inline(never)
+    private mutating func add(_ word: UnsafeRawBufferPointer, _ mark: Mark, at slot: Int) -> UInt32
+    {
+        let number = UInt32(marks.count)
         arena.append(contentsOf: word)
         starts.append(UInt32(arena.count))
-        hashes.append(short)
+        marks.append(mark)
         slots[slot] = number + 1
-        if hashes.count * 2 > slots.count { grow() }
+        if marks.count * 2 > slots.count { grow() }
         return number
     }
 
-    private func isEqual(_ number: UInt32, _ word: UnsafeRawBufferPointer) -> Bool {
-        withBytes(number) { $0.count == word.count && Bytewise.compare($0, word) == 0 }
+    @inline(never)
+    private mutating func isEqual(_ number: UInt32, _ word: UnsafeRawBufferPointer) -> Bool {
+        withBytes(number) { Bytewise.compare($0, word) == 0 }
     }
 
     private mutating func grow() {
         var larger = [UInt32](repeating: 0, count: slots.count * 2)
         let mask = larger.count - 1
-        for number in 0..<hashes.count {
-            let hash = withBytes(UInt32(number)) { Checksum.xxh3($0) }
-            var slot = Int(truncatingIfNeeded: hash) & mask
+        for (number, mark) in marks.enumerated() {
+            var slot = mark.hash & mask
             while larger[slot] != 0 { slot = (slot + 1) & mask }
             larger[slot] = UInt32(number) + 1
         }
@@ -67,7 +91,7 @@ struct TermTable {
                         Int(starts[Int(number)])..<Int(starts[Int(number) + 1])])
             }
             // The first eight bytes, as a number, decide nearly all comparisons.
-            var heads = (0..<UInt32(hashes.count)).map { number in
+            var heads = (0..<UInt32(marks.count)).map { number in
                 let start = word(number).prefix(8)
                 let head = start.reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
                 return (head: head << (64 - 8 * start.count), number: number)

@@ -22,23 +22,22 @@ package struct SegmentBuilder: Sendable {
     /// term number << 32 | position.
     private var words: [UInt64] = []
     private let memoryMax: Int
+    // These two are stored: for a getter, the compiler would copy the builder after each message.
+    /// Versions and removals so far, several of one document included.
+    package private(set) var eventCount: Int = 0
+    /// True when it should be committed before more is added.
+    package private(set) var isFull: Bool = false
 
     /// Takes documents until it holds about `memoryMax` bytes.
     package init(memoryMax: Int) {
         self.memoryMax = memoryMax
     }
 
-    /// Versions and removals so far, several of one document included.
-    package var eventCount: Int { events.count }
-
     /// True when nothing happened.
     package var isEmpty: Bool { events.isEmpty }
 
     /// Bytes of memory, also those that writing will take.
     package var memoryBytes: Int { terms.memoryBytes + words.count * 16 + events.count * 128 }
-
-    /// True when it should be committed before more is added.
-    package var isFull: Bool { memoryBytes >= memoryMax || words.count >= 1 << 28 }
 
     /// Adds a document, or a new version of one; `feed` calls its argument for each word with the
     /// word's bytes and its position. Bytes of a word beyond 255 and words of a document beyond
@@ -58,7 +57,7 @@ package struct SegmentBuilder: Sendable {
             let number = terms.number(of: UnsafeRawBufferPointer(rebasing: word[..<end]))
             words.append(UInt64(number) << 32 | UInt64(position))
         }
-        events.append(
+        add(
             Event(
                 document: document, isRemoval: false, firstWord: first,
                 words: words.count - first))
@@ -68,7 +67,13 @@ package struct SegmentBuilder: Sendable {
     package mutating func remove(_ key: DocumentKey) {
         let document = SearchDocument(
             key: key, time: 0, sender: SearchID(high: 0, low: 0), flags: [])
-        events.append(Event(document: document, isRemoval: true, firstWord: words.count, words: 0))
+        add(Event(document: document, isRemoval: true, firstWord: words.count, words: 0))
+    }
+
+    private mutating func add(_ event: Event) {
+        events.append(event)
+        eventCount = events.count
+        isFull = memoryBytes >= memoryMax || words.count >= 1 << 28
     }
 
     /// What happened from one version or removal on, numbered as ``eventCount`` counts them.
@@ -81,7 +86,7 @@ package struct SegmentBuilder: Sendable {
                 let number = terms.withBytes(UInt32(word >> 32)) { suffix.terms.number(of: $0) }
                 suffix.words.append(UInt64(number) << 32 | word & UInt64(UInt32.max))
             }
-            suffix.events.append(
+            suffix.add(
                 Event(
                     document: event.document, isRemoval: event.isRemoval, firstWord: start,
                     words: event.words))

@@ -19,7 +19,7 @@ enum TokenKind {
 /// Turns text into the terms of the index, by one implementation for messages and queries. A change
 /// that gives any text other terms needs a new `version`.
 ///
-/// ASCII words without parts are folded in one loop. Other tokens go scalar by scalar through the
+/// ASCII words without apostrophes are folded in one loop. Other tokens go scalar by scalar through the
 /// tables: a scalar is mapped (NFKC_Casefold, decomposed), and the result is stripped, composed and
 /// added to the open token. Only `init` allocates, and the work is linear in the text: of a word
 /// about the first 1,020 bytes are read, of a character 16 marks.
@@ -75,7 +75,8 @@ package struct Tokenizer: ~Copyable {
     mutating func scan(_ text: UnsafeRawBufferPointer, _ sink: Sink) {
         position = 0
         token = OpenToken()
-        let ascii = ScalarTables.ascii
+        // A store of a byte could change `self`, for all that the compiler knows.
+        let (ascii, buffer) = (ScalarTables.ascii, buffer)
         var offset = 0
         while offset < text.count {
             var folded = ascii[Int(text[offset])]
@@ -95,13 +96,25 @@ package struct Tokenizer: ~Copyable {
             let next = offset < text.count ? text[offset] : 0
             let mayGoOn =
                 ascii[Int(next)] >= Self.wordBytes.lowerBound || Apostrophes.contains(ascii: next)
-            // A word that begins with a letter and ends with a digit may have a number as a part.
-            if mayGoOn || buffer[offset &- start &- 1] <= 0x39 && buffer[0] > 0x39 {
+            if mayGoOn {
                 offset = scanScalars(text, from: start, sink)
-            } else {
-                emit(.word, 0..<(offset &- start), start, offset, sink)
+                continue
             }
+            let word = UnsafeRawBufferPointer(start: buffer, count: offset &- start)
+            sink(.word, word, position, start, offset)
+            if word[word.count &- 1] <= 0x39, let digit = Self.numberStart(in: word) {
+                sink(.part, .init(rebasing: word[digit...]), position, start &+ digit, offset)
+            }
+            position &+= 1
         }
+    }
+
+    /// Where the digits begin in a word of ASCII that has letters and then only digits, as `v4`.
+    private static func numberStart(in word: UnsafeRawBufferPointer) -> Int? {
+        guard let digit = word.firstIndex(where: { $0 <= 0x39 }), digit > 0,
+            word[digit...].allSatisfy({ $0 <= 0x39 })
+        else { return nil }
+        return digit
     }
 
     /// What `ScalarTables.ascii` makes of letters and digits.
