@@ -412,7 +412,7 @@ folder(
 folder(
     "Tests/FrontEnd",
     tests("WebSocketCodec", ["Bytes", nioCore]),
-    tests("WireProtocol", ["Bytes", "ChatModel", "FanOut", "RelayLink", protobuf]),
+    tests("WireProtocol", ["Bytes", "ChatModel", "FanOut", "RelayLink", "Fuzz", protobuf]),
     tests("RelayLink", ["Bytes", "ChatModel", "FanOut", "Session"]),
     tests("RelayCache", ["Bytes", "Platform", "ChatModel", "Simulation"]),
     tests(
@@ -446,7 +446,8 @@ folder(
             "Bytes", "Platform", "Secrets", "LSMTree", "SearchIndex", "BlobStore", "RaftCore",
             "Replication", "ShardStore", "ChatModel", "ChatEngine", "ChatSearch", "ChatMedia",
             "FanOut", "Session", "NodeCore", "NodeDirectory", "NodeFeatures", "ClusterControl",
-            "TestSupport", "Simulation", "Fuzz",
+            "WebSocketCodec", "WireProtocol", "Gateway", "TestSupport", "Simulation", "Fuzz",
+            "CAllocationCount", logging, nioCore, nioEmbedded,
         ], copies: ["Golden"]),
     tests(
         "MagpieServer",
@@ -482,7 +483,9 @@ folder(
             "Bytes", "Platform", "Archive", "RecordLog", "SortedTable", "LSMTree", "SearchIndex",
             "BlobStore", "RaftCore", "Replication", "ShardStore", "MagpieStore", "ChatModel",
             "ChatEngine", "ChatSearch", "ChatMedia", "ChatText", "ChatImport", "MediaPrivacy",
-            "Backup", "FanOut", "Session", "RelayLink", "EncryptionCore", "NodeCore", "TestSupport",
+            "Backup", "FanOut", "Session", "WireProtocol", "RelayLink", "EncryptionCore",
+            "NodeCore",
+            "TestSupport",
         ]),
     // These tests name MagpieSim and MagpieLoad only so that building the tests makes every
     // program but `magpie`, whose mimalloc would meet the `malloc` of CAllocationCount.

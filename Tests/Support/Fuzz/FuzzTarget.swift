@@ -88,6 +88,10 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
     case shapeHistory
     /// A bookmark.
     case bookmark
+    /// A client's frame in JSON or protobuf, read directly and with SwiftProtobuf.
+    case clientFrame
+    /// What a sender wrote, as commands and rows hold it, and as sockets are sent it.
+    case content
 
     /// What became of an input.
     package enum Outcome: Sendable {
@@ -140,6 +144,8 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .storeBatch: FuzzStoreBatch.run(input)
         case .shapeHistory: FuzzShapeHistory.run(input)
         case .bookmark: FuzzBookmark.run(input)
+        case .clientFrame: FuzzFrames.clientFrame(input)
+        case .content: FuzzContent.content(input)
         }
     }
 
@@ -185,6 +191,8 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .storeBatch: FuzzStoreBatch.seeds
         case .shapeHistory: FuzzShapeHistory.seeds
         case .bookmark: FuzzBookmark.seeds
+        case .clientFrame: FuzzFrames.seeds
+        case .content: FuzzContent.seeds
         }
     }
 

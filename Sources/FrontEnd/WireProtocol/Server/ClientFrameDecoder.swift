@@ -20,6 +20,33 @@ package enum ClientFrameDecoder {
     /// Unknown fields are ignored. More than one body is refused, and so is a frame that has an id
     /// and no body this version knows, since its sender waits for an answer.
     package static func decode(
+        _ bytes: UnsafeRawBufferPointer, _ encoding: WireEncoding, _ limits: Limits
+    ) throws(RejectedFrame) -> ClientFrame {
+        if let frame = decodeDirectly(bytes, encoding, limits) { return frame }
+        return try decodeGenerally([UInt8](bytes), encoding, limits)
+    }
+
+    /// The same for an array.
+    package static func decode(
+        _ bytes: [UInt8], _ encoding: WireEncoding, _ limits: Limits
+    ) throws(RejectedFrame) -> ClientFrame {
+        try bytes.withUnsafeBufferPointer { bytes throws(RejectedFrame) in
+            try decode(UnsafeRawBufferPointer(bytes), encoding, limits)
+        }
+    }
+
+    /// The frame, if ``DirectDecoder`` takes it. Fuzzers compare it with the general way.
+    package static func decodeDirectly(
+        _ bytes: UnsafeRawBufferPointer, _ encoding: WireEncoding, _ limits: Limits
+    ) -> ClientFrame? {
+        switch encoding {
+        case .binary: try? DirectDecoder<BinaryFieldScanner>.frame(bytes, limits)
+        case .json: try? DirectDecoder<JSONFieldScanner>.frame(bytes, limits)
+        }
+    }
+
+    /// Reads any frame, with SwiftProtobuf.
+    package static func decodeGenerally(
         _ bytes: [UInt8], _ encoding: WireEncoding, _ limits: Limits
     ) throws(RejectedFrame) -> ClientFrame {
         let frame: WireClientFrame

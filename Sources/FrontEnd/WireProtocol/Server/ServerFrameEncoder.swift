@@ -1,3 +1,4 @@
+package import Bytes
 package import ChatModel
 
 /// Frames to clients, to bytes.
@@ -7,6 +8,28 @@ package enum ServerFrameEncoder {
     /// `id` repeats the id of the frame answered; events have none, so that their bytes are the
     /// same for all sockets of an encoding. `links` signs the media in entries at this moment.
     package static func encode(
+        _ frame: ServerFrame, id: String?, _ encoding: WireEncoding, links: any MediaLinks
+    ) -> [UInt8] {
+        var out = ByteWriter()
+        write(frame, id: id, encoding, links: links, to: &out)
+        return out.bytes
+    }
+
+    /// Appends the same.
+    package static func write(
+        _ frame: ServerFrame, id: String?, _ encoding: WireEncoding, links: any MediaLinks,
+        to out: inout ByteWriter
+    ) {
+        let isWritten =
+            switch encoding {
+            case .binary: DirectEncoder<BinaryFieldWriter>.write(frame, id: id, to: &out)
+            case .json: DirectEncoder<JSONFieldWriter>.write(frame, id: id, to: &out)
+            }
+        if !isWritten { out.write(raw: encodeGenerally(frame, id: id, encoding, links: links)) }
+    }
+
+    /// Writes any frame, with SwiftProtobuf. Tests compare ``DirectEncoder`` with it.
+    package static func encodeGenerally(
         _ frame: ServerFrame, id: String?, _ encoding: WireEncoding, links: any MediaLinks
     ) -> [UInt8] {
         var wire = WireServerFrame()

@@ -1,0 +1,117 @@
+internal import Bytes
+internal import ChatModel
+
+/// Reads the frames that every message causes without a protobuf value in between: a `send` without
+/// files, and `mark`.
+///
+/// It refuses nothing. Whatever is unknown, repeated, missing or beyond a limit is ``Unusual``, and
+/// ``ClientFrameDecoder`` then reads the frame with SwiftProtobuf and names the fault.
+enum DirectDecoder<Scanner: FieldScanner> {
+    static func frame(_ bytes: UnsafeRawBufferPointer, _ limits: Limits) throws(Unusual)
+        -> ClientFrame
+    {
+        var (id, body): (String?, ClientFrameBody?) = (nil, nil)
+        var scanner = Scanner(bytes)
+        try scanner.message(isOutermost: true) { scanner throws(Unusual) in
+            if scanner.isAt(WireField(1, "id")) {
+                try set(&id, to: scanner.text(frameID))
+            } else if scanner.isAt(WireField(3, "send")) {
+                try set(&body, to: .message(send(&scanner, limits)))
+            } else if scanner.isAt(WireField(7, "mark")) {
+                try set(&body, to: .mark(marks(&scanner, limits)))
+            } else {
+                throw Unusual()
+            }
+        }
+        if case .none = body { throw Unusual() }
+        return ClientFrame(id: id, body: body)
+    }
+
+    private static func frameID(_ text: UnsafeRawBufferPointer) -> String? {
+        guard text.count <= ClientFrameDecoder.idBytesMax, text.isUTF8 else { return nil }
+        return String(decoding: text, as: UTF8.self)
+    }
+
+    private static func send(_ scanner: inout Scanner, _ limits: Limits) throws(Unusual)
+        -> MessageRequest
+    {
+        var (target, cid): (SendTarget?, ClientMessageID?) = (nil, nil)
+        var (text, replyTo): (MessageContent?, EntrySequence?) = (nil, nil)
+        var (mentions, encrypted): ([UserID], [UInt8]?) = ([], nil)
+        try scanner.message(isOutermost: false) { scanner throws(Unusual) in
+            if scanner.isAt(WireField(1, "conversation")) {
+                try set(&target, to: .conversation(scanner.text { Identifier(utf8: $0) }))
+            } else if scanner.isAt(WireField(3, "cid")) {
+                try set(&cid, to: scanner.text { Identifier(utf8: $0) })
+            } else if scanner.isAt(WireField(4, "text")) {
+                try set(&text, to: scanner.text { MessageContent(utf8: $0) })
+            } else if scanner.isAt(WireField(2, "user")) {
+                try set(&target, to: .user(scanner.text { Identifier(utf8: $0) }))
+            } else if scanner.isAt(WireField(5, "replyTo")) {
+                try set(&replyTo, to: scanner.number())
+            } else if scanner.isAt(WireField(6, "mentions")) {
+                try scanner.list { scanner throws(Unusual) in
+                    guard mentions.count < limits.mentionsPerMessage else { throw Unusual() }
+                    mentions.append(try scanner.text { Identifier(utf8: $0) })
+                }
+            } else if scanner.isAt(WireField(8, "encrypted")) {
+                try set(&encrypted, to: scanner.bytes())
+            } else if scanner.isAt(WireField(7, "media")) {
+                try scanner.list { _ throws(Unusual) in throw Unusual() }
+            } else {
+                throw Unusual()
+            }
+        }
+        guard let target, let cid, replyTo != 0 else { throw Unusual() }
+        if let encrypted {
+            guard text?.textBytes ?? 0 == 0, replyTo == nil, EncryptedMessage(encrypted) != nil
+            else { throw Unusual() }
+            let content = MessageContent(text: "", mentions: mentions, encrypted: encrypted)
+            return .send(target, cid: cid, content: content)
+        }
+        guard var content = text, content.textBytes > 0, content.textBytes <= limits.textBytes
+        else { throw Unusual() }
+        if replyTo != nil { content.replyTo = replyTo }
+        if !mentions.isEmpty { content.mentions = mentions }
+        return .send(target, cid: cid, content: content)
+    }
+
+    private static func marks(_ scanner: inout Scanner, _ limits: Limits) throws(Unusual)
+        -> [MarkRequest]
+    {
+        var marks: [MarkRequest] = []
+        try scanner.message(isOutermost: false) { scanner throws(Unusual) in
+            guard scanner.isAt(WireField(1, "marks")) else { throw Unusual() }
+            try scanner.list { scanner throws(Unusual) in
+                guard marks.count < limits.haveMax else { throw Unusual() }
+                marks.append(try mark(&scanner))
+            }
+        }
+        return marks
+    }
+
+    private static func mark(_ scanner: inout Scanner) throws(Unusual) -> MarkRequest {
+        var conversation: ConversationID?
+        var (delivered, read): (EntrySequence?, EntrySequence?) = (nil, nil)
+        try scanner.message(isOutermost: false) { scanner throws(Unusual) in
+            if scanner.isAt(WireField(1, "conversation")) {
+                try set(&conversation, to: scanner.text { Identifier(utf8: $0) })
+            } else if scanner.isAt(WireField(2, "delivered")) {
+                try set(&delivered, to: scanner.number())
+            } else if scanner.isAt(WireField(3, "read")) {
+                try set(&read, to: scanner.number())
+            } else {
+                throw Unusual()
+            }
+        }
+        guard let conversation else { throw Unusual() }
+        return MarkRequest(conversation: conversation, delivered: delivered, read: read)
+    }
+
+    /// Sets a field that may stand only once.
+    @inline(__always)
+    private static func set<Value>(_ field: inout Value?, to value: Value) throws(Unusual) {
+        guard case .none = field else { throw Unusual() }
+        field = value
+    }
+}

@@ -1,0 +1,169 @@
+internal import Bytes
+internal import ChatModel
+internal import FoundationEssentials
+
+/// Appends fields in one of the two encodings, byte for byte as SwiftProtobuf does. The caller
+/// gives them in the order of their numbers, and leaves out those that are absent.
+protocol FieldWriter {
+    static func put(_ field: WireField, number: UInt64, to out: inout ByteWriter)
+    static func put(_ field: WireField, flag: Bool, to out: inout ByteWriter)
+    static func put(_ field: WireField, utf8: UnsafeRawBufferPointer, to out: inout ByteWriter)
+    static func put(_ field: WireField, bytes: [UInt8], to out: inout ByteWriter)
+    static func put<Kind>(_ field: WireField, id: Identifier<Kind>, to out: inout ByteWriter)
+    static func put(_ field: WireField, ids: [UserID], to out: inout ByteWriter)
+    /// Appends a message whose fields `body` puts; without a field, the outermost one.
+    static func put(_ field: WireField?, to out: inout ByteWriter, body: (inout ByteWriter) -> Void)
+}
+
+extension FieldWriter {
+    static func put(_ field: WireField, text: String, to out: inout ByteWriter) {
+        var text = text
+        text.withUTF8 { put(field, utf8: UnsafeRawBufferPointer($0), to: &out) }
+    }
+}
+
+/// Protobuf's own form.
+enum BinaryFieldWriter: FieldWriter {
+    static func put(_ field: WireField, number: UInt64, to out: inout ByteWriter) {
+        out.write(field.number << 3)
+        out.write(varint: number)
+    }
+
+    static func put(_ field: WireField, flag: Bool, to out: inout ByteWriter) {
+        put(field, number: flag ? 1 : 0, to: &out)
+    }
+
+    static func put(_ field: WireField, utf8: UnsafeRawBufferPointer, to out: inout ByteWriter) {
+        out.write(field.number << 3 | 2)
+        out.write(prefixed: utf8)
+    }
+
+    static func put(_ field: WireField, bytes: [UInt8], to out: inout ByteWriter) {
+        out.write(field.number << 3 | 2)
+        out.write(prefixed: bytes)
+    }
+
+    static func put<Kind>(_ field: WireField, id: Identifier<Kind>, to out: inout ByteWriter) {
+        out.write(field.number << 3 | 2)
+        out.write(UInt8(36))
+        out.write(uuid: id)
+    }
+
+    static func put(_ field: WireField, ids: [UserID], to out: inout ByteWriter) {
+        for id in ids { put(field, id: id, to: &out) }
+    }
+
+    @inline(__always)
+    static func put(_ field: WireField?, to out: inout ByteWriter, body: (inout ByteWriter) -> Void)
+    {
+        guard let field else { return body(&out) }
+        out.write(field.number << 3 | 2)
+        let start = out.count
+        body(&out)
+        out.prefixLength(from: start)
+    }
+}
+
+/// The protobuf JSON mapping.
+enum JSONFieldWriter: FieldWriter {
+    private static let quote: UInt8 = 0x22
+
+    static func put(_ field: WireField, number: UInt64, to out: inout ByteWriter) {
+        begin(field, &out)
+        var (digits, rest) = (1, number / 10)
+        while rest > 0 { (digits, rest) = (digits &+ 1, rest / 10) }
+        out.write(count: digits + 2) { room in
+            (room[0], room[digits + 1], rest) = (quote, quote, number)
+            for place in (1...digits).reversed() {
+                room[place] = 0x30 &+ UInt8(truncatingIfNeeded: rest % 10)
+                rest /= 10
+            }
+        }
+    }
+
+    static func put(_ field: WireField, flag: Bool, to out: inout ByteWriter) {
+        begin(field, &out)
+        let word: StaticString = flag ? "true" : "false"
+        out.write(raw: UnsafeRawBufferPointer(start: word.utf8Start, count: word.utf8CodeUnitCount))
+    }
+
+    static func put(_ field: WireField, utf8: UnsafeRawBufferPointer, to out: inout ByteWriter) {
+        begin(field, &out)
+        out.write(quote)
+        var (copied, next) = (0, 0)
+        while let place = ByteScan.firstUnquotableOrControl(in: utf8, from: next) {
+            let isTwoBytes = utf8[place] == 0xC2 && place + 1 < utf8.count
+            next = place + (isTwoBytes ? 2 : 1)
+            let scalar = utf8[next - 1]
+            if scalar >= 0xA0 { continue }
+            out.write(raw: UnsafeRawBufferPointer(rebasing: utf8[copied..<place]))
+            escape(scalar, &out)
+            copied = next
+        }
+        out.write(raw: UnsafeRawBufferPointer(rebasing: utf8[copied...]))
+        out.write(quote)
+    }
+
+    static func put(_ field: WireField, bytes: [UInt8], to out: inout ByteWriter) {
+        begin(field, &out)
+        out.write(quote)
+        Data(bytes).base64EncodedData().withUnsafeBytes { out.write(raw: $0) }
+        out.write(quote)
+    }
+
+    static func put<Kind>(_ field: WireField, id: Identifier<Kind>, to out: inout ByteWriter) {
+        begin(field, &out)
+        put(id, &out)
+    }
+
+    static func put(_ field: WireField, ids: [UserID], to out: inout ByteWriter) {
+        begin(field, &out)
+        for (place, id) in ids.enumerated() {
+            out.write(UInt8(ascii: place == 0 ? "[" : ","))
+            put(id, &out)
+        }
+        out.write(UInt8(ascii: "]"))
+    }
+
+    @inline(__always)
+    static func put(_ field: WireField?, to out: inout ByteWriter, body: (inout ByteWriter) -> Void)
+    {
+        if let field { begin(field, &out) }
+        out.write(UInt8(ascii: "{"))
+        body(&out)
+        out.write(UInt8(ascii: "}"))
+    }
+
+    /// No value ends with an opening brace, so the last byte tells whether a comma is due.
+    private static func begin(_ field: WireField, _ out: inout ByteWriter) {
+        let comma = out.bytes.last == UInt8(ascii: "{") ? 0 : 1
+        let name = field.nameBytes
+        out.write(count: comma + name.count + 3) { room in
+            room[0] = UInt8(ascii: ",")
+            room[comma] = quote
+            UnsafeMutableRawBufferPointer(rebasing: room[(comma + 1)...]).copyMemory(from: name)
+            (room[room.count - 2], room[room.count - 1]) = (quote, UInt8(ascii: ":"))
+        }
+    }
+
+    private static func put<Kind>(_ id: Identifier<Kind>, _ out: inout ByteWriter) {
+        out.write(quote)
+        out.write(uuid: id)
+        out.write(quote)
+    }
+
+    private static func escape(_ scalar: UInt8, _ out: inout ByteWriter) {
+        out.write(UInt8(ascii: "\\"))
+        switch scalar {
+        case 0x08: out.write(UInt8(ascii: "b"))
+        case 0x09: out.write(UInt8(ascii: "t"))
+        case 0x0A: out.write(UInt8(ascii: "n"))
+        case 0x0C: out.write(UInt8(ascii: "f"))
+        case 0x0D: out.write(UInt8(ascii: "r"))
+        case 0x22, 0x5C: out.write(scalar)
+        default:
+            out.write(raw: "u00".utf8)
+            for digit in [scalar >> 4, scalar & 15] { out.write(digit + (digit < 10 ? 48 : 55)) }
+        }
+    }
+}
