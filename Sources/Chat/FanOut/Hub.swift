@@ -2,7 +2,7 @@ package import ChatModel
 
 /// Who hears what on this node: users' sockets, and who watches which conversation and user.
 ///
-/// The apply lane owns the hub: it is single-threaded and does no I/O. During a drain `publish`
+/// The live lane owns the hub: it is single-threaded and does no I/O. During a drain `publish`
 /// collects; `flush()` at its end hands every event loop one batch, so a loop wakes once a drain
 /// however many events it gets. One copy of an event per loop, then one reference per socket.
 ///
@@ -125,9 +125,11 @@ package struct Hub {
 
     /// Every socket of these users hears the event.
     ///
+    /// The event is made only if somebody hears it.
+    ///
     /// - Parameter audience: sorted ascending, without repeats. Costs one look-up per user, or,
     ///   when far more are named than are online, one binary search per online user.
-    package mutating func publish(_ event: SharedEvent, to audience: [UserID]) {
+    package mutating func publish(_ event: @autoclosure () -> SharedEvent, to audience: [UserID]) {
         if audience.count > 64, audience.count / 8 > seats.count {
             for user in onlineUsers() where audience.sortedIndex(of: user) != nil {
                 seatReceivers(user)
@@ -135,7 +137,7 @@ package struct Hub {
         } else {
             for user in audience { seatReceivers(user) }
         }
-        collect(event)
+        if outboxes.contains(where: { !$0.slots.isEmpty }) { collect(event()) }
     }
 
     /// Every socket of one user hears the event.

@@ -1,17 +1,15 @@
 package import ChatModel
-import Synchronization
+public import Synchronization
 
 /// Something that happened, as every receiver of this node shares it.
 ///
 /// The body is immutable. Its encodings are made once, by whoever needs one first, and are then
 /// shared by reference; the hub does not know what they are, so that it needs no networking.
+@usableFromInline
 package final class SharedEvent: Sendable {
     /// What happened.
     package let body: EventBody
-    private let encodings = Mutex<[(any Sendable)?]>(Array(repeating: nil, count: encodingCount))
-
-    /// How many encodings an event can carry, see ``encoding(_:make:)``.
-    package static let encodingCount = 2
+    @usableFromInline let encodings: Mutex<((any Sendable)?, (any Sendable)?)> = Mutex((nil, nil))
 
     /// An event that nobody has encoded yet.
     package init(_ body: EventBody) {
@@ -25,12 +23,14 @@ package final class SharedEvent: Sendable {
     /// the first one gets its own, unshared value. Ask once per delivery, not once per socket.
     ///
     /// - Parameter index: 0 or 1, by agreement of the gateways (JSON, binary).
-    package func encoding<Encoded: Sendable>(_ index: Int, make: () -> Encoded) -> Encoded {
-        precondition(index >= 0 && index < Self.encodingCount, "an event has two encodings")
-        return encodings.withLock { encodings in
-            if let made = encodings[index] as? Encoded { return made }
+    @inlinable package func encoding<Encoded: Sendable>(_ index: Int, make: () -> Encoded)
+        -> Encoded
+    {
+        precondition(index == 0 || index == 1, "an event has two encodings")
+        return encodings.withLock { both in
+            if let made = index == 0 ? both.0 : both.1 { return made as? Encoded ?? make() }
             let made = make()
-            if encodings[index] == nil { encodings[index] = made }
+            if index == 0 { both.0 = made } else { both.1 = made }
             return made
         }
     }

@@ -28,6 +28,11 @@ package struct QuestionToken: Hashable, Sendable {
     package let rawValue: UInt64
 
     package init(rawValue: UInt64) { self.rawValue = rawValue }
+
+    /// The session counts its tokens itself, so a multiplication spreads them well enough.
+    package func _rawHashValue(seed: Int) -> Int {
+        Int(((rawValue ^ UInt64(truncatingIfNeeded: seed)) &* 0x9E37_79B9_7F4A_7C15) >> 32)
+    }
 }
 
 /// What a session wants done, in this order.

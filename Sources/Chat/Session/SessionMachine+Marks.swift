@@ -75,7 +75,7 @@ extension SessionMachine {
     /// Submits waiting marks at once: those of a conversation when a change in it follows, which
     /// must find them; all when the session ends, since nobody else has them.
     mutating func flushMarks(of conversation: ConversationID? = nil) {
-        guard let identity else { return }
+        guard !markRequests.isEmpty, let identity else { return }
         for request in markRequests
         where conversation == nil || request.conversation == conversation {
             let number = nextMarkBatch

@@ -28,7 +28,7 @@ extension SessionMachine {
     }
 
     mutating func sendShared(_ event: SharedEvent) {
-        guard stage != .closed, let frame = event.body.frame else { return }
+        guard stage != .closed, case .frame(let frame) = event.body else { return }
         unsentEstimate += WireSize.of(frame)
         actions.append(.sendShared(event))
     }

@@ -4,6 +4,10 @@ import FanOut
 /// What fan-out delivers, put into each conversation's stream.
 extension SessionMachine {
     mutating func deliver(_ event: SharedEvent) {
+        // Nearly all events are entries, and each look into the body copies it.
+        if stage == .live, let user = identity?.user, case .frame(.entry(let entry)) = event.body {
+            return deliver(entry, event, to: user)
+        }
         switch event.body {
         case .deviceRevoked(let device):
             if identity?.device == device { close(.deviceRevoked) }
@@ -23,14 +27,13 @@ extension SessionMachine {
             return
         default: break
         }
-        guard let identity else { return }
+        if case .none = identity { return }
         if stage == .resuming {
             hold(event)
             return
         }
         guard stage == .live else { return }
         switch event.body {
-        case .frame(.entry(let entry)): deliver(entry, event, identity)
         case .frame(.gap(let conversation, let head)): deliver(head, of: conversation, event)
         case .frame(.mark(let conversation, let mark)): deliver(mark, in: conversation, event)
         case .frame(.mine(let conversation, let own)):
@@ -65,11 +68,11 @@ extension SessionMachine {
         }
     }
 
-    private mutating func deliver(_ entry: Entry, _ event: SharedEvent, _ identity: Identity) {
+    private mutating func deliver(_ entry: Entry, _ event: SharedEvent, to user: UserID) {
         let conversation = entry.conversation
         var stream = streams[conversation]
         guard entry.seq > stream.streamed else { return }
-        let ownChange = Self.ownMembership(entry, identity.user)
+        let ownChange = Self.ownMembership(entry, user)
         if stream.hasLeft {
             guard ownChange == .joined else {
                 // Former members hear no entries: the one of their return became a gap.
@@ -92,7 +95,7 @@ extension SessionMachine {
             }) {
                 let held = heldAnswers.remove(at: index)
                 send(.sent(held.sent), id: held.id)
-            } else if let submission = takeSubmission(of: entry, identity) {
+            } else if let submission = takeSubmission(of: entry, by: user) {
                 send(.sent(Self.sent(for: entry, submission.cid)), id: submission.id)
             } else {
                 sendShared(event)
@@ -210,8 +213,8 @@ extension SessionMachine {
     // MARK: Answers in the stream
 
     /// Finds the waiting request that this entry fulfils, and closes it.
-    private mutating func takeSubmission(of entry: Entry, _ identity: Identity) -> Submission? {
-        guard entry.from == identity.user, let cid = entry.cid, let token = submissions[cid],
+    private mutating func takeSubmission(of entry: Entry, by user: UserID) -> Submission? {
+        guard entry.from == user, let cid = entry.cid, let token = submissions[cid],
             case .submit(let submission) = asked[token],
             submission.conversation == nil || submission.conversation == entry.conversation
         else { return nil }

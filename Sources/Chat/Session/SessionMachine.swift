@@ -31,13 +31,13 @@ package struct SessionMachine {
     enum Asked {
         case proof(id: String?)
         case resumeChanges
-        case tail(Tail)
+        indirect case tail(Tail)
         case submit(Submission)
         /// The entry came by fan-out and was answered with it.
         case answeredSubmit
         case mark(batch: UInt64, MarkRequest)
         case pull(id: String?, PageAnchor)
-        case search(id: String?, SearchQuery)
+        indirect case search(id: String?, SearchQuery)
         case watch(id: String?)
         case position
         /// A part of the changes; with the position of the first, if this is a later one.
@@ -73,6 +73,9 @@ package struct SessionMachine {
 
     /// Who is signed in.
     package internal(set) var identity: Identity?
+    /// When ``tick(at:)`` must be called at the latest, by the clock of ``SessionMoment/nowMs``;
+    /// nil after the end.
+    package private(set) var deadlineMs: Milliseconds?
     var openedMs: Milliseconds = 0
     var heardMs: Milliseconds = 0
     var presenceMs: Milliseconds = 0
@@ -119,6 +122,11 @@ package struct SessionMachine {
         knownMarks = KnownMarks(capacity: bounds.knownMarks)
         bucket = TokenBucket(
             burst: bounds.frameBurst * facts.limits.rateFactor, windowMs: bounds.frameWindowMs)
+    }
+
+    /// Takes an empty list in which the next input returns its actions, which saves an allocation.
+    package mutating func collectActions(in list: inout [SessionAction]) {
+        if list.isEmpty, actions.isEmpty { swap(&actions, &list) }
     }
 
     // MARK: Inputs
@@ -178,8 +186,7 @@ package struct SessionMachine {
         guard begin(moment), let purpose = asked.removeValue(forKey: token) else {
             return finish()
         }
-        // An emptied dictionary keeps its storage, and most sessions are idle.
-        if asked.isEmpty { asked = [:] }
+        if submissions.capacity == 0 { releaseEmptyTables() }
         switch purpose {
         case .proof(let id): handleIdentity(answer, id: id)
         case .resumeChanges: handleResumeChanges(answer)
@@ -203,6 +210,7 @@ package struct SessionMachine {
         flushDueGaps()
         flushDueAnswers()
         flushDueMarks()
+        releaseEmptyTables()
         return finish()
     }
 
@@ -228,26 +236,21 @@ package struct SessionMachine {
         return finish()
     }
 
-    /// When ``tick(at:)`` must be called at the latest, by the clock of ``SessionMoment/nowMs``;
-    /// nil after the end.
-    package var deadlineMs: Milliseconds? {
-        guard stage != .closed else { return nil }
+    /// It changes nothing. Without `mutating`, the compiler copies the whole session for the call.
+    private mutating func nextDeadlineMs() -> Milliseconds {
         var deadline = heardMs &+ facts.limits.silenceMs
-        func consider(_ candidate: Milliseconds?) {
-            if let candidate { deadline = min(deadline, candidate) }
-        }
-        if let identity {
-            let left = identity.expiresAtMs.subtractingReportingOverflow(moment.wallMs)
-            consider(left.overflow ? moment.nowMs : moment.nowMs.saturatingAdd(left.partialValue))
+        if let expiresAtMs = identity?.expiresAtMs {
+            let leftMs = expiresAtMs - min(expiresAtMs, moment.wallMs)
+            deadline = min(deadline, moment.nowMs.saturatingAdd(leftMs))
         } else {
-            consider(openedMs &+ bounds.authMs)
+            deadline = min(deadline, openedMs &+ bounds.authMs)
         }
-        consider(gaps.earliestDueMs)
-        consider(heldAnswers.lazy.map(\.dueMs).min())
-        consider(markDueMs)
-        if moment.unsentBytes > 0 { consider(moment.progressMs &+ facts.limits.stalledMs) }
-        if waitsForRoom { consider(moment.nowMs &+ bounds.markMs) }
-        return deadline
+        deadline = min(deadline, gaps.earliestDueMs ?? .max, markDueMs ?? .max)
+        for index in heldAnswers.indices { deadline = min(deadline, heldAnswers[index].dueMs) }
+        if moment.unsentBytes > 0 {
+            deadline = min(deadline, moment.progressMs &+ facts.limits.stalledMs)
+        }
+        return waitsForRoom ? min(deadline, moment.nowMs &+ bounds.markMs) : deadline
     }
 
     // MARK: Frame of every input
@@ -260,11 +263,11 @@ package struct SessionMachine {
         let now = moment.nowMs
         if isStalled {
             close(.slowConsumer, waitMs: bounds.comeBackMs)
-        } else if identity == nil, now >= openedMs &+ bounds.authMs {
+        } else if now >= openedMs &+ bounds.authMs, case .none = identity {
             close(.heartbeat)
         } else if now >= heardMs &+ facts.limits.silenceMs {
             close(.heartbeat)
-        } else if let identity, moment.wallMs >= identity.expiresAtMs {
+        } else if let expiresAtMs = identity?.expiresAtMs, moment.wallMs >= expiresAtMs {
             close(.tokenExpired)
         } else if gaps.hasCollapsed, !isCollapsing, stage == .live {
             for gap in gaps.take(where: { $0.dueMs == nil }) {
@@ -277,14 +280,19 @@ package struct SessionMachine {
     /// Goes on with what waited for room, and hands out the actions.
     mutating func finish() -> [SessionAction] {
         if stage != .closed { makeProgress() }
-        let result = actions
-        actions = []
-        return result
+        deadlineMs = stage == .closed ? nil : nextDeadlineMs()
+        return exchange(&actions, with: [])
     }
 
     private mutating func makeProgress() {
-        pumpResume()
-        pumpReads()
+        if stage == .resuming { pumpResume() }
+        if !waitingReads.isEmpty { pumpReads() }
+    }
+
+    /// An emptied dictionary keeps its storage, and most sessions are idle. One that has sent a
+    /// message keeps its tables until the next tick, since more usually follow.
+    private mutating func releaseEmptyTables() {
+        if asked.isEmpty { (asked, submissions) = ([:], [:]) }
     }
 }
 

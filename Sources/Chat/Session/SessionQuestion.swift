@@ -10,7 +10,7 @@ package enum SessionQuestion: Equatable, Sendable {
     /// How far events were handed to the event loops before this answer. It reads no rows.
     case feedPosition
     case page(ConversationID, PageAnchor, limit: Int, Identity)
-    case search(SearchQuery, Identity)
+    indirect case search(SearchQuery, Identity)
     case submit(ChangeRequest, Identity)
     /// Asks for ephemeral events of these conversations and users; answers one presence each.
     case watch(conversations: [ConversationID], users: [UserID], Identity)
@@ -26,10 +26,16 @@ package enum SessionAnswer: Equatable, Sendable {
     case result(CommandResult)
     case presence([PresenceView])
     case failure(ServiceError)
+
+    /// Whether it answers a change that has made a new entry, which the asker's socket hears too.
+    package var precedesEvent: Bool {
+        if case .result(.sent(let sent)) = self { !sent.isDuplicate } else { false }
+    }
 }
 
 extension Result where Failure == ServiceError {
     /// This result as the answer to a ``SessionQuestion``.
+    @specialized(where Success == CommandResult)
     package func wrapped(_ wrap: (Success) -> SessionAnswer) -> SessionAnswer {
         switch self {
         case .success(let value): wrap(value)

@@ -100,8 +100,7 @@ package struct WebSocketDecoder: Sendable {
                 input.moveReaderIndex(to: input.writerIndex)
                 return nil
             case .header:
-                guard let byte: UInt8 = input.readInteger() else { return nil }
-                guard try header.take(byte, role: role) else { continue }
+                guard try takeHeader(from: &input) else { return nil }
                 let whole = header
                 header = FrameHeader()
                 try open(whole, arrived: input.readableBytes)
@@ -117,6 +116,26 @@ package struct WebSocketDecoder: Sendable {
                 if let event = try finish(frame) { return event }
             }
         }
+    }
+
+    /// True once the head is whole.
+    private mutating func takeHeader(from input: inout ByteBuffer) throws(WebSocketViolation)
+        -> Bool
+    {
+        var outcome = Result<Bool, WebSocketViolation>.success(false)
+        input.readWithUnsafeReadableBytes { bytes in
+            var count = 0
+            do throws(WebSocketViolation) {
+                while count < bytes.count, case .success(false) = outcome {
+                    count += 1
+                    if try header.take(bytes[count - 1], role: role) { outcome = .success(true) }
+                }
+            } catch {
+                outcome = .failure(error)
+            }
+            return count
+        }
+        return try outcome.get()
     }
 
     /// Judges a head against the message it would join and the limits, before any payload.
@@ -144,7 +163,10 @@ package struct WebSocketDecoder: Sendable {
         }
         // A frame that is here whole gets its exact size at once; a promised one grows with what
         // arrives.
-        if frame.length > 0, arrived >= frame.length {
+        guard frame.length > 0, arrived >= frame.length else { return }
+        if fragments == 1 {
+            message = ByteBufferAllocator().buffer(capacity: frame.length)
+        } else {
             message.reserveCapacity(minimumWritableBytes: frame.length)
         }
     }

@@ -25,33 +25,46 @@ package enum WebSocketFrame {
         _ opcode: WebSocketOpcode, _ payload: UnsafeRawBufferPointer, isFinal: Bool = true,
         mask: WebSocketMask? = nil
     ) -> ByteBuffer {
+        let header = headerBytes(payloadBytes: payload.count, isMasked: mask != nil)
+        var buffer = ByteBufferAllocator().buffer(capacity: header + payload.count)
+        append(opcode, payload, isFinal: isFinal, mask: mask, to: &buffer)
+        return buffer
+    }
+
+    /// Appends the same to other frames.
+    package static func append(
+        _ opcode: WebSocketOpcode, _ payload: UnsafeRawBufferPointer, isFinal: Bool = true,
+        mask: WebSocketMask? = nil, to buffer: inout ByteBuffer
+    ) {
         precondition(
             !opcode.isControl || (isFinal && payload.count <= controlBytesMax),
             "a control frame is whole and carries at most 125 bytes")
         let headerCount = headerBytes(payloadBytes: payload.count, isMasked: mask != nil)
-        var buffer = ByteBufferAllocator().buffer(capacity: headerCount + payload.count)
-        buffer.writeInteger((isFinal ? 0x80 : 0) | opcode.rawValue)
-        let maskBit: UInt8 = mask == nil ? 0 : 0x80
-        switch payload.count {
-        case ...125:
-            buffer.writeInteger(maskBit | UInt8(payload.count))
-        case ...0xFFFF:
-            buffer.writeInteger(maskBit | 126)
-            buffer.writeInteger(UInt16(payload.count))
-        default:
-            buffer.writeInteger(maskBit | 127)
-            buffer.writeInteger(UInt64(payload.count))
+        let count = headerCount + payload.count
+        buffer.writeWithUnsafeMutableBytes(minimumWritableBytes: count) { room in
+            room[0] = (isFinal ? 0x80 : 0) | opcode.rawValue
+            switch payload.count {
+            case ...125: room[1] = UInt8(payload.count)
+            case ...0xFFFF:
+                room[1] = 126
+                room.storeBytes(
+                    of: UInt16(payload.count).bigEndian, toByteOffset: 2, as: UInt16.self)
+            default:
+                room[1] = 127
+                room.storeBytes(
+                    of: UInt64(payload.count).bigEndian, toByteOffset: 2, as: UInt64.self)
+            }
+            let target = UnsafeMutableRawBufferPointer(rebasing: room[headerCount..<count])
+            if let mask {
+                room[1] |= 0x80
+                room.storeBytes(
+                    of: mask.wireBytes.bigEndian, toByteOffset: headerCount - 4, as: UInt32.self)
+                mask.copy(payload, to: target, offset: 0)
+            } else {
+                target.copyMemory(from: payload)
+            }
+            return count
         }
-        guard let mask else {
-            buffer.writeBytes(payload)
-            return buffer
-        }
-        buffer.writeInteger(mask.wireBytes)
-        buffer.writeWithUnsafeMutableBytes(minimumWritableBytes: payload.count) { target in
-            mask.copy(payload, to: target, offset: 0)
-            return payload.count
-        }
-        return buffer
     }
 
     /// A close frame. A reason is cut, at a character, to the 123 bytes that fit; without a code

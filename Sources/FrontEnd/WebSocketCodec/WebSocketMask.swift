@@ -3,7 +3,7 @@ import NIOCore
 /// The mask of a client's frames (RFC 6455, section 5.3): payload byte i is combined with key byte
 /// i mod 4. It hides nothing; it keeps a hostile page from choosing the bytes on the wire.
 ///
-/// Masking and unmasking are the same operation and are always done while copying, eight bytes a
+/// Masking and unmasking are the same operation and are always done while copying, 32 bytes a
 /// step, so that the payload is touched once.
 package struct WebSocketMask: Hashable, Sendable {
     /// The four key bytes in wire order, the first in the lowest byte.
@@ -34,6 +34,12 @@ package struct WebSocketMask: Hashable, Sendable {
             : littleEndianKey &>> turn | littleEndianKey &<< (32 &- turn)
         let wide = UInt64(key) | UInt64(key) &<< 32
         var index = 0
+        while source.count &- index >= 32 {
+            let words = source.loadUnaligned(fromByteOffset: index, as: SIMD4<UInt64>.self)
+            target.storeBytes(
+                of: words ^ wide.littleEndian, toByteOffset: index, as: SIMD4<UInt64>.self)
+            index &+= 32
+        }
         while source.count &- index >= 8 {
             let word = source.loadUnaligned(fromByteOffset: index, as: UInt64.self)
             target.storeBytes(

@@ -153,6 +153,13 @@ def test_a_relay_falls_back_on_its_second_upstream(
         assert live.hears("entry")["message"]["text"] == "Meanwhile"
 
 
+def test_a_relay_names_the_epoch_of_its_node(node: Upstream, relay: Relay) -> None:
+    """Clients would otherwise forget what they have when they move, and keep it after a restore."""
+    ada = Member(node.site)
+    with ada.connect() as near, ada.at(relay.site).connect() as far:
+        assert far.ready["epoch"] == near.ready["epoch"] != "0"
+
+
 def test_frames_equal_those_of_a_direct_socket(node: Upstream, relay: Relay) -> None:
     """Ben listens and asks on both ways at once, while Ada writes through the relay."""
     ada, ben = Member(relay.site), Member(node.site)

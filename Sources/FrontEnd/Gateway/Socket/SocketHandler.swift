@@ -31,7 +31,9 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
     private let encoding: WireEncoding
     private let address: String
     private let endpoint: SessionEndpoint
-    private var context: ChannelHandlerContext?
+    /// As they were when the socket opened: a relay learns them anew with each link.
+    private let facts: NodeFacts
+    private let output: SocketOutput
     private var machine: SessionMachine
     private var decoder: WebSocketDecoder
     private var handshake = WebSocketCloseHandshake()
@@ -51,29 +53,25 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
     /// Nothing is looked at for a while: the user has asked for too much.
     private var isResting = false
 
-    /// Bytes handed to the channel, and how many of them the system has taken.
-    private var writtenBytes = 0
-    private var takenBytes = 0
-    private var progressMs: Milliseconds = 0
-    private var measuredTurn: UInt64 = 0
-
     init(slot: UInt64, loop: SocketLoop, request: UpgradeRequest, channel: any Channel) {
         self.slot = slot
         self.loop = loop
         self.channel = channel
         encoding = request.encoding
         address = request.address
+        output = SocketOutput(loop: loop)
         endpoint = SessionEndpoint(loop: loop, slot: slot)
-        machine = SessionMachine(facts: loop.node.facts)
+        facts = loop.node.facts
+        machine = SessionMachine(facts: facts)
         decoder = WebSocketDecoder(
             role: .server,
-            limits: WebSocketDecoder.Limits(frameBytesMax: loop.node.facts.limits.frameBytes))
+            limits: WebSocketDecoder.Limits(frameBytesMax: facts.limits.frameBytes))
     }
 
     // MARK: From the channel
 
     func handlerAdded(context: ChannelHandlerContext) {
-        self.context = context
+        output.context = context
         if let options = context.channel.syncOptions {
             let receive = loop.configuration.receiveBuffers(
                 upTo: loop.configuration.socketReceiveBytes)
@@ -89,7 +87,7 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
 
     func handlerRemoved(context: ChannelHandlerContext) {
         leave()
-        self.context = nil
+        output.context = nil
     }
 
     func channelInactive(context: ChannelHandlerContext) {
@@ -155,7 +153,7 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
     // MARK: From the loop
 
     /// Who takes turns with others.
-    var owner: SocketOwner { machine.identity.map { .user($0.user) } ?? .socket(slot) }
+    var owner: SocketOwner { (machine.identity?.user).map { .user($0) } ?? .socket(slot) }
 
     /// Looks at the next frame that has come; others follow when it is this user's turn again.
     func takeFrame() {
@@ -230,8 +228,8 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
     func flush() {
         guard isDirty else { return }
         isDirty = false
-        context?.flush()
-        measure()
+        output.flush()
+        rearm()
     }
 
     // MARK: Input
@@ -259,19 +257,22 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
             perform(machine.receivedMalformed(.unreadable, at: moment()))
             return
         }
-        do {
-            let frame = try ClientFrameDecoder.decode(
-                [UInt8](buffer: payload), encoding, loop.node.facts.limits)
-            perform(machine.received(frame, at: moment()))
-        } catch {
-            perform(
-                machine.receivedMalformed(.invalid(id: error.id, error.error), at: moment()))
+        let actions = payload.withUnsafeReadableBytes { bytes in
+            do throws(RejectedFrame) {
+                let frame = try ClientFrameDecoder.decode(bytes, encoding, facts.limits)
+                return machine.received(frame, at: moment())
+            } catch {
+                return machine.receivedMalformed(.invalid(id: error.id, error.error), at: moment())
+            }
         }
+        perform(actions)
     }
 
     /// True when the first character opens an object.
     private static func mayBeObject(_ payload: ByteBuffer) -> Bool {
-        payload.readableBytesView.first { ![0x20, 0x09, 0x0A, 0x0D].contains($0) } == 0x7B
+        payload.withUnsafeReadableBytes { bytes in
+            bytes.first { $0 != 0x20 && $0 != 0x09 && $0 != 0x0A && $0 != 0x0D } == 0x7B
+        }
     }
 
     private func violated(_ violation: WebSocketViolation) {
@@ -289,7 +290,7 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
         // arrive would reset it, and the explanation might be lost.
         isBroken = true
         flush()
-        context?.close(mode: .output, promise: nil)
+        output.context?.close(mode: .output, promise: nil)
     }
 
     private func peerClosed(_ code: WebSocketCloseCode?) {
@@ -309,7 +310,7 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
 
     /// Closes when everything written is out, and in any case after the close timeout.
     private func closeWhenWritten() {
-        guard !isGone, let context else { return }
+        guard !isGone, let context = output.context else { return }
         if cutMs == nil { cutMs = loop.nowMs + loop.configuration.closeTimeoutMs }
         rearm()
         let channel = channel
@@ -329,98 +330,75 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
 
     // MARK: Output
 
-    private func perform(_ actions: [SessionAction]) {
-        for action in actions {
-            switch action {
-            case .send(let frame, let id):
-                if case .error(let error) = frame, error.code == .rateLimited {
-                    loop.countRefused()
-                }
-                write(Self.encode(frame, id: id, encoding, links: loop.node.links))
-            case .sendShared(let event):
-                if let frame = loop.frame(of: event, encoding) { write(frame) }
-            case .ask(let question, let token):
-                let loop = loop
-                let slot = slot
-                guard case .submit(let change, let identity) = question, Audit.concerns(change)
-                else {
-                    loop.node.ask(question, from: endpoint) { loop.post($0, token, to: slot) }
-                    break
-                }
-                let address = address
-                loop.node.ask(question, from: endpoint) { answer in
-                    loop.audit.note(change, by: identity, from: address, answer.commandResult)
-                    loop.post(answer, token, to: slot)
-                }
-            case .tell(let notice):
-                loop.node.tell(notice, from: endpoint)
-            case .close(let code, _):
-                guard handshake.close() else { break }
-                write(WebSocketFrame.encodeClose(WebSocketCloseCode(rawValue: code.rawValue)))
-                cutMs = loop.nowMs + loop.configuration.closeTimeoutMs
-            }
-        }
+    /// Each action is moved out of the list: a copy would retain all that it holds.
+    private func perform(_ actions: consuming [SessionAction]) {
+        if actions.count > 1 { actions.reverse() }
+        while let action = actions.popLast() { perform(action) }
+        if (1...8).contains(actions.capacity) { loop.spareActions = actions }
         rearm()
     }
 
-    /// A server frame as one buffer of head and payload.
-    static func encode(
-        _ frame: ServerFrame, id: String?, _ encoding: WireEncoding, links: any MediaLinks
-    ) -> ByteBuffer {
-        let payload = ServerFrameEncoder.encode(frame, id: id, encoding, links: links)
-        return payload.withUnsafeBytes {
-            WebSocketFrame.encode(encoding == .json ? .text : .binary, $0)
+    private func perform(_ action: consuming SessionAction) {
+        switch consume action {
+        case .send(let frame, let id):
+            if case .error(let error) = frame, error.code == .rateLimited { loop.countRefused() }
+            guard markDirty() else { return }
+            loop.withPayload(of: frame, id: id, encoding) { output.write(encoding.opcode, $0) }
+        case .sendShared(let event):
+            if let frame = loop.frame(of: event, encoding) { write(frame) }
+        case .ask(let question, let token): ask(question, token)
+        case .tell(let notice): loop.node.tell(notice, from: endpoint)
+        case .close(let code, _):
+            guard handshake.close() else { return }
+            write(WebSocketFrame.encodeClose(WebSocketCloseCode(rawValue: code.rawValue)))
+            cutMs = loop.nowMs + loop.configuration.closeTimeoutMs
         }
     }
 
-    /// Hands bytes to the channel without a promise; the flush comes at the end of the turn.
+    private func ask(_ question: SessionQuestion, _ token: QuestionToken) {
+        let (loop, slot) = (loop, slot)
+        guard case .submit(let change, let identity) = question, Audit.concerns(change) else {
+            return loop.node.ask(question, from: endpoint) { loop.post($0, token, to: slot) }
+        }
+        loop.node.ask(question, from: endpoint) { [address] answer in
+            loop.audit.note(change, by: identity, from: address, answer.commandResult)
+            loop.post(answer, token, to: slot)
+        }
+    }
+
+    /// The flush comes at the end of the turn.
     private func write(_ frame: ByteBuffer) {
-        guard !isGone, let context else { return }
-        // What the system took since the last look counts: who is given something after a long
-        // silence has had no time yet to take it.
-        if takenBytes != writtenBytes, measuredTurn != loop.turn { measure() }
-        if takenBytes == writtenBytes { progressMs = loop.nowMs }
-        writtenBytes &+= frame.readableBytes
-        loop.countSent(bytes: frame.readableBytes)
-        context.write(wrapOutboundOut(frame), promise: nil)
-        guard !isDirty else { return }
-        isDirty = true
-        loop.markDirty(self)
+        if markDirty() { output.write(frame) }
+    }
+
+    /// False when nothing can be written any more.
+    private func markDirty() -> Bool {
+        if isGone { return false }
+        if !exchange(&isDirty, with: true) { loop.markDirty(self) }
+        return true
     }
 
     // MARK: Time and backlog
 
+    /// Prepares the session for an input.
     private func moment() -> SessionMoment {
-        if takenBytes != writtenBytes, measuredTurn != loop.turn { measure() }
-        let unsent = writtenBytes &- takenBytes
-        if unsent == 0 { progressMs = loop.nowMs }
+        machine.collectActions(in: &loop.spareActions)
+        let (unsentBytes, progressMs) = output.backlog()
         return SessionMoment(
-            nowMs: loop.nowMs, wallMs: loop.wallMs, unsentBytes: unsent, progressMs: progressMs)
-    }
-
-    /// Asks the channel for its backlog: once a turn at the most before the writes of that turn,
-    /// and once behind its flush.
-    private func measure() {
-        measuredTurn = loop.turn
-        let unsent = (try? channel.syncOptions?.getOption(.bufferedWritableBytes)) ?? 0
-        let taken = writtenBytes &- unsent
-        // TLS adds bytes to what waits, so this can seem to fall.
-        guard taken > takenBytes else { return }
-        progressMs = loop.nowMs
-        takenBytes = taken
+            nowMs: loop.nowMs, wallMs: loop.wallMs, unsentBytes: unsentBytes, progressMs: progressMs
+        )
     }
 
     /// Keeps an entry in the wheel at or before the next deadline.
     private func rearm() {
-        guard !isGone, let deadlineMs = cutMs ?? Self.deadlineMs(of: &machine) else { return }
-        let tick = loop.tick(at: deadlineMs)
+        guard !isGone, let deadlineMs = cutMs ?? machine.deadlineMs else { return }
+        let tick = loop.tick(at: cutMs ?? min(deadlineMs, output.dueMs ?? .max))
         if let armedTick, armedTick <= tick { return }
         armedTick = loop.arm(self, at: tick)
     }
+}
 
-    /// Without `inout`, the compiler copies the whole session for this call, after every frame.
-    @inline(never)
-    private static func deadlineMs(of machine: inout SessionMachine) -> Milliseconds? {
-        machine.deadlineMs
-    }
+extension WireEncoding {
+    /// The kind of WebSocket frame that carries it.
+    var opcode: WebSocketOpcode { self == .json ? .text : .binary }
 }

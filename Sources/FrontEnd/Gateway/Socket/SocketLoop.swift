@@ -24,10 +24,16 @@ import WireProtocol
 final class SocketLoop: DeliveryLoop, @unchecked Sendable {
     fileprivate struct Inbox {
         var deliveries: [Delivery] = []
-        var answers: [(slot: UInt64, token: QuestionToken, answer: SessionAnswer)] = []
+        var answers: [Answered] = []
         var isScheduled = false
         var dropped: UInt64 = 0
         var isLossUntold = false
+    }
+
+    fileprivate struct Answered {
+        let slot: UInt64
+        let token: QuestionToken
+        let answer: SessionAnswer
     }
 
     /// Milliseconds a tick: the finest that a session's deadlines need.
@@ -36,12 +42,17 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
     private static let slice = TimeAmount.milliseconds(1)
     /// The loop looks at connections when no task is due.
     private static let pause = TimeAmount.microseconds(50)
+    /// So many bytes of shared frames are copied in a turn, to be written together with others.
+    private static let copiedBytesMax: Int = 1 << 20
+    /// Lists and buffers that have grown beyond this are not kept for the next turn.
+    private static let keptItemsMax: Int = 4_096
 
     let eventLoop: any EventLoop
     let node: any SocketPort
     let host: any EdgeHost
     let configuration: GatewayConfiguration
     let audit: Audit
+    private let links: any MediaLinks
     private let inbox = Mutex(Inbox())
     private let openCount = Atomic<Int>(0)
     private let receivedCount = Atomic<UInt64>(0)
@@ -68,11 +79,17 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
     private var isStopping = false
     /// The host was ready at the last tick.
     private var wasReady = true
+    /// An empty list that sessions use in turn for their actions.
+    var spareActions: [SessionAction] = []
     /// Jitter of waits.
     var jitter: SplitMix64
     /// The encoding that the last shared event of each kind got, so that a run over many sockets
     /// asks the event once.
     private var lastShared: [(event: SharedEvent, frame: ByteBuffer)?] = [nil, nil]
+    /// The inbox gets these empty lists in exchange for its own.
+    private var spare: Inbox = Inbox()
+    private var payload: ByteWriter = ByteWriter()
+    private var copiedBytes: Int = 0
 
     init(
         eventLoop: any EventLoop, node: any SocketPort, host: any EdgeHost,
@@ -80,6 +97,7 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
     ) {
         self.eventLoop = eventLoop
         self.node = node
+        links = node.links
         self.host = host
         self.configuration = configuration
         self.audit = audit
@@ -102,7 +120,7 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
     func deliver(_ batch: [Delivery]) {
         let wakes = inbox.withLock { inbox in
             let room = configuration.loopInboxMax - inbox.deliveries.count
-            inbox.deliveries.append(contentsOf: batch.prefix(max(0, room)))
+            for delivery in batch.prefix(max(0, room)) { inbox.deliveries.append(delivery) }
             inbox.dropped += UInt64(max(0, batch.count - max(0, room)))
             if batch.count > room { inbox.isLossUntold = true }
             return inbox.wake()
@@ -110,11 +128,13 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
         if wakes { eventLoop.execute { self.drain() } }
     }
 
-    /// An answer of the node for the socket that asked.
+    /// An answer of the node for the socket that asked. One that precedes its own event waits for
+    /// that event to wake the loop, or for the next tick should the event be lost.
     func post(_ answer: SessionAnswer, _ token: QuestionToken, to slot: UInt64) {
+        let canWait = answer.precedesEvent
         let wakes = inbox.withLock { inbox in
-            inbox.answers.append((slot, token, answer))
-            return inbox.wake()
+            inbox.answers.append(Answered(slot: slot, token: token, answer: answer))
+            return !canWait && inbox.wake()
         }
         if wakes { eventLoop.execute { self.drain() } }
     }
@@ -199,6 +219,7 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
         while let slot = wheel.next(upTo: now) { sockets[slot]?.wake(tick: now) }
         shedIfUnready()
         flush()
+        if inbox.withLock({ !$0.answers.isEmpty }) { drain() }
     }
 
     /// A node that cannot serve any more sends its clients elsewhere.
@@ -213,17 +234,15 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
         // What came stays where it is until the pause is over.
         if isPausing { return }
         beginTurn()
-        let (deliveries, answers, hasLost) = inbox.withLock { inbox in
+        var taken = exchange(&spare, with: Inbox())
+        inbox.withLock { inbox in
             inbox.isScheduled = false
-            defer {
-                inbox.deliveries = []
-                inbox.answers = []
-                inbox.isLossUntold = false
-            }
-            return (inbox.deliveries, inbox.answers, inbox.isLossUntold)
+            swap(&inbox.deliveries, &taken.deliveries)
+            swap(&inbox.answers, &taken.answers)
+            taken.isLossUntold = exchange(&inbox.isLossUntold, with: false)
         }
         // Events before answers: an answer may assume that what was published before it is out.
-        for delivery in deliveries {
+        for delivery in taken.deliveries {
             if case .closed(.drain) = delivery.event.body {
                 // Each gets a wait of its own, since a relay loses all its sockets at once.
                 for slot in delivery.slots { sockets[slot]?.shutDown(.drain) }
@@ -231,14 +250,24 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
                 for slot in delivery.slots { sockets[slot]?.deliver(delivery.event) }
             }
         }
-        lastShared = [nil, nil]
-        if hasLost {
+        (lastShared[0], lastShared[1]) = (nil, nil)
+        if taken.isLossUntold {
             let missed = SharedEvent(.missed)
             for socket in sockets.values { socket.deliver(missed) }
         }
-        for (slot, token, answer) in answers {
-            guard let socket = sockets[slot] else { continue }
-            work.append(.answer(slot, token, answer), of: socket.owner)
+        for answered in taken.answers {
+            guard let socket = sockets[answered.slot] else { continue }
+            // The result of a change is as short as an event. Other answers may be long.
+            if case .result = answered.answer {
+                socket.answer(answered.token, answered.answer)
+            } else {
+                work.append(.answer(socket, answered.token, answered.answer), of: socket.owner)
+            }
+        }
+        if taken.deliveries.count + taken.answers.count <= Self.keptItemsMax {
+            taken.deliveries.removeAll(keepingCapacity: true)
+            taken.answers.removeAll(keepingCapacity: true)
+            spare = taken
         }
         goOn()
         flush()
@@ -246,7 +275,7 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
 
     /// A socket has frames that came and were not looked at.
     func enqueueFrames(of socket: SocketHandler) {
-        work.append(.frames(socket.slot), of: socket.owner)
+        work.append(.frames(socket), of: socket.owner)
     }
 
     /// Looks at a socket's frames again after a while.
@@ -264,14 +293,14 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
     /// Does what waits, until a slice of time is over; the rest follows when other connections had
     /// their turn. All calls while the loop looks at connections share a slice.
     func goOn() {
-        if isPausing { return }
+        if isPausing || work.count == 0 { return }
         var start = NIODeadline.now()
         if start >= sliceStart + Self.slice * 2 { (sliceStart, spent) = (start, .zero) }
         while let item = work.popFirst() {
-            perform(item)
+            let socket = perform(item)
             let now = NIODeadline.now()
             let time = now - start
-            if let socket = sockets[item.slot], let user = socket.owner.user,
+            if let user = socket.owner.user,
                 let restMs = node.charge(user, microseconds: Int(time.nanoseconds / 1_000))
             {
                 socket.rest(min(restMs, configuration.restMsMax))
@@ -284,12 +313,23 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
         }
     }
 
-    private func perform(_ item: SocketWork) {
-        guard let socket = sockets[item.slot] else { return }
+    /// Returns the socket whose work it was. One that is gone does nothing.
+    private func perform(_ item: SocketWork) -> SocketHandler {
         switch item {
-        case .frames: socket.takeFrame()
-        case .answer(_, let token, let answer): socket.answer(token, answer)
+        case .frames(let socket):
+            socket.takeFrame()
+            return socket
+        case .answer(let socket, let token, let answer):
+            socket.answer(token, answer)
+            return socket
         }
+    }
+
+    /// Whether this turn may copy so many more bytes of shared frames. A burst to a large group
+    /// would otherwise hold a copy for each member.
+    func mayCopy(_ bytes: Int) -> Bool {
+        copiedBytes += bytes
+        return copiedBytes <= Self.copiedBytesMax
     }
 
     /// Remembers that something was written to the socket in this turn.
@@ -297,9 +337,9 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
 
     /// Ends a turn: what was written goes out.
     func flush() {
-        let written = dirty
-        dirty.removeAll(keepingCapacity: true)
-        for socket in written { socket.flush() }
+        dirty.reverse()
+        while let socket = dirty.popLast() { socket.flush() }
+        copiedBytes = 0
         guard isPausing, !isScheduled else { return }
         isScheduled = true
         // Nobody needs to wake the loop meanwhile: without tasks it looks at connections.
@@ -314,12 +354,24 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
     func frame(of event: SharedEvent, _ encoding: WireEncoding) -> ByteBuffer? {
         let index = encoding == .json ? 0 : 1
         if let last = lastShared[index], last.event === event { return last.frame }
-        guard let body = event.body.frame else { return nil }
-        let frame = event.encoding(index) { [node] in
-            SocketHandler.encode(body, id: nil, encoding, links: node.links)
+        guard case .frame(let body) = event.body else { return nil }
+        let frame = event.encoding(index) {
+            withPayload(of: body, id: nil, encoding) { WebSocketFrame.encode(encoding.opcode, $0) }
         }
         lastShared[index] = (event, frame)
         return frame
+    }
+
+    /// Encodes a frame into the loop's buffer, and lends the bytes.
+    func withPayload<Value>(
+        of frame: ServerFrame, id: String?, _ encoding: WireEncoding,
+        _ body: (UnsafeRawBufferPointer) -> Value
+    ) -> Value {
+        var out = exchange(&payload, with: ByteWriter(capacity: 0))
+        out.removeAll()
+        ServerFrameEncoder.write(frame, id: id, encoding, links: links, to: &out)
+        defer { if out.count <= Self.keptItemsMax { payload = out } }
+        return out.bytes.withUnsafeBytes(body)
     }
 
     /// From now on no socket opens here.
@@ -336,19 +388,21 @@ enum SocketOwner: Hashable {
     case socket(UInt64)
 
     var user: UserID? { if case .user(let user) = self { user } else { nil } }
+
+    /// Tables ask for this before `hash(into:)`; see ``KeyedHash``.
+    func _rawHashValue(seed: Int) -> Int {
+        switch self {
+        case .user(let user): KeyedHash.of(user.high, user.low, seed: seed)
+        case .socket(let slot): KeyedHash.of(0, slot, seed: seed)
+        }
+    }
 }
 
 /// One thing that a socket has to do.
 private enum SocketWork {
     /// The next of the frames that have come.
-    case frames(UInt64)
-    case answer(UInt64, QuestionToken, SessionAnswer)
-
-    var slot: UInt64 {
-        switch self {
-        case .frames(let slot), .answer(let slot, _, _): slot
-        }
-    }
+    case frames(SocketHandler)
+    indirect case answer(SocketHandler, QuestionToken, SessionAnswer)
 }
 
 extension SocketLoop.Inbox {

@@ -1,0 +1,109 @@
+import ChatModel
+import NIOCore
+import WebSocketCodec
+
+/// The bytes that one WebSocket has been given, and how many of them the system has taken.
+///
+/// A write to the channel costs more than a copy of a usual frame, and under TLS each write becomes
+/// a record. So the frames of a turn gather in one buffer. A shared frame that is alone stays
+/// shared.
+///
+/// Asking the channel for its backlog costs as much as the write. So a socket that had none is
+/// trusted with 16 KiB, for at most a second. One that has a backlog is asked in every turn.
+///
+/// It lives on its event loop.
+final class SocketOutput {
+    /// The most that one TLS record holds.
+    private static let gatheredBytesMax: Int = 16 << 10
+    private static let trustedBytesMax: Int = 16 << 10
+    private static let trustMs: Milliseconds = 1_000
+
+    /// When ``backlog()`` must be called at the latest, because the trust ends.
+    private(set) var dueMs: Milliseconds?
+    /// Nil before and after the connection.
+    var context: ChannelHandlerContext?
+    private let loop: SocketLoop
+    private var gathered: ByteBuffer?
+    /// Bytes that the channel has got, has got with a flush, and is known to have passed on.
+    private var handedBytes: Int = 0
+    private var flushedBytes: Int = 0
+    private var takenBytes: Int = 0
+    /// The channel had a backlog when it was last asked.
+    private var isBehind: Bool = false
+    private var progressMs: Milliseconds = 0
+    private var measuredTurn: UInt64 = 0
+
+    init(loop: SocketLoop) { self.loop = loop }
+
+    /// The bytes that the system has not taken, and when it last took some.
+    func backlog() -> (unsentBytes: Int, progressMs: Milliseconds) {
+        look()
+        let sentBytes = isBehind ? takenBytes : flushedBytes
+        return (handedBytes &- sentBytes &+ (gathered?.readableBytes ?? 0), progressMs)
+    }
+
+    /// Adds a frame that other sockets may have too. A slow reader keeps it by reference.
+    func write(_ frame: ByteBuffer) {
+        guard begin(frame.readableBytes) else { return }
+        if case .some = gathered, !isBehind, loop.mayCopy(frame.readableBytes) {
+            gathered?.writeImmutableBuffer(frame)
+        } else {
+            handOver()
+            gathered = frame
+        }
+    }
+
+    /// Adds a frame with this payload.
+    func write(_ opcode: WebSocketOpcode, _ payload: UnsafeRawBufferPointer) {
+        let header = WebSocketFrame.headerBytes(payloadBytes: payload.count, isMasked: false)
+        guard begin(header + payload.count) else { return }
+        var buffer =
+            gathered.take() ?? ByteBufferAllocator().buffer(capacity: header + payload.count)
+        WebSocketFrame.append(opcode, payload, to: &buffer)
+        gathered = buffer
+    }
+
+    /// Sends what was written.
+    func flush() {
+        guard let context, let buffer = gathered.take() else { return }
+        handedBytes &+= buffer.readableBytes
+        flushedBytes = handedBytes
+        context.writeAndFlush(NIOAny(buffer), promise: nil)
+        if isBehind || handedBytes &- takenBytes > Self.trustedBytesMax {
+            measure()
+        } else if dueMs == nil {
+            dueMs = loop.nowMs + Self.trustMs
+        }
+    }
+
+    /// Makes room for a frame; false when the connection is gone.
+    private func begin(_ bytes: Int) -> Bool {
+        guard context != nil else { return false }
+        look()
+        loop.countSent(bytes: bytes)
+        if gathered?.readableBytes ?? 0 > Self.gatheredBytesMax - bytes { handOver() }
+        return true
+    }
+
+    private func handOver() {
+        guard let buffer = gathered.take() else { return }
+        handedBytes &+= buffer.readableBytes
+        context?.write(NIOAny(buffer), promise: nil)
+    }
+
+    /// What the system took since the last look counts: who is given something after a long silence
+    /// has had no time yet to take it.
+    private func look() {
+        if isBehind ? measuredTurn != loop.turn : loop.nowMs >= dueMs ?? .max { measure() }
+        if !isBehind { progressMs = loop.nowMs }
+    }
+
+    /// Asks the channel for its backlog.
+    private func measure() {
+        let unsent = (try? context?.channel.syncOptions?.getOption(.bufferedWritableBytes)) ?? 0
+        let taken = handedBytes &- unsent
+        // TLS adds bytes to what waits, so this can seem to fall.
+        if taken > takenBytes { (takenBytes, progressMs) = (taken, loop.nowMs) }
+        (isBehind, dueMs, measuredTurn) = (takenBytes < flushedBytes, nil, loop.turn)
+    }
+}
