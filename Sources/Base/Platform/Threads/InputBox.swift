@@ -1,24 +1,28 @@
-import Synchronization
+public import Synchronization
 
 /// A bounded queue whose consumer is made after it: lanes that feed each other need doors before
 /// they have rooms.
 @usableFromInline
 package final class InputBox<Input: Sendable>: Sendable {
     /// A closure in a struct: a mutex over a bare closure type wraps it anew at every access.
-    private struct Consumer: Sendable {
-        let take: @Sendable ([Input]) -> Void
+    @usableFromInline struct Consumer: Sendable {
+        @usableFromInline let take: @Sendable ([Input]) -> Void
     }
 
-    private final class Door: Sendable {
-        let consumer = Mutex<Consumer?>(nil)
+    @usableFromInline final class Door: Sendable {
+        @usableFromInline let consumer = Mutex<Consumer?>(nil)
+
+        @usableFromInline init() {}
     }
 
     @usableFromInline let mailbox: Mailbox<Input>
-    private let door = Door()
+    @usableFromInline let door: Door
 
-    /// A box of at most `limit` inputs, completions apart.
-    package init(limit: Int, lane: any Lane) {
-        let door = door
+    /// A box of at most `limit` inputs, completions apart. It is inlinable for the same reason as
+    /// a ``Mailbox``.
+    @inlinable package init(limit: Int, lane: any Lane) {
+        let door = Door()
+        self.door = door
         mailbox = Mailbox(limit: limit, lane: lane) { inputs in
             guard let consumer = door.consumer.withLock({ $0 }) else {
                 preconditionFailure("a box is opened before anything is put into it")

@@ -9,6 +9,8 @@ public import Synchronization
 package final class Mailbox<Item: Sendable>: Sendable {
     @usableFromInline struct State {
         @usableFromInline var items: [Item] = []
+        /// The list of the last drain, emptied. It takes the place of `items` at the next.
+        @usableFromInline var spare: [Item] = []
         @usableFromInline var isWakeUpPending = false
         @usableFromInline var isCompletionExpected = false
         @usableFromInline var isClosed = false
@@ -22,6 +24,7 @@ package final class Mailbox<Item: Sendable>: Sendable {
     /// A mailbox whose items `drain` gets on `lane`, in order, in batches.
     ///
     /// - Parameter limit: items that may wait; above it ``put(_:)`` answers false.
+    @usableFromInline
     package init(limit: Int, lane: any Lane, drain: @escaping @Sendable ([Item]) -> Void) {
         precondition(limit > 0, "a mailbox needs room")
         self.limit = limit
@@ -83,14 +86,15 @@ package final class Mailbox<Item: Sendable>: Sendable {
     }
 
     @inlinable func runDrain() {
-        let items = state.withLock { state -> [Item] in
+        var items = state.withLock { state -> [Item] in
             state.isWakeUpPending = false
             state.isCompletionExpected = false
-            let items = state.items
-            state.items = []
-            state.items.reserveCapacity(items.count)
-            return items
+            swap(&state.items, &state.spare)
+            return exchange(&state.spare, with: [])
         }
         if !items.isEmpty { drain(items) }
+        guard items.capacity <= 1_024 else { return }
+        items.removeAll(keepingCapacity: true)
+        state.withLock { swap(&$0.spare, &items) }
     }
 }

@@ -22,6 +22,11 @@ import Glibc
 final class SharedThreads: @unchecked Sendable {
     typealias Job = @Sendable () -> Void
 
+    /// A closure in a struct: an array of bare closures wraps each in an allocation.
+    fileprivate struct Queued {
+        let run: Job
+    }
+
     private struct State {
         /// Lanes that have jobs and are not being run; first come, first served.
         var runnable: [SharedLane] = []
@@ -41,10 +46,22 @@ final class SharedThreads: @unchecked Sendable {
         let later: ((@escaping Job) -> Void)?
         var lane: SharedLane?
         var hasPromised = false
+        /// The jobs that it has taken. The lane gets this list, emptied, in exchange for its own.
+        private var jobs: [Queued] = []
 
         init(_ threads: SharedThreads, later: ((@escaping Job) -> Void)? = nil) {
             self.threads = threads
             self.later = later
+        }
+
+        func take(from lane: SharedLane) {
+            self.lane = lane
+            swap(&jobs, &lane.jobs)
+        }
+
+        func runJobs() {
+            for job in jobs { job.run() }
+            jobs.removeAll(keepingCapacity: jobs.count <= 64)
         }
 
         /// Whether it will soon be free for a lane that it gives a job.
@@ -70,7 +87,7 @@ final class SharedThreads: @unchecked Sendable {
         var isPromised = false
         let mustWake = monitor.change { state in
             if lane.isStopped { return false }
-            lane.jobs.append(job)
+            lane.jobs.append(Queued(run: job))
             if lane.isQueued { return false }
             lane.isQueued = true
             state.runnable.append(lane)
@@ -147,24 +164,25 @@ final class SharedThreads: @unchecked Sendable {
     private func work() {
         let worker = Worker(self)
         WorkerSlot.set(worker)
-        while let jobs = nextJobs(worker) {
-            for job in jobs { job() }
-        }
+        while takeNext(worker) { worker.runJobs() }
     }
 
     /// Gives back the lane that was run, and takes the next one with all its jobs, waiting for
-    /// one; nil when the thread is to end.
-    private func nextJobs(_ worker: Worker) -> [Job]? {
+    /// one; false when the thread is to end.
+    private func takeNext(_ worker: Worker) -> Bool {
         var isAsleep = false
         return monitor.run { state in
             if isAsleep { state.sleeping -= 1 }
             isAsleep = false
             // It looks for one lane, and may have promised to look for another.
             if giveBack(worker, &state) > 1 { wakeOne(state) }
-            if !state.runnable.isEmpty { return .leave(take(at: 0, for: worker, &state)) }
+            if !state.runnable.isEmpty {
+                worker.take(from: state.runnable.remove(at: 0))
+                return .leave(true)
+            }
             if state.ending > 0 {
                 state.ending -= 1
-                return .leave(nil)
+                return .leave(false)
             }
             state.sleeping += 1
             isAsleep = true
@@ -183,13 +201,6 @@ final class SharedThreads: @unchecked Sendable {
         return promised + (lane.isQueued ? 1 : 0)
     }
 
-    private func take(at place: Int, for worker: Worker, _ state: inout State) -> [Job] {
-        let lane = state.runnable.remove(at: place)
-        worker.lane = lane
-        defer { lane.jobs = [] }
-        return lane.jobs
-    }
-
     // MARK: Guests
 
     /// See ``Scheduler/borrowEventLoop(later:)``.
@@ -199,10 +210,10 @@ final class SharedThreads: @unchecked Sendable {
 
     /// Runs one lane once, so that sockets do not wait for long.
     private func lookFromEventLoop() {
-        guard let worker = WorkerSlot.current, let jobs = guestJobs(worker, of: { !$0.mayBlock })
+        guard let worker = WorkerSlot.current, takeAsGuest(worker, where: { !$0.mayBlock })
         else { return }
-        for job in jobs { job() }
-        _ = guestJobs(worker) { _ in false }
+        worker.runJobs()
+        _ = takeAsGuest(worker) { _ in false }
     }
 
     /// See ``Scheduler/help(_:until:)``.
@@ -219,24 +230,24 @@ final class SharedThreads: @unchecked Sendable {
         var isTidy = false
         while true {
             let isOver = isDone()
-            let jobs = guestJobs(worker) { !isOver || (!isTidy && !$0.mayBlock) }
-            guard let jobs else { return }
+            guard takeAsGuest(worker, where: { !isOver || (!isTidy && !$0.mayBlock) }) else {
+                return
+            }
             isTidy = isOver
-            for job in jobs { job() }
+            worker.runJobs()
         }
     }
 
-    /// As ``nextJobs(_:)``, but never waits. What the guest has to look for and does not take, it
+    /// As ``takeNext(_:)``, but never waits. What the guest has to look for and does not take, it
     /// leaves to threads that it wakes.
-    private func guestJobs(_ worker: Worker, of takes: (SharedLane) -> Bool) -> [Job]? {
+    private func takeAsGuest(_ worker: Worker, where takes: (SharedLane) -> Bool) -> Bool {
         monitor.change { state in
             let owed = giveBack(worker, &state)
-            let jobs = state.runnable.firstIndex(where: takes).map {
-                take(at: $0, for: worker, &state)
-            }
-            let left = min(owed - (jobs == nil ? 0 : 1), state.runnable.count)
+            let place = state.runnable.firstIndex(where: takes)
+            if let place { worker.take(from: state.runnable.remove(at: place)) }
+            let left = min(owed - (place == nil ? 0 : 1), state.runnable.count)
             for _ in 0..<max(0, left) { wakeOne(state) }
-            return jobs
+            return place != nil
         }
     }
 
@@ -267,7 +278,7 @@ final class SharedThreads: @unchecked Sendable {
 private final class SharedLane: Lane, @unchecked Sendable {
     let threads: SharedThreads
     let mayBlock: Bool
-    var jobs: [SharedThreads.Job] = []
+    var jobs: [SharedThreads.Queued] = []
     /// It stands among the runnable lanes, or a thread runs it.
     var isQueued = false
     var isStopped = false
