@@ -134,10 +134,13 @@ package final class Replicator: @unchecked Sendable {
 
     /// True while this node leads a group of several replicas and has an undecided entry.
     package func awaitsFollowers(_ group: GroupID) -> Bool {
-        guard let position = positions[group], groups[position].replica.role == .leader,
-            !groups[position].replica.isAlone
-        else { return false }
-        return groups[position].replica.commitIndex < groups[position].replica.log.lastIndex
+        positions[group].map { Self.awaitsFollowers(&groups[$0].replica) } ?? false
+    }
+
+    /// Without `inout`, the compiler copies the whole replica to ask it.
+    @inline(never)
+    private static func awaitsFollowers(_ replica: inout Replica) -> Bool {
+        replica.role == .leader && replica.commitIndex < replica.log.lastIndex && !replica.isAlone
     }
 
     /// Who leads a group, as far as this node knows.
@@ -253,6 +256,14 @@ package final class Replicator: @unchecked Sendable {
         }
         if !isWriting { startJob() }
         return output
+    }
+
+    /// Does the same if nothing is decided or said, and spares the caller an empty output. False
+    /// when ``drain()`` must be called.
+    package func drainIfQuiet() -> Bool {
+        guard case .none = failure, dirty.isEmpty else { return false }
+        if !isWriting { startJob() }
+        return true
     }
 
     private func hand(_ position: Int, to output: inout ReplicatorOutput) {

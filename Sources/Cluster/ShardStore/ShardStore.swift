@@ -63,6 +63,7 @@ package final class ShardStore: Sendable {
     let shards: [ShardPlacement]
     private let options: ShardStoreOptions
     private let clock: any Clock
+    private let scheduler: any Scheduler
     private let lanes: StoreLanes
     private let failed: @Sendable (StoreFailure) -> Void
     let consensusBox: InputBox<ConsensusLoop.Input>
@@ -119,6 +120,7 @@ package final class ShardStore: Sendable {
         self.shards = shards
         self.options = options
         self.clock = clock
+        self.scheduler = scheduler
         self.lanes = lanes
         self.cluster = cluster
         self.failed = failed
@@ -223,7 +225,11 @@ package final class ShardStore: Sendable {
                 default: fetcher.take(frame, from: node)
                 }
             },
-            vacate: { [applyBox] in applyBox.putCompletion(.vacate($0, $1, epoch: $2)) })
+            vacate: { [applyBox] in applyBox.putCompletion(.vacate($0, $1, epoch: $2)) },
+            areProcessorsShort: { [scheduler] in scheduler.areProcessorsShort },
+            rest: { [consensusBox, lane = lanes.consensus] in
+                lane.submit(after: $0) { consensusBox.putCompletion(.paced, isHandedOver: true) }
+            })
     }
 
     private func tick<Input: Sendable>(

@@ -21,12 +21,18 @@ package protocol Scheduler: Sendable {
     /// give way to it.
     func borrowEventLoop(later: @escaping (@escaping @Sendable () -> Void) -> Void)
 
+    /// Whether event loops have lately had to wait for a processor. It may read a file to know.
+    var areProcessorsShort: Bool { get }
+
     /// For a thread that will wait for a commit, which `begin` starts: while hot lanes have no
     /// other thread at work, this one runs them, until `isDone` or nothing is left to run.
     func help(_ begin: () -> Void, until isDone: () -> Bool)
 }
 
 extension Scheduler {
+    /// Lanes do not compete for processors.
+    package var areProcessorsShort: Bool { false }
+
     /// A lane as any other.
     package func backgroundLane(_ name: String) -> any Lane { lane(name) }
 

@@ -24,6 +24,11 @@ package struct ThreadScheduler: Scheduler {
     /// See ``ThreadPacer``.
     package func pacer() -> any Pacer { ThreadPacer(pacing) }
 
+    /// See ``EventLoopWatch``.
+    package var areProcessorsShort: Bool {
+        pacing.loops.isLate(nowNs: LinuxClock().monotonicNanoseconds())
+    }
+
     /// As ``lane(_:)``; see ``SharedThreads``.
     package func hotLane(_ name: String, mayBlock: Bool = true) -> any Lane {
         shared.lane(name, mayBlock: mayBlock)

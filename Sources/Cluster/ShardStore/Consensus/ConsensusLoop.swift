@@ -7,10 +7,10 @@ import Replication
 /// The consensus lane: proposals in, decided entries out; and everything that nodes say to each
 /// other about it.
 ///
-/// Batching is by waiting, not by a timer. While a turn of the log is being synced, entries gather;
-/// the next turn takes them all. While other nodes have yet to answer, a shard's commands gather;
-/// the next entry or frame takes them all. An entry is bounded by ``StoreLimits/entryBytesMax``, so
-/// a burst becomes several.
+/// Batching is by waiting. While a turn of the log is being synced, entries gather; the next turn
+/// takes them all. While other nodes have yet to answer, or a node without peers waits for its disk
+/// or its ``LogPace``, a shard's commands gather; the next entry or frame takes them all. An entry
+/// is bounded by ``StoreLimits/entryBytesMax``, so a burst becomes several.
 ///
 /// A command for a shard that another node leads goes there in one hop; its answer comes from the
 /// own apply lane, when the entry that holds it is applied *here*: so whoever was answered finds
@@ -21,21 +21,23 @@ final class ConsensusLoop: @unchecked Sendable {
         case proposal(Proposal)
         case read(ReadBarrier)
         /// The apply lane has met a split.
-        case shards(ShardMap)
+        indirect case shards(ShardMap)
         /// These commands landed behind the split of their shard.
         case strays([Proposal])
         case peer(PeerEvent)
-        case logTurn(LogCompletion)
-        case installed(InstalledCut)
+        indirect case logTurn(LogCompletion)
+        indirect case installed(InstalledCut)
         case applied([(shard: GroupID, index: LogIndex)])
         /// A shard's state came as a snapshot and is in the tree for good.
-        case snapshotInstalled(ShardPosition)
+        indirect case snapshotInstalled(ShardPosition)
         /// An empty batch, so that an idle shard's stamp moves on.
         case beat(GroupID)
         /// Leaderships go to other nodes, then `done` is called: a graceful stop begins.
         case handOver(done: @Sendable () -> Void)
         /// An operator wants a shard, led here, on another node.
         case transfer(GroupID, NodeNumber, Answer<Void>)
+        /// The rest that ``LogPace`` asked for is over.
+        case paced
         case tick
         /// The node stops: what is not decided by now is answered with that.
         case stop
@@ -43,7 +45,7 @@ final class ConsensusLoop: @unchecked Sendable {
         /// Part of a commit's usual course. Anything else, a tick for one, ends all gathering.
         var isRoutine: Bool {
             switch self {
-            case .proposal, .read, .peer(.frame), .logTurn, .applied: true
+            case .proposal, .read, .peer(.frame), .logTurn, .applied, .paced: true
             default: false
             }
         }
@@ -59,6 +61,9 @@ final class ConsensusLoop: @unchecked Sendable {
         let frame: @Sendable (NodeNumber, PeerFrame) -> Void
         /// See ``ApplyLoop/Input/vacate(_:_:epoch:)``.
         var vacate: @Sendable (ShardID, [Split], _ epoch: UInt64) -> Void = { _, _, _ in }
+        var areProcessorsShort: @Sendable () -> Bool = { false }
+        /// Sends ``Input/paced`` after a while.
+        var rest: @Sendable (Duration) -> Void = { _ in }
     }
 
     /// Commands of one shard that stay together in one entry.
@@ -123,8 +128,7 @@ final class ConsensusLoop: @unchecked Sendable {
     private var decidedTerms: [GroupID: Term] = [:]
     var isStopped = false
     var tickCount: UInt64 = 0
-    /// When the log's turn under way began.
-    private var turnStart: UInt64?
+    var turns: Turns = Turns()
     var router: CommandRouter
     var detour = CommandDetour()
     private(set) lazy var holdings = Holdings(
@@ -164,7 +168,9 @@ final class ConsensusLoop: @unchecked Sendable {
 
     /// Takes a batch of inputs, in order.
     func take(_ inputs: [Input]) {
+        var isRoutine = true
         for input in inputs {
+            if !input.isRoutine { isRoutine = false }
             switch input {
             case .proposal(let proposal): gather(proposal)
             case .shards(let map):
@@ -192,6 +198,7 @@ final class ConsensusLoop: @unchecked Sendable {
             case .beat(let shard): beat(shard)
             case .handOver(let done): handOver = HandOver(done: done)
             case .transfer(let shard, let node, let answer): answer(handOver(shard, to: node))
+            case .paced: turns.isResting = false
             case .tick: tick()
             case .stop: isStopped = true
             }
@@ -201,16 +208,12 @@ final class ConsensusLoop: @unchecked Sendable {
             events.remoteCommands(commands)
         }
         if !gathered.isEmpty {
-            proposeGathered(mayWait: !isStopped && inputs.allSatisfy(\.isRoutine))
+            proposeGathered(mayWait: !isStopped && isRoutine)
         }
         drain()
-        if replicator.isWriting, turnStart == nil { turnStart = clock.monotonicNanoseconds() }
+        beginTurn()
         if isStopped { abandon() }
     }
-
-    /// True while nothing can be done for a new command before the log's turn ends. A node with
-    /// peers could send it on meanwhile.
-    var awaitsOwnDisk: Bool { replicator.isWriting && !replicator.options.hasPeers && !isStopped }
 
     private func gather(_ proposal: Proposal) {
         if let routed = router.route(proposal), !detour.isInUse || !detour.take(routed, meters) {
@@ -223,14 +226,16 @@ final class ConsensusLoop: @unchecked Sendable {
     private func proposeGathered(mayWait: Bool) {
         for shard in gathered.keys.sorted() where !mayWait || !keepsGathering(shard) {
             guard let commands = gathered.removeValue(forKey: shard) else { continue }
-            propose(group(commands.own) + commands.forwarded, to: shard)
+            var commandGroups = group(commands.own)
+            for commandGroup in commands.forwarded { commandGroups.append(commandGroup) }
+            propose(commandGroups, to: shard)
         }
     }
 
-    /// True while other nodes have yet to answer for the shard's last commands, and few wait.
+    /// True while the shard's last commands wait for other nodes or the disk, and few new ones do.
     private func keepsGathering(_ shard: GroupID) -> Bool {
         guard gathered[shard]?.bytes ?? 0 < StoreLimits.gatheredBytesMax else { return false }
-        return replicator.awaitsFollowers(shard)
+        return awaitsOwnDisk || replicator.awaitsFollowers(shard)
             || forwarding.windows[shard]?.count ?? 0 >= StoreLimits.forwardedBatchesMax
     }
 
@@ -238,15 +243,9 @@ final class ConsensusLoop: @unchecked Sendable {
     /// would cost three arrays and a deadline a command.
     private func group(_ proposals: [Proposal]) -> [CommandGroup] {
         meters.tookCommands(bytes: Forwarding.bytes(proposals))
+        turns.proposed += proposals.count
         let batch = forwarding.batch(proposals, deadline: tickCount + StoreLimits.commandTicks)
         return batch.parts.map(Self.commandGroup)
-    }
-
-    /// Notes how long the log's turn took, once it is over.
-    private func endTurn() {
-        guard !replicator.isWriting, let start = turnStart else { return }
-        turnStart = nil
-        meters.logTurn(microseconds: (clock.monotonicNanoseconds() &- start) / 1_000)
     }
 
     static func commandGroup(_ batch: Forwarding.Batch) -> CommandGroup {
@@ -388,6 +387,7 @@ final class ConsensusLoop: @unchecked Sendable {
     private func drain() {
         while true {
             let didAsk = askReads()
+            if !didAsk, replicator.drainIfQuiet() { break }
             let output = replicator.drain()
             if let failure = output.failure {
                 isStopped = true

@@ -3,11 +3,27 @@ import Replication
 
 /// A command on its way to its shard's log.
 struct Proposal: Sendable {
+    /// A proposal is copied at every step, and one reference is far cheaper to copy than these two.
+    private final class Parts: Sendable {
+        let command: [UInt8]
+        let waiter: any CommandWaiter
+
+        init(_ command: [UInt8], _ waiter: any CommandWaiter) {
+            (self.command, self.waiter) = (command, waiter)
+        }
+    }
+
     var shard: GroupID
     /// If set, the command goes to whichever shard owns this slot.
     var slot: Slot?
-    let command: [UInt8]
-    let waiter: any CommandWaiter
+    private let parts: Parts
+
+    init(shard: GroupID, slot: Slot? = nil, command: [UInt8], waiter: any CommandWaiter) {
+        (self.shard, self.slot, parts) = (shard, slot, Parts(command, waiter))
+    }
+
+    var command: [UInt8] { parts.command }
+    var waiter: any CommandWaiter { parts.waiter }
 }
 
 extension Array {
