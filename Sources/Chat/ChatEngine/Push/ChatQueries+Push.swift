@@ -45,6 +45,11 @@ extension ChatQueries {
         return row.lastUsedMs &+ 86_400_000 &+ limits.tokenMs > nowMs ? subscription : nil
     }
 
+    /// Whether any device of a user has a subscription, also one that has ended.
+    package func hasSubscriptions(_ user: UserID) throws -> Bool {
+        try view.get(.accounts, KeySchema.subscriptions(user)) != nil
+    }
+
     /// Visits the subscribed devices of those members who have not read up to `seq`.
     package func visitSubscribers(
         of conversation: ConversationID, before seq: EntrySequence,

@@ -16,6 +16,10 @@ struct Burst: Equatable, Sendable {
     /// When this node learned of its first and of its last message, by the monotonic clock.
     let openedMs: Milliseconds
     var extendedMs: Milliseconds
+    /// Who heard of the last message, if they are few. Nobody else can have it to read.
+    var members: [UserID]?
+
+    static let membersMax: Int = 16
 
     func isDue(_ nowMs: Milliseconds) -> Bool { nowMs >= extendedMs + PushLimits.readingMs }
 }
@@ -76,7 +80,7 @@ package final class PushBacklog: Sendable {
         }
     }
 
-    // MARK: Apply lane
+    // MARK: Live lane
 
     /// Notes what an entry of the log did; true when it has a message.
     func note(_ shard: GroupID, at index: LogIndex, _ events: [Event], nowMs: Milliseconds) -> Bool
@@ -86,9 +90,9 @@ package final class PushBacklog: Sendable {
             var hasMessage = false
             for event in events {
                 switch event {
-                case .entry(let entry, _):
+                case .entry(let entry, let audience):
                     guard entry.mayBePushed else { continue }
-                    add(entry, at: index, to: &shard, nowMs: nowMs)
+                    add(entry, for: audience, at: index, to: &shard, nowMs: nowMs)
                     hasMessage = true
                 case .pushCursor(let cursor):
                     _ = shard.remove { $0.lastIndex < cursor.index }
@@ -101,19 +105,21 @@ package final class PushBacklog: Sendable {
     }
 
     private func add(
-        _ entry: ChatModel.Entry, at index: LogIndex, to shard: inout Shard, nowMs: Milliseconds
+        _ entry: ChatModel.Entry, for audience: Audience, at index: LogIndex, to shard: inout Shard,
+        nowMs: Milliseconds
     ) {
         let conversation = entry.conversation
+        let members = audience.members.count <= Burst.membersMax ? audience.members : nil
         shard.end = PushCursor(index: index + 1, ms: entry.atMs &+ 1)
         if var burst = shard.newest[conversation], nowMs < burst.openedMs + PushLimits.burstMs {
             burst.seqs = burst.seqs.covering(entry.seq...entry.seq)
-            (burst.lastIndex, burst.extendedMs) = (index, nowMs)
+            (burst.lastIndex, burst.extendedMs, burst.members) = (index, nowMs, members)
             shard.newest[conversation] = burst
         } else if shard.count < burstsMax {
             let burst = Burst(
                 conversation: conversation, seqs: entry.seq...entry.seq,
                 start: PushCursor(index: index, ms: entry.atMs), lastIndex: index, openedMs: nowMs,
-                extendedMs: nowMs)
+                extendedMs: nowMs, members: members)
             if let full = shard.newest.updateValue(burst, forKey: conversation) {
                 shard.older.append(full)
             }
@@ -165,7 +171,7 @@ package final class PushBacklog: Sendable {
                         conversation: recent.conversation, seqs: recent.seqs, start: cursor,
                         lastIndex: shard.applied, openedMs: nowMs, extendedMs: nowMs)
                 burst.seqs = burst.seqs.covering(recent.seqs)
-                burst.start = burst.start.earlier(cursor)
+                (burst.start, burst.members) = (burst.start.earlier(cursor), nil)
                 shard.newest[recent.conversation] = burst
                 shard.end = PushCursor(
                     index: shard.applied + 1, ms: max(shard.end?.ms ?? 0, recent.lastAtMs &+ 1))

@@ -115,7 +115,17 @@ final class PushWorker: @unchecked Sendable {
     /// Queues the bursts that are due. A new leader first reads where to go on.
     private func collect(_ shard: GroupID, nowMs: Milliseconds) {
         guard leads[shard] != nil else { return takeOver(shard) }
-        for burst in backlog.takeDue(shard, nowMs: nowMs) {
+        let due = backlog.takeDue(shard, nowMs: nowMs)
+        // Most bursts have no subscriber, which one look at each of their members tells.
+        var members: Set<UserID> = []
+        for burst in due { for user in burst.members ?? [] { members.insert(user) } }
+        let subscribed = try? shards.attempt { queries in
+            Set(try members.sorted().filter(queries.hasSubscriptions))
+        }.get()
+        for burst in due {
+            if let subscribed, burst.members?.contains(where: subscribed.contains) == false {
+                continue
+            }
             // Rows that can't be read are logged, and would fail again.
             _ = shards.attempt { queries in
                 try queries.visitSubscribers(of: burst.conversation, before: burst.seqs.upperBound)
