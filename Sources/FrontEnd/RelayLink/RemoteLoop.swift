@@ -79,7 +79,7 @@ package final class RemoteLoop: DeliveryLoop, LinkEnd {
         }
     }
 
-    /// Encodes the next frame, on the transport's thread rather than on the apply lane.
+    /// Encodes the next frame, on the transport's thread rather than on the live lane.
     package func nextFrame() -> [UInt8]? {
         let (frame, number) = state.withLock { state in
             let frame = state.sockets.nextFrame(wallMs: wallMs())

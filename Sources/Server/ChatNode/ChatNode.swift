@@ -19,7 +19,7 @@ import Synchronization
 /// ``NodeBuilder``; most of them need only ``Shards``. The owner of the node hands the features on
 /// to those who use them, and nobody else keeps the node.
 ///
-///     callers ── changes ──▶ store ── in the log's order ──▶ machine ── events ──▶ event loops
+///     callers ── changes ──▶ store ── in the log's order ──▶ machine ──▶ switchboard ──▶ event loops
 ///                                                               └── dirty marks ──▶ lists
 ///     callers ── questions ──▶ store (is what is here up to date?) ──▶ read lanes
 ///     machine ── what entries touched ──▶ search (the index) ◀── what is there? ── searches
@@ -111,7 +111,7 @@ package final class ChatNode: Sendable {
         signingKey = parts.signingKey
         lanes = parts.lanes
         feeds = parts.feeds
-        flow = parts.machine.flow
+        flow = parts.switchboard.flow
         participation = parts.participation
 
         flow.subscribers.search = { [searches = parts.searches] in
@@ -122,8 +122,8 @@ package final class ChatNode: Sendable {
         participation.readMap()
         try store.start(
             parts.machine, firstExport: seams.random.word() >> 8,
-            events: events(parts.peerFrames, parts.machine.presence))
-        parts.machine.readKey()
+            events: events(parts.peerFrames, parts.switchboard.presence))
+        parts.switchboard.readKey()
         media.start(scrubBytesPerSecond: UInt64(configuration.scrubBytesPerSecond))
         startJobs(parts)
         awaitReadiness()
@@ -143,15 +143,15 @@ package final class ChatNode: Sendable {
             pushes.noteLeadership()
         }
         events.frame = { node, frame in frames.handle(frame, from: node) }
-        events.channel = { [store, flow] node in
-            store.runCompletion {
+        events.channel = { [live = shards.live, flow] node in
+            live.runCompletion {
                 presence.noteChannel(to: node)
                 flow.noteChannel(to: node)
             }
         }
-        events.holders = { [store, flow] in store.runCompletion { flow.steer() } }
-        events.remoteCommands = { [store, flow] commands in
-            store.runCompletion { for command in commands { flow.sources.send(command) } }
+        events.holders = { [live = shards.live, flow] in live.runCompletion { flow.steer() } }
+        events.remoteCommands = { [live = shards.live, flow] commands in
+            live.runCompletion { for command in commands { flow.sources.send(command) } }
         }
         events.map = { [participation] in participation.adopt($0) }
         events.left = { [membership] in membership.finishLeaving($0) }
@@ -161,8 +161,8 @@ package final class ChatNode: Sendable {
 
     /// Starts all work that recurs by itself.
     private func startJobs(_ parts: NodeBuilder) {
-        let (machine, upkeep, uploads) = (parts.machine, parts.upkeep, parts.uploads)
-        every(.seconds(1)) { [store] in store.runCompletion { machine.tick() } }
+        let (switchboard, upkeep, uploads) = (parts.switchboard, parts.upkeep, parts.uploads)
+        every(.seconds(1)) { [live = shards.live] in live.runCompletion { switchboard.tick() } }
         every(.seconds(5)) { upkeep.followClock() }
         every(.seconds(5)) { upkeep.markBlobs() }
         every(.seconds(10)) { uploads.dropExpired() }
@@ -222,7 +222,7 @@ package final class ChatNode: Sendable {
     /// is in the log. Called once.
     package func stop() {
         meters.isStopping.store(true, ordering: .relaxed)
-        store.runCompletion { [flow] in flow.stop() }
+        shards.live.runCompletion { [flow] in flow.stop() }
         lanes.timer.stop()
         lanes.disk.stop()
         feeds.stop()
@@ -234,6 +234,7 @@ package final class ChatNode: Sendable {
         // If this mark fails, the next start checks the last blobs page by page.
         try? blobs.mark()
         store.stop()
+        shards.live.stop()
         lanes.answers.stop()
         // The indexer stops before the tree's last cut, so the next start finds a complete index.
         storage.indexer.stop()

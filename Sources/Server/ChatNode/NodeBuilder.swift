@@ -155,18 +155,19 @@ final class NodeBuilder {
             : nil,
         names: names, quotas: quotas, scheduler: seams.scheduler)
     private lazy var liveLookUps = LiveLookUps(
-        shards: shards, store: store,
-        touches: storage.touches, names: names)
-    lazy var machine = ChatMachine(
-        store: store, rows: shards, tails: tails, touches: storage.touches, innerTimes: innerTimes,
-        leases: leases, signingKey: signingKey,
-        workers: ChatMachine.Workers(
+        shards: shards, touches: storage.touches, names: names)
+    lazy var switchboard = Switchboard(
+        store: store, rows: shards, innerTimes: innerTimes, leases: leases, signingKey: signingKey,
+        workers: Workers(
             feeds: feeds, media: media, pushes: pushes, bots: botEvents,
-            participation: participation, lookUps: liveLookUps, loadMeter: loadMeter),
-        configuration: configuration, meters: meters, shares: quotas.work)
+            participation: participation, loadMeter: loadMeter),
+        lookUps: liveLookUps, limits: limits, meters: meters, shares: quotas.work)
+    lazy var machine = ChatMachine(
+        store: store, rows: shards, switchboard: switchboard, tails: tails,
+        touches: storage.touches, innerTimes: innerTimes, configuration: configuration)
     private lazy var live = LiveSessions(
-        shards: shards, store: store, machine: machine, lookUps: liveLookUps, quotas: quotas,
-        names: names)
+        shards: shards, store: store, switchboard: switchboard, lookUps: liveLookUps,
+        quotas: quotas, names: names)
 
     // MARK: The cluster and its operators
 

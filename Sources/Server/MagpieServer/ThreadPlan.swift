@@ -21,7 +21,7 @@ struct ThreadPlan: Sendable {
             "cores": machine.cores, "machineMegabytes": machine.megabytes, "eventLoops": eventLoops,
             "readLanes": pools.reads, "searchLanes": pools.searches, "hashLanes": pools.hashes,
             "uploadLanes": pools.uploads, "fileReadLanes": pools.fileReads,
-            "fileWriteLanes": pools.fileWrites,
+            "fileWriteLanes": pools.fileWrites, "liveLanes": pools.hasLiveLane ? 1 : 0,
         ]
         logger.notice("threads follow the machine", metadata: figures.mapValues { "\($0)" })
     }

@@ -4,6 +4,8 @@ package import Platform
 
 /// The lanes of a node, beside those of its store, its search index and its media workers.
 package final class NodeLanes: Sendable {
+    /// The thread of the ``LiveLane``, if the machine has a core for it.
+    let live: (any Lane)?
     package let feeds: any Lane
     /// Runs periodic and delayed jobs, which must be short.
     package let timer: any Lane
@@ -25,6 +27,7 @@ package final class NodeLanes: Sendable {
 
     package init(_ configuration: NodeConfiguration, _ scheduler: any Scheduler) {
         let pools = configuration.pools
+        live = configuration.pools.hasLiveLane ? scheduler.lane("live") : nil
         feeds = scheduler.lane("feeds")
         timer = scheduler.lane("timer")
         answers = scheduler.lane("answers")

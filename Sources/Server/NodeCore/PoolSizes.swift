@@ -19,6 +19,8 @@ package struct PoolSizes: Sendable, Equatable {
     package var fileReads: Int
     /// Lanes that sync long uploads, and as many that write copies from other nodes.
     package var fileWrites: Int
+    /// Whether the ``LiveLane`` has a thread of its own.
+    package var hasLiveLane: Bool
 
     /// The pools for a process that may use so many cores and so much memory. Password hashes take
     /// at most an eighth of the memory, but there is always a lane for them.
@@ -31,5 +33,6 @@ package struct PoolSizes: Sendable, Equatable {
         uploads = lanes(cores / 2, atMost: 8)
         fileReads = lanes(cores, atMost: 8)
         fileWrites = lanes(cores / 4, atMost: 4)
+        hasLiveLane = cores >= 4
     }
 }

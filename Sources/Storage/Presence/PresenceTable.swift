@@ -1,6 +1,6 @@
 package import ChatModel
 
-/// Who is here until when: users' leases with a time to live, in memory, on the apply lane.
+/// Who is here until when: users' leases with a time to live, in memory, on the live lane.
 ///
 /// A socket is a *lease*. It is refreshed by signs of life and ends a time to live after the last
 /// one, or 20 s after a clean close. A user is ONLINE while an active lease lives, AWAY while only

@@ -14,14 +14,14 @@ import Testing
     private let world: SimulatedNode
     private let ann: Identity
     private let bob: Identity
-    private let machine: ChatMachine
+    private let switchboard: Switchboard
     private let inbox = Inbox()
 
     init() throws {
         let (world, ann, bob) = try SimulatedNode.withAnnAndBob(seed: 1)
         let node = try #require(world.node)
         (self.world, self.ann, self.bob) = (world, ann, bob)
-        machine = try #require(node.flow.audience as? ChatMachine)
+        switchboard = try #require(node.flow.audience as? Switchboard)
         _ = world.send("hi", to: .user(bob.user), by: ann, cid: 1)
         node.ports.sockets.tell(.attach(ann), from: SessionEndpoint(loop: inbox, slot: 2))
         node.ports.sockets.tell(.attach(bob), from: socket)
@@ -32,21 +32,21 @@ import Testing
         settle()
         let readers = node.shards.readLane(for: .node)
         while readers({}) {}
-        machine.recheckAllWatches()
+        switchboard.recheckAllWatches()
     }
 
     private var socket: SessionEndpoint { SessionEndpoint(loop: inbox, slot: 1) }
     private var states: [PresenceState] { inbox.presence(1).map(\.state) }
-    private var isWatched: Bool { machine.hub.isWatched(ann.user) }
+    private var isWatched: Bool { switchboard.hub.isWatched(ann.user) }
 
     /// Runs all jobs while time stands still.
     private func settle() { while world.scheduler.step() {} }
 
     @Test("A watch of which the rows cannot tell shows offline, and resumes by itself")
     func resumes() {
-        #expect(machine.reviews.hasDoubts)
+        #expect(switchboard.reviews.hasDoubts)
         settle()
-        #expect(!machine.reviews.hasDoubts)
+        #expect(!switchboard.reviews.hasDoubts)
         #expect(states == [.offline] && !isWatched)
         world.pass(.seconds(6))
         #expect(states == [.offline, .online] && isWatched)
@@ -71,11 +71,11 @@ import Testing
     @Test("A review during which a relation changes leaves the watch to the next one")
     func overtaken() {
         settle()
-        machine.reviews.review(socket, of: bob.user, users: [ann.user])
-        machine.relationChanges.add(1, ordering: .releasing)
+        switchboard.reviews.review(socket, of: bob.user, users: [ann.user])
+        switchboard.relationChanges.add(1, ordering: .releasing)
         settle()
         #expect(states == [.offline] && !isWatched)
-        machine.reviews.review(socket, of: bob.user, users: [ann.user])
+        switchboard.reviews.review(socket, of: bob.user, users: [ann.user])
         settle()
         #expect(states == [.offline, .online] && isWatched)
     }

@@ -49,7 +49,7 @@ final class ApplyLoop: @unchecked Sendable {
         /// Pins the rows of a shard together with how far they go.
         case pin(ShardID, answer: @Sendable (PinnedShard?) -> Void)
         /// Takes a shard's state that came as a snapshot.
-        case install(
+        indirect case install(
             ShardPosition, TreeIngest, Offspring = Offspring(), answer: @Sendable (Bool) -> Void)
         /// That state is what readers see.
         case resume(ShardID)
@@ -144,7 +144,7 @@ final class ApplyLoop: @unchecked Sendable {
         countedNs = clock.monotonicNanoseconds()
         for (place, input) in inputs.enumerated() {
             // What comes behind an entry that could not be applied can't be either.
-            if isFailed { return }
+            if isFailed { break }
             switch input {
             case .decided(let entries): apply(entries, isLast: place == inputs.count - 1)
             case .job(let job): job.run()
@@ -179,7 +179,7 @@ final class ApplyLoop: @unchecked Sendable {
     private func apply(_ entries: [DecidedEntry], isLast: Bool = false) {
         // The jobs before these entries belong to no shard.
         countWork()
-        var applied: [ShardID: LogIndex] = [:]
+        var applied: [(shard: ShardID, index: LogIndex)] = []
         for decided in entries {
             if files.position(of: decided.shard)?.isVacant == true {
                 decided.fail(.unknownOutcome)
@@ -197,12 +197,18 @@ final class ApplyLoop: @unchecked Sendable {
                 outlets.failed(.apply(decided.shard, index: decided.entry.index, error))
                 return
             }
-            applied[decided.shard] = decided.entry.index
+            if let place = applied.lastIndex(where: { $0.shard == decided.shard }) {
+                applied[place].index = decided.entry.index
+            } else {
+                applied.append((decided.shard, decided.entry.index))
+            }
             if let position = files.position(of: decided.shard) { marks.note(position) }
             // A replay brings many entries at once, and overlapping ranges take quadratic room.
             if files.hasRangeDeletes, files.tree.shouldCut { lookAtTables() }
         }
-        outlets.applied(applied.keys.sorted().map { ($0, applied[$0] ?? 0) }, isLast)
+        // After a hand-over the consensus lane waits for this thread, so fan-out comes first.
+        if isLast { machine.endTurn() }
+        outlets.applied(applied, isLast)
         lookAtTables()
     }
 

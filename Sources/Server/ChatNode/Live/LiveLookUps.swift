@@ -3,24 +3,18 @@ import ChatModel
 import ChatSearch
 import NodeCore
 import Platform
-import ShardStore
 
-/// Does for ``ChatMachine`` the work that is too slow for the apply lane.
+/// Does for ``Switchboard`` the work that is too slow for the live lane.
 ///
 /// Each call leaves that lane, reads rows, and brings its result back to the
-/// apply lane. A busy node may drop a call; each says what happens then.
+/// live lane. A busy node may drop a call; each says what happens then.
 final class LiveLookUps: Sendable {
     private let shards: Shards
-    private let store: ShardStore
     private let touches: SearchTouches
     private let names: Names
 
-    init(
-        shards: Shards, store: ShardStore,
-        touches: SearchTouches, names: Names
-    ) {
+    init(shards: Shards, touches: SearchTouches, names: Names) {
         self.shards = shards
-        self.store = store
         self.touches = touches
         self.names = names
     }
@@ -30,8 +24,8 @@ final class LiveLookUps: Sendable {
         of asker: UserID, toWatch users: [UserID], _ conversations: [ConversationID],
         then next: @escaping @Sendable (WatchRights?) -> Void
     ) {
-        let bringBack: Answer<WatchRights> = { [store] rights in
-            store.runCompletion { next(try? rights.get()) }
+        let bringBack: Answer<WatchRights> = { [shards] rights in
+            shards.live.runCompletion { next(try? rights.get()) }
         }
         shards.readAdmitted(.any, for: .node, bringBack) { [names] in
             try $0.rights(of: asker, toWatch: users, conversations, names)
@@ -43,8 +37,10 @@ final class LiveLookUps: Sendable {
     func shown(
         among changes: [PresenceView], then next: @escaping @Sendable ([PresenceView]) -> Void
     ) {
-        let bringBack: Answer<[PresenceView]> = { [store] shown in
-            store.runCompletion { next((try? shown.get()) ?? Self.departures(among: changes)) }
+        let bringBack: Answer<[PresenceView]> = { [shards] shown in
+            shards.live.runCompletion {
+                next((try? shown.get()) ?? Self.departures(among: changes))
+            }
         }
         shards.readAdmitted(.any, for: .node, bringBack) { queries in
             try changes.filter { try queries.showsPresence($0.user) }
@@ -73,9 +69,9 @@ final class LiveLookUps: Sendable {
     }
 
     private func bringBack(to next: @escaping @Sendable ([UserID]) -> Void) -> Answer<[UserID]> {
-        { [store] result in
+        { [shards] result in
             if case .success(let users) = result, !users.isEmpty {
-                store.runCompletion { next(users) }
+                shards.live.runCompletion { next(users) }
             }
         }
     }
@@ -104,7 +100,7 @@ final class LiveLookUps: Sendable {
                 guard try queries.mayType(user, in: id) else { return nil }
                 return .some(try queries.smallAudience(of: id, asker: user))
             }
-            if case .success(let known?) = audience { _ = store.run { next(known) } }
+            if case .success(let known?) = audience { _ = shards.live.run { next(known) } }
         })
     }
 }

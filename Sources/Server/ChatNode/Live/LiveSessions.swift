@@ -7,26 +7,26 @@ import Session
 import ShardStore
 import Synchronization
 
-/// The way from live sessions to ``ChatMachine``: attaching, resuming, watching, typing and
+/// The way from live sessions to ``Switchboard``: attaching, resuming, watching, typing and
 /// presence.
 ///
-/// The machine belongs to the apply lane, so each call ends as a job there. What a session hears
+/// The switchboard belongs to the live lane, so each call ends as a job there. What a session hears
 /// therefore has one order with the entries of the log.
 final class LiveSessions: PresencePort {
     private let shards: Shards
     private let store: ShardStore
-    private let machine: ChatMachine
+    private let switchboard: Switchboard
     private let lookUps: LiveLookUps
     private let quotas: Quotas
     private let names: Names
 
     init(
-        shards: Shards, store: ShardStore, machine: ChatMachine, lookUps: LiveLookUps,
+        shards: Shards, store: ShardStore, switchboard: Switchboard, lookUps: LiveLookUps,
         quotas: Quotas, names: Names
     ) {
         self.shards = shards
         self.store = store
-        self.machine = machine
+        self.switchboard = switchboard
         self.lookUps = lookUps
         self.quotas = quotas
         self.names = names
@@ -38,22 +38,24 @@ final class LiveSessions: PresencePort {
     func tell(_ notice: SessionNotice, from endpoint: SessionEndpoint) {
         switch notice {
         case .attach(let identity):
-            store.runCompletion { [machine] in machine.attach(endpoint, identity) }
+            shards.live.runCompletion { [switchboard] in switchboard.attach(endpoint, identity) }
         case .detach(let isClean):
-            store.runCompletion { [machine] in machine.detach(endpoint, isClean: isClean) }
+            shards.live.runCompletion { [switchboard] in
+                switchboard.detach(endpoint, isClean: isClean)
+            }
         case .refreshPresence(let isActive):
-            _ = store.run { [machine] in
-                machine.presence.note(isActive ? .active : .away, of: endpoint)
+            _ = shards.live.run { [switchboard] in
+                switchboard.presence.note(isActive ? .active : .away, of: endpoint)
             }
         case .unwatch(let conversations, let users):
-            _ = store.run { [machine] in
-                machine.hub.unwatch(endpoint, conversations: conversations, users: users)
-                machine.reviews.forget(endpoint, users: users)
+            _ = shards.live.run { [switchboard] in
+                switchboard.hub.unwatch(endpoint, conversations: conversations, users: users)
+                switchboard.reviews.forget(endpoint, users: users)
             }
         case .typing(let conversation, let identity): typing(conversation, by: identity)
         case .missesProfiles(let sinceMs, let identity):
-            lookUps.changedProfiles(since: sinceMs, for: identity.user) { [machine] users in
-                machine.tellProfiles(of: users, to: [identity.user])
+            lookUps.changedProfiles(since: sinceMs, for: identity.user) { [switchboard] users in
+                switchboard.tellProfiles(of: users, to: [identity.user])
             }
         }
     }
@@ -70,30 +72,31 @@ final class LiveSessions: PresencePort {
     /// its source does that.
     func showTyping(_ id: ConversationID, _ user: UserID) {
         guard shards.isLocal(shards.shard(of: id.slot)) else { return }
-        lookUps.ifMayType(user, in: id) { [machine] audience in
-            machine.type(id, user, audience)
-            machine.flow.subscribers.type(id, user, audience)
+        lookUps.ifMayType(user, in: id) { [switchboard] audience in
+            switchboard.type(id, user, audience)
+            switchboard.flow.subscribers.type(id, user, audience)
         }
     }
 
     /// Takes what another node says about presence.
     func take(_ frame: NodeFrame, from node: NodeNumber) {
-        _ = store.run { [machine] in machine.presence.take(frame, from: node) }
+        _ = shards.live.run { [switchboard] in switchboard.presence.take(frame, from: node) }
     }
 
     /// Takes what a source says. A frame that a busy node drops ends its link.
     func take(_ frame: SourceFrame<NoteFromSource>, from node: NodeNumber) {
-        _ = store.run { [machine] in machine.flow.sources.take(frame, from: node) }
+        _ = shards.live.run { [switchboard] in switchboard.flow.sources.take(frame, from: node) }
     }
 
     /// The same for a node that has this one as its source.
     func take(_ frame: SourceFrame<NoteToSource>, from node: NodeNumber) {
-        _ = store.run { [machine] in machine.flow.subscribers.take(frame, from: node) }
+        _ = shards.live.run { [switchboard] in switchboard.flow.subscribers.take(frame, from: node)
+        }
     }
 
     // MARK: Resuming
 
-    /// What changed for the asker above a feed position. It is looked up behind what the apply lane
+    /// What changed for the asker above a feed position. It is looked up behind what the live lane
     /// was told before: a socket that was attached first hears what comes later than the answer,
     /// and one whose device was signed out meanwhile gets none.
     func changes(
@@ -103,7 +106,7 @@ final class LiveSessions: PresencePort {
         if let refusal = quotas.work.refusal(of: .user(identity.user)) {
             return shards.refuse(answer, refusal)
         }
-        let isQueued = store.run { [self] in
+        let isQueued = shards.live.run { [self] in
             shards.read(.all, for: .user(identity.user), answer) { queries in
                 guard try queries.device(identity.user, identity.device) != nil else {
                     throw ServiceError(.unauthenticated, "this device was signed out")
@@ -116,7 +119,9 @@ final class LiveSessions: PresencePort {
 
     /// How far events were handed to the event loops.
     func feedPosition(answer: @escaping Answer<FeedPosition>) {
-        let isQueued = store.run { [machine] in answer(.success(machine.flushEvents())) }
+        let isQueued = shards.live.run { [switchboard] in
+            answer(.success(switchboard.flushEvents()))
+        }
         if !isQueued { shards.refuse(answer, .overloaded) }
     }
 
@@ -130,8 +135,8 @@ final class LiveSessions: PresencePort {
         shards.read(.all, by: identity, orRefuse: answer) {
             [names] in
             try $0.visiblePresence(of: users, for: user, names)
-        } then: { [store, machine] visible in
-            let isQueued = store.run { machine.presence.show(visible, answer: answer) }
+        } then: { [shards, switchboard] visible in
+            let isQueued = shards.live.run { switchboard.presence.show(visible, answer: answer) }
             if !isQueued { answer(.failure(.overloaded)) }
         }
     }
@@ -147,7 +152,7 @@ final class LiveSessions: PresencePort {
             return shards.refuse(answer, error)
         }
         let user = identity.user
-        let changes = machine.relationChanges.load(ordering: .acquiring)
+        let changes = switchboard.relationChanges.load(ordering: .acquiring)
         shards.read(.all, by: identity, orRefuse: answer) { [names] queries in
             try queries.prefetch(conversations) { try queries.isMember(user, of: $0) }
             for conversation in conversations {
@@ -156,17 +161,18 @@ final class LiveSessions: PresencePort {
                 }
             }
             return try queries.rights(of: user, toWatch: users, [], names)
-        } then: { [store, machine] rights in
-            let isQueued = store.run {
+        } then: { [shards, switchboard] rights in
+            let isQueued = shards.live.run {
                 let seen = rights.users
                 if rights.isPartial {
-                    machine.reviews.suspend(
+                    switchboard.reviews.suspend(
                         endpoint, of: user, users: seen.filter { !$0.isVisible }.map(\.user))
                 }
-                machine.watch(endpoint, conversations: conversations, users: seen, answer: answer)
+                switchboard.watch(
+                    endpoint, conversations: conversations, users: seen, answer: answer)
                 // A block or a departure that came in between found no watch to end.
-                if machine.relationChanges.load(ordering: .acquiring) != changes {
-                    machine.reviews.review(
+                if switchboard.relationChanges.load(ordering: .acquiring) != changes {
+                    switchboard.reviews.review(
                         endpoint, of: user, users: users, conversations: conversations)
                 }
             }

@@ -6,7 +6,7 @@ import Synchronization
 ///
 /// A watch that the rows forbid ends. One of which they cannot tell, because a shard is down or the
 /// node is busy, is *suspended*: its user shows as offline until a later look has decided.
-// Confined to the apply lane.
+// Confined to the live lane.
 final class WatchReviews: @unchecked Sendable {
     private struct Review {
         let asker: UserID
@@ -19,7 +19,7 @@ final class WatchReviews: @unchecked Sendable {
     private static let runningMax = 32
     private static let retrySeconds = 5
 
-    private unowned let machine: ChatMachine
+    private unowned let switchboard: Switchboard
     private var waiting: [SessionEndpoint: Review] = [:]
     private var order: ArraySlice<SessionEndpoint> = []
     private var running = 0
@@ -28,7 +28,7 @@ final class WatchReviews: @unchecked Sendable {
     private var suspensions = 0
     private var seconds = 0
 
-    init(_ machine: ChatMachine) { self.machine = machine }
+    init(_ switchboard: Switchboard) { self.switchboard = switchboard }
 
     /// True while presence might reach somebody who is blocked.
     var hasDoubts: Bool { doubts > 0 }
@@ -53,7 +53,7 @@ final class WatchReviews: @unchecked Sendable {
         conversations: [ConversationID] = []
     ) {
         guard !users.isEmpty || !conversations.isEmpty,
-            machine.hub.endpoints(of: asker).contains(endpoint)
+            switchboard.hub.endpoints(of: asker).contains(endpoint)
         else { return }
         var review = suspended[endpoint]?.review ?? Review(asker: asker)
         review.users.formUnion(users.prefix(max(0, HubLimits().watchedUsers - review.users.count)))
@@ -71,7 +71,7 @@ final class WatchReviews: @unchecked Sendable {
         }
     }
 
-    /// The machine calls it each second.
+    /// The switchboard calls it each second.
     func tick() {
         seconds += 1
         guard seconds.isMultiple(of: Self.retrySeconds) else { return }
@@ -89,15 +89,15 @@ final class WatchReviews: @unchecked Sendable {
         while running < Self.runningMax, let endpoint = order.popFirst() {
             guard let review = waiting.removeValue(forKey: endpoint) else { continue }
             running += 1
-            let changes = machine.relationChanges.load(ordering: .acquiring)
-            machine.workers.lookUps.rights(
+            let changes = switchboard.relationChanges.load(ordering: .acquiring)
+            switchboard.lookUps.rights(
                 of: review.asker, toWatch: review.users.sorted(), review.conversations.sorted()
-            ) { [self, machine = self.machine] rights in
+            ) { [self, switchboard = self.switchboard] rights in
                 running -= 1
                 if review.isDoubt { doubts -= 1 }
                 finish(
                     review, of: endpoint, rights,
-                    isCurrent: machine.relationChanges.load(ordering: .acquiring) == changes)
+                    isCurrent: switchboard.relationChanges.load(ordering: .acquiring) == changes)
                 advance()
             }
         }
@@ -109,8 +109,8 @@ final class WatchReviews: @unchecked Sendable {
     ) {
         let visible = rights?.users.filter(\.isVisible) ?? []
         let hidden = review.users.subtracting(visible.map(\.user))
-        let ended = machine.hub.watched(by: endpoint).users.filter(hidden.contains)
-        machine.hub.unwatch(
+        let ended = switchboard.hub.watched(by: endpoint).users.filter(hidden.contains)
+        switchboard.hub.unwatch(
             endpoint, conversations: rights?.foreignConversations ?? [], users: ended)
         if rights?.isPartial == false {
             forget(endpoint, users: Array(hidden))
@@ -118,7 +118,7 @@ final class WatchReviews: @unchecked Sendable {
         } else {
             suspend(
                 endpoint, of: review.asker, users: ended,
-                conversations: machine.hub.watched(by: endpoint).conversations)
+                conversations: switchboard.hub.watched(by: endpoint).conversations)
         }
         if review.isDoubt || rights?.isPartial != false {
             tell(endpoint, ended.map { PresenceView(user: $0, state: .offline, lastSeenMs: nil) })
@@ -127,7 +127,7 @@ final class WatchReviews: @unchecked Sendable {
         // A block that came in between found no watch to end, so the next look decides.
         guard isCurrent, !resumed.isEmpty else { return }
         forget(endpoint, users: resumed.map(\.user))
-        machine.watch(endpoint, conversations: [], users: resumed) { [self] in
+        switchboard.watch(endpoint, conversations: [], users: resumed) { [self] in
             tell(endpoint, (try? $0.get()) ?? [])
         }
     }
@@ -135,7 +135,7 @@ final class WatchReviews: @unchecked Sendable {
     /// What the hub has collected goes first.
     private func tell(_ endpoint: SessionEndpoint, _ views: [PresenceView]) {
         if views.isEmpty { return }
-        machine.hub.flush()
+        switchboard.hub.flush()
         endpoint.loop.deliver(
             views.map {
                 Delivery(event: SharedEvent(.frame(.presence($0))), slots: [endpoint.slot])

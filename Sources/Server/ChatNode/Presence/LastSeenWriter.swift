@@ -9,7 +9,7 @@ import ShardStore
 /// All owners see a user go, and one of them writes it at once. But there may be no such node just
 /// then, or it may fail. So the others look at the rows a little later, and write what is missing.
 struct LastSeenWriter: Sendable {
-    /// Called on the apply lane, with rows that are stored or must be tried again.
+    /// Called on the live lane, with rows that are stored or must be tried again.
     typealias Done = @Sendable ([LastSeenRow], _ isStored: Bool) -> Void
 
     private static let checkDelay = Duration.seconds(8)
@@ -17,7 +17,6 @@ struct LastSeenWriter: Sendable {
     private static let slackMs: Milliseconds = 1_000
 
     let shards: Shards
-    let store: ShardStore
 
     func leadsShard(of user: UserID) -> Bool { shards.leads(shards.shard(of: user.slot)) }
 
@@ -29,7 +28,7 @@ struct LastSeenWriter: Sendable {
                 ? [.setLastSeenBatch(batch)]
                 : batch.map { .setLastSeen(user: $0.user, atMs: $0.atMs) }
             let tally = Tally(commands.count) { isStored in
-                store.runCompletion { done(batch, isStored) }
+                shards.live.runCompletion { done(batch, isStored) }
             }
             for command in commands {
                 shards.propose(command) { tally.count(if: $0 == .success(.done)) }
@@ -41,7 +40,7 @@ struct LastSeenWriter: Sendable {
         if rows.isEmpty { return }
         let finish: Answer<Set<UserID>> = { result in
             let stored = (try? result.get()) ?? []
-            store.runCompletion { done(rows.filter { stored.contains($0.user) }, true) }
+            shards.live.runCompletion { done(rows.filter { stored.contains($0.user) }, true) }
             write(rows.filter { !stored.contains($0.user) }, done: done)
         }
         shards.later(after: Self.checkDelay) {

@@ -1,13 +1,12 @@
 import ChatModel
 import NodeCore
-import ShardStore
 
 /// Holds changes of presence back until this node's rows are as new as they are.
 ///
 /// Presence travels beside the log, so it can overtake a block or a wish to be hidden that was
 /// acknowledged before it. One read barrier is under way at a time, and only the last change of
 /// each user waits for the next.
-// Confined to the apply lane.
+// Confined to the live lane.
 final class PresenceBarrier: @unchecked Sendable {
     /// Gets the changes that may be told.
     var release: ([PresenceView]) -> Void = { _ in }
@@ -15,14 +14,10 @@ final class PresenceBarrier: @unchecked Sendable {
     /// Whether watches are being reviewed, because events were lost.
     var hasDoubts: () -> Bool = { false }
     private let shards: Shards
-    private let store: ShardStore
     private var waiting: [UserID: PresenceView] = [:]
     private var isAsking = false
 
-    init(shards: Shards, store: ShardStore) {
-        self.shards = shards
-        self.store = store
-    }
+    init(shards: Shards) { self.shards = shards }
 
     /// Keeps the changes that must wait, and returns the others. That somebody has gone offline
     /// must be told without a quorum, too.
@@ -33,7 +28,7 @@ final class PresenceBarrier: @unchecked Sendable {
         return changes.filter { $0.state == .offline }
     }
 
-    /// Tries again after a barrier has failed. The machine calls this each second.
+    /// Tries again after a barrier has failed. The switchboard calls this each second.
     func tick() { ask() }
 
     private func ask() {
@@ -42,7 +37,7 @@ final class PresenceBarrier: @unchecked Sendable {
         let asked = exchange(&waiting, with: [:])
         // A block lies in the shard of its pair, which differs from watcher to watcher.
         shards.confirmEvents { [self] error in
-            store.runCompletion { self.finish(asked, isConfirmed: error == nil) }
+            shards.live.runCompletion { self.finish(asked, isConfirmed: error == nil) }
         }
     }
 

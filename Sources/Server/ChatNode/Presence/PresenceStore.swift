@@ -7,7 +7,7 @@ import Presence
 import Replication
 import ShardStore
 
-/// The sockets of this node that listen to presence. All members are used on the apply lane.
+/// The sockets of this node that listen to presence. All members are used on the live lane.
 protocol PresenceAudience: AnyObject {
     var hub: Hub { get }
     /// Tells those who watch, and then calls `next` on the lane.
@@ -22,7 +22,7 @@ protocol PresenceAudience: AnyObject {
 ///
 /// Frames may be lost with their channel. So leases and subscriptions are sent again whenever a
 /// channel opens or the ring changes.
-// Confined to the apply lane.
+// Confined to the live lane.
 final class PresenceStore: PresenceOwner, @unchecked Sendable {
     private static let renewalTicks = 30
     private static let renewalsPerTick = 16_384
@@ -53,7 +53,7 @@ final class PresenceStore: PresenceOwner, @unchecked Sendable {
         self.store = store
         presence = PresenceTable(
             limits: PresenceLimits(limits: limits), startingAt: shards.monotonicMs)
-        writer = LastSeenWriter(shards: shards, store: store)
+        writer = LastSeenWriter(shards: shards)
         remote = RemotePresence(cluster)
         ring = PresenceRing(cluster.map, level: cluster.level, own: cluster.node)
         leases = SocketLeases(node: cluster.node, leaseMs: limits.presenceMs)
@@ -249,7 +249,7 @@ final class PresenceStore: PresenceOwner, @unchecked Sendable {
 
     // MARK: Time
 
-    /// The machine calls this each second.
+    /// The switchboard calls this each second.
     func tick() {
         expiry.wake(self)
         writeLastSeen()
@@ -313,7 +313,7 @@ final class PresenceStore: PresenceOwner, @unchecked Sendable {
 
     func run(afterMs delay: Milliseconds, _ job: @escaping @Sendable () -> Void) {
         if shards.isStopping { return }
-        if delay == 0 { return store.runCompletion(job) }
-        shards.later(after: .milliseconds(delay)) { [store] in store.runCompletion(job) }
+        if delay == 0 { return shards.live.runCompletion(job) }
+        shards.later(after: .milliseconds(delay)) { [shards] in shards.live.runCompletion(job) }
     }
 }

@@ -3,7 +3,7 @@ import Replication
 import ShardStore
 
 /// The presence of users whom other nodes own. It asks their owners, and keeps a copy for those
-/// users whom sockets here watch. It belongs to the apply lane.
+/// users whom sockets here watch. It belongs to the live lane.
 final class RemotePresence {
     typealias Views = [UserID: PresenceView]
 

@@ -35,7 +35,7 @@ package final class LoadMeter: Sendable {
         window.withLock { $0 }.extended(to: clock.monotonicNanoseconds())
     }
 
-    /// Reads the counters. The apply lane calls this each second, with what it counted meanwhile.
+    /// Reads the counters. The live lane calls this each second, with what it counted meanwhile.
     package func sample(_ counts: BusyConversations.Counts) {
         var sample = Self.read(store.meters, clock)
         sample.conversations = counts.conversations

@@ -18,14 +18,25 @@ package struct ChatWaiter: CommandWaiter {
     package func fail(_ error: ServiceError) { answer(.failure(error)) }
 }
 
-extension DecidedBatch {
-    /// Answers those who wait on this node, given a result for each command of the batch.
-    package func answer(with results: [CommandResult]) {
-        answer { waiter, place in
+/// Those who wait on this node for the commands of one entry, with the results.
+package struct Answers: Sendable {
+    private var waiters: [(waiter: ChatWaiter, place: Int)] = []
+    private let results: [CommandResult]
+
+    /// Takes the waiters, given a result for each command of the batch. A command whose slot has
+    /// moved is routed again at once.
+    package init(to entry: DecidedBatch, _ results: [CommandResult]) {
+        self.results = results
+        entry.answer { waiter, place in
             if case .refused(.slotMoved) = results[place] { return false }
-            ChatWaiter(returned: waiter).answer(.success(results[place]))
+            waiters.append((ChatWaiter(returned: waiter), place))
             return true
         }
+    }
+
+    /// Answers them.
+    package func give() {
+        for (waiter, place) in waiters { waiter.answer(.success(results[place])) }
     }
 }
 

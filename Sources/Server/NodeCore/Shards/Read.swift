@@ -12,10 +12,13 @@ package final class Read: Sendable {
     package final class Registry: Sendable {
         package let sources: Sources
         fileprivate let store: ShardStore
+        fileprivate let live: LiveLane
         fileprivate let lastNumber = Atomic<UInt64>(0)
         fileprivate let count = Atomic(0)
 
-        init(sources: Sources, store: ShardStore) { (self.sources, self.store) = (sources, store) }
+        init(sources: Sources, store: ShardStore, live: LiveLane) {
+            (self.sources, self.store, self.live) = (sources, store, live)
+        }
     }
 
     package let rows: ClusterRows
@@ -35,7 +38,7 @@ package final class Read: Sendable {
         let number = number.load(ordering: .relaxed)
         guard number > 0 else { return }
         registry.count.subtract(1, ordering: .relaxed)
-        registry.store.runCompletion { [sources = registry.sources] in sources.release(number) }
+        registry.live.runCompletion { [sources = registry.sources] in sources.release(number) }
     }
 
     /// Whether it has asked another node.
@@ -45,7 +48,7 @@ package final class Read: Sendable {
 
     var map: ShardMap { rows.remote?.map ?? ownMap }
 
-    /// Calls `done` on the apply lane once all requests are answered. False if too much waits.
+    /// Calls `done` on the live lane once all requests are answered. False if too much waits.
     func fetch(
         _ requests: [SourceRequest], for user: UserID?, nowMs: Milliseconds,
         done: @escaping @Sendable ([Reply]) -> Void
@@ -57,7 +60,7 @@ package final class Read: Sendable {
                 return false
             }
         }
-        return registry.store.run { [self] in
+        return registry.live.run { [self] in
             var (replies, left) = ([Reply](), requests.reduce(0) { $0 + $1.shards.count })
             for request in requests {
                 registry.sources.send(

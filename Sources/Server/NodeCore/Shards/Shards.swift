@@ -24,6 +24,8 @@ package final class Shards: Sendable {
     /// Users' lists in memory. Apply tells it of each batch.
     package let lists: ListCache
     package let reads: Read.Registry
+    /// Where answers to commands come, and where live sessions have their state.
+    package let live: LiveLane
     private let store: ShardStore
     private let limits: Limits
     private let tails: TailCache
@@ -43,7 +45,8 @@ package final class Shards: Sendable {
         self.limits = limits
         self.tails = tails
         self.lists = lists
-        reads = Read.Registry(sources: sources, store: store)
+        live = LiveLane(store: store, lane: lanes.live)
+        reads = Read.Registry(sources: sources, store: store, live: live)
         self.work = work
         self.disk = disk
         self.lanes = lanes
@@ -262,7 +265,7 @@ package final class Shards: Sendable {
 
     // MARK: Proposing
 
-    /// Proposes a command; the answer comes on the apply lane once it is applied, or from another
+    /// Proposes a command; the answer comes on the live lane once it is applied, or from another
     /// lane when it could not be proposed.
     package func propose(_ command: Command, answer: @escaping Answer<CommandResult>) {
         switch command {
@@ -286,7 +289,7 @@ package final class Shards: Sendable {
         if !isTaken { refuse(answer, .overloaded) }
     }
 
-    /// Proposes a command; a refusal goes to `answer`, anything else to `next`, on the apply lane.
+    /// Proposes a command; a refusal goes to `answer`, anything else to `next`, on the live lane.
     package func propose<Value>(
         _ command: Command, orRefuse answer: @escaping Answer<Value>,
         _ next: @escaping @Sendable (CommandResult) -> Void

@@ -11,6 +11,8 @@ package import ShardStore
 package protocol EventAudience: AnyObject {
     func onlineUsers() -> [UserID]
     func publish(_ events: [Event])
+    /// Tells the node's workers of events that no replica here will apply.
+    func noteRemote(_ events: [Event])
     func note(turn: Turn, of shard: ShardID)
     func type(_ conversation: ConversationID, _ user: UserID, _ audience: Audience?)
     /// Events are lost.
@@ -23,7 +25,7 @@ package protocol EventAudience: AnyObject {
 /// An entry's index is the same on all nodes. So a node that changes its source asks for what lies
 /// behind the last index that it has told, and the new source's backlog has it. While a replica
 /// arrives or leaves, entries come both ways, and the first to come is told.
-// Confined to the apply lane.
+// Confined to the live lane.
 package final class EventFlow: @unchecked Sendable {
     private struct Line {
         var backlog: EventBacklog
@@ -167,7 +169,9 @@ package final class EventFlow: @unchecked Sendable {
 
     func take(remote entry: AppliedEntry) {
         guard entry.index > toldIndex(of: entry.shard) else { return }
-        let hasRows = store.position(of: entry.shard)?.isVacant == false
+        let hasRows =
+            !store.owners.vacant.contains(entry.shard) && store.owners.map.all.contains(entry.shard)
+        if !hasRows { audience?.noteRemote(entry.events) }
         tell(entry, hasRows ? entry.events.filter(\.isForSockets) : entry.events)
         if hasRows { catchUp(entry.shard) }
     }
@@ -190,16 +194,19 @@ package final class EventFlow: @unchecked Sendable {
 
     // MARK: Time
 
-    /// The machine calls it each second.
+    /// The switchboard calls it each second.
     package func tick() {
         steer()
         subscribers.tick()
         guard keepsBacklog else { return }
         second += 1
         sources.tick()
-        for place in lines.indices {
-            trim(place)
-            store.note(timeMs: lines[place].toldMs, of: ShardID(place), at: lines[place].toldIndex)
+        for place in lines.indices { trim(place) }
+        let told = lines.map { (ms: $0.toldMs, index: $0.toldIndex) }
+        store.runCompletion { [store] in
+            for (shard, told) in zip(ShardID(0)..., told) {
+                store.note(timeMs: told.ms, of: shard, at: told.index)
+            }
         }
     }
 

@@ -7,7 +7,7 @@ package import ShardStore
 /// Gives each remote shard a *source*: a near node that has it. The shard's commands and reads go
 /// there, and their answers come back in one stream with its events. So a socket hears the same
 /// order as if the shard were applied here.
-// Confined to the apply lane.
+// Confined to the live lane.
 package final class Sources: @unchecked Sendable {
     private struct Choice {
         var node: NodeNumber?
@@ -211,7 +211,7 @@ package final class Sources: @unchecked Sendable {
 
     // MARK: Time
 
-    /// The machine calls it each second.
+    /// The switchboard calls it each second.
     func tick() {
         steer()
         for link in orderedLinks {

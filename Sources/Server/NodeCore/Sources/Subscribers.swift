@@ -5,13 +5,13 @@ package import Replication
 package import ShardStore
 
 /// Serves the nodes that have this one as a source; see ``Sources``.
-// Confined to the apply lane.
+// Confined to the live lane.
 package final class Subscribers: @unchecked Sendable {
     /// Answers a question of the search for some shards.
     package typealias Search =
         @Sendable (QuestionKind, [UInt8], [ShardVersion], Asker, @escaping Answer<[UInt8]>) -> Void
 
-    // Confined to the apply lane.
+    // Confined to the live lane.
     private final class Subscriber: @unchecked Sendable {
         var end: SourceLinkEnd<NoteFromSource>
         /// The users with a socket there.
@@ -59,8 +59,8 @@ package final class Subscribers: @unchecked Sendable {
                 submit(bytes, for: slot, number, of: subscriber)
             case .request(let number, let read, let user, let request):
                 serve(request, read, for: user.map(Asker.user) ?? .node, of: subscriber) {
-                    [store] reply in
-                    store.runCompletion { subscriber.end.say(.reply(number: number, reply)) }
+                    [shards] reply in
+                    shards.live.runCompletion { subscriber.end.say(.reply(number: number, reply)) }
                 }
             case .release(let read): subscriber.pins[read] = nil
             }
@@ -128,9 +128,9 @@ package final class Subscribers: @unchecked Sendable {
         _ command: [UInt8], for slot: Slot, _ number: UInt64, of subscriber: Subscriber
     ) {
         // A success comes on this lane, and must keep its place before the entry's events.
-        let answer: Answer<CommandResult> = { [store] result in
+        let answer: Answer<CommandResult> = { [shards] result in
             if case .success = result { return subscriber.end.say(.result(number: number, result)) }
-            store.runCompletion { subscriber.end.say(.result(number: number, result)) }
+            shards.live.runCompletion { subscriber.end.say(.result(number: number, result)) }
         }
         // What stands in the log must be applied by every replica, now and at each start.
         guard CommandCodec.isReadable([command]) else { return answer(.failure(.olderNodes)) }
@@ -167,12 +167,12 @@ package final class Subscribers: @unchecked Sendable {
                 return answer(.failure(.overloaded))
             }
             subscriber.pins[read] = subscriber.pins[read] ?? [:]
-            shards.readAdmitted(.of([slots.lowerBound]), for: asker, answer) { [store] queries in
+            shards.readAdmitted(.of([slots.lowerBound]), for: asker, answer) { [shards] queries in
                 let (rows, splits) = (
                     try queries.narrowed(toAnswerFor: versions).view,
                     queries.shards.splits(of: shard)
                 )
-                store.runCompletion { subscriber.pins[read]?[shard] = (rows, splits) }
+                shards.live.runCompletion { subscriber.pins[read]?[shard] = (rows, splits) }
                 return try Self.reply(wanted, rows, splits)
             }
         }
@@ -186,7 +186,7 @@ package final class Subscribers: @unchecked Sendable {
 
     // MARK: Time
 
-    /// The machine calls it each second.
+    /// The switchboard calls it each second.
     func tick() {
         for subscriber in subscribers {
             subscriber.end.tick(patience: 2 * SourceLimits.silentSecondsMax)

@@ -149,11 +149,9 @@ final class FetchBench {
             erasableKeyspaces: [.entries, .dedup], clock: clock, lane: scheduler.lane("timer"),
             meters: StoreMeters(), leadership: store.leadership,
             machine: ChatMachine(
-                store: store, rows: parts.shards, tails: TailCache(), touches: touches,
-                innerTimes: InnerTimes(), leases: AccountLeases(),
-                signingKey: parts.signingKey, workers: parts.machine.workers,
-                configuration: configuration, meters: NodeMeters(),
-                shares: WorkShares(Limits(), clock: clock)),
+                store: store, rows: parts.shards, switchboard: parts.switchboard,
+                tails: TailCache(), touches: touches, innerTimes: InnerTimes(),
+                configuration: configuration),
             outlets: ApplyLoop.Outlets(
                 applied: { _, _ in }, failed: { _ in },
                 installed: { [store] in store.applyBox.putCompletion(.resume($0.shard)) },

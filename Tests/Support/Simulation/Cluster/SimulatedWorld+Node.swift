@@ -21,6 +21,7 @@ extension SimulatedWorld {
         configuration.pools.searches = 1
         configuration.pools.hashes = 1
         if options.hasLargePools { configuration.pools = PoolSizes(cores: 32, megabytes: 65_536) }
+        if options.seed % 2 == 1 { configuration.pools.hasLiveLane = true }
         configuration.dataShards = options.dataShards
         configuration.searchTailEventsMax = options.searchTailEvents
         configuration.newestLevel = member.program

@@ -12,7 +12,7 @@ import ShardStore
 import Synchronization
 
 /// Live sessions: who is attached, who watches whom, who is here.
-extension ChatMachine {
+extension Switchboard {
     func attach(_ endpoint: SessionEndpoint, _ identity: Identity) {
         guard identity.key >= keyNumber else {
             let event = SharedEvent(.closed(.deviceRevoked))
@@ -119,7 +119,7 @@ extension ChatMachine {
     /// Not everybody wants to be seen, which the rows know: so changes go by a read lane first.
     func publishShown(among changes: [PresenceView], then next: @escaping @Sendable () -> Void) {
         if changes.isEmpty { return next() }
-        workers.lookUps.shown(among: changes) { [self] shown in
+        lookUps.shown(among: changes) { [self] shown in
             for change in shown { publishIfStill(change) }
             next()
         }

@@ -1,4 +1,3 @@
-import ChatMedia
 import ChatModel
 import ClusterControl
 import FanOut
@@ -8,26 +7,32 @@ import Session
 import Synchronization
 
 /// What happened, told to those whom it concerns.
-extension ChatMachine {
+extension Switchboard {
     /// So many who join at once are told of one by one. Above it each hears of their own joining,
     /// and how far the conversation has come: everybody hearing of everybody would be the square.
     private static let joiningMax = 8
 
     /// Tells of what one entry of the log did, in its order.
     func publish(_ events: [Event]) {
-        var rest = events[...]
-        while let event = rest.first {
-            let place = Self.joining(in: event)
-            let joining = rest.prefix { place != nil && Self.joining(in: $0) == place }
-            if joining.count > Self.joiningMax {
+        var next = 0
+        while next < events.count {
+            let joining = Self.joining(in: events[next]).map { place in
+                events[next...].prefix { Self.joining(in: $0) == place }
+            }
+            if let joining, joining.count > Self.joiningMax {
                 for event in joining { charge(for: event) { tellNewcomer(event) } }
                 if let last = joining.last { charge(for: last) { tellHead(last) } }
-                rest = rest.dropFirst(joining.count)
+                next += joining.count
             } else {
+                let event = events[next]
                 charge(for: event) { tell(event) }
-                rest = rest.dropFirst()
+                next += 1
             }
         }
+    }
+
+    func noteRemote(_ events: [Event]) {
+        for event in events { workers.note(event) }
     }
 
     /// The conversation that somebody joins by an event.
@@ -70,7 +75,7 @@ extension ChatMachine {
         switch event {
         case .entry(let entry, let audience):
             if !audience.bots.isEmpty { workers.bots.note(entry, bots: audience.bots) }
-            if entry.body.withoutContent != nil, let target = entry.body.target {
+            if let target = entry.body.target, entry.body.withoutContent != nil {
                 let (readers, newcomers) = audience.split(at: target)
                 hub.publish(SharedEvent(.frame(.entry(entry))), to: readers)
                 if !newcomers.isEmpty {
@@ -100,23 +105,17 @@ extension ChatMachine {
             hub.publish(gap, to: audience?.members ?? [])
         case .listed(let user, let conversation, let head):
             hub.publish(SharedEvent(.listed(conversation, head: head)), to: user)
-        case .unlisted(let conversation): workers.feeds.note(conversation)
         case .deviceRevoked(let user, let device):
             hub.publish(SharedEvent(.deviceRevoked(device)), to: user)
-            workers.bots.note(account: user)
-        case .bot(let bot): workers.bots.note(account: bot)
         case .accountClosed(let user): hub.publish(SharedEvent(.accountDisabled(user)), to: user)
         case .relation(let user, let relation):
             relationChanges.add(1, ordering: .releasing)
             tell(relation, to: user)
         case .own(let user, let conversation, let own):
             hub.publish(SharedEvent(.frame(.mine(conversation, own))), to: user)
-        case .blob(let record, let isDeleted): workers.media.note(record, isDeleted: isDeleted)
-        case .map(let map): workers.participation.adopt(map)
-        case .key(let key): adopt(key)
-        case .pushCursor, .erasure: break
+        case .unlisted, .bot, .blob, .map, .key, .pushCursor, .erasure: break
         case .profile(let user):
-            workers.lookUps.audience(ofProfile: user, among: hub.onlineUsers()) { [self] in
+            lookUps.audience(ofProfile: user, among: hub.onlineUsers()) { [self] in
                 tellProfiles(of: [user], to: $0)
             }
         case .hidden(let user):
