@@ -19,7 +19,7 @@ import Synchronization
 /// ``NodeBuilder``; most of them need only ``Shards``. The owner of the node hands the features on
 /// to those who use them, and nobody else keeps the node.
 ///
-///     callers ── changes ──▶ store ── in the log's order ──▶ machine ──▶ switchboard ──▶ event loops
+///     callers ── changes ──▶ store ── in the log's order ──▶ machine ──▶ switchboard ──▶ sockets
 ///                                                               └── dirty marks ──▶ lists
 ///     callers ── questions ──▶ store (is what is here up to date?) ──▶ read lanes
 ///     machine ── what entries touched ──▶ search (the index) ◀── what is there? ── searches

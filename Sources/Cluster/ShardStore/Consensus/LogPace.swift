@@ -1,9 +1,9 @@
 /// Decides when a node without peers lets commands gather before the log's next turn.
 ///
-/// A turn costs as much processor time as several commands. Left alone, the log takes a turn as soon
-/// as one command waits, so at a few thousand commands a second it spends a core on turns. While
-/// processors are short, a turn with several commands is therefore followed by a rest, which lasts
-/// until a millisecond after the turn began. A lone writer never waits.
+/// A turn costs as much processor time as several commands. Left alone, the log takes a turn as
+/// soon as one command waits, so at a few thousand commands a second it spends a core on turns.
+/// While processors are short, a turn with several commands is therefore followed by a rest, which
+/// lasts until a millisecond after the turn began. A lone writer never waits.
 ///
 /// A few writers that each wait for their answer would only be slowed down. So the pace counts
 /// commands in *windows*, and compares those with rests to the last one without. If rests lower the

@@ -14,9 +14,9 @@ import Synchronization
 
 /// Live sessions, presence and fan-out: who is connected, and who hears what.
 ///
-/// ``ChatMachine`` tells it of each entry, and ``LiveSessions`` of what sockets do. Both come in one
-/// order on the ``LiveLane``, so what a session hears has the order of the log. The rows that it
-/// reads may be newer than the last entry that it was told of.
+/// ``ChatMachine`` tells it of each entry, and ``LiveSessions`` of what sockets do. Both come in
+/// one order on the ``LiveLane``, so what a session hears has the order of the log. The rows that
+/// it reads may be newer than the last entry that it was told of.
 // Confined to the live lane, except for the methods that say otherwise.
 final class Switchboard: PresenceAudience, EventAudience, @unchecked Sendable {
     let workers: Workers

@@ -19,10 +19,10 @@ enum TokenKind {
 /// Turns text into the terms of the index, by one implementation for messages and queries. A change
 /// that gives any text other terms needs a new `version`.
 ///
-/// ASCII words without apostrophes are folded in one loop. Other tokens go scalar by scalar through the
-/// tables: a scalar is mapped (NFKC_Casefold, decomposed), and the result is stripped, composed and
-/// added to the open token. Only `init` allocates, and the work is linear in the text: of a word
-/// about the first 1,020 bytes are read, of a character 16 marks.
+/// ASCII words without apostrophes are folded in one loop. Other tokens go scalar by scalar through
+/// the tables: a scalar is mapped (NFKC_Casefold, decomposed), and the result is stripped, composed
+/// and added to the open token. Only `init` allocates, and the work is linear in the text: of a
+/// word about the first 1,020 bytes are read, of a character 16 marks.
 ///
 /// Rules: docs/formats/search-tokens.md.
 package struct Tokenizer: ~Copyable {
