@@ -4,7 +4,7 @@ import Synchronization
 /// Gathers short uploads whose last bytes have come, and has lanes finish them in batches.
 ///
 /// A sync, a log entry and the threads that they wake cost the same for one upload as for many. So
-/// a lane takes all that waits, and what comes meanwhile waits for its next turn. A lone upload
+/// a lane takes several that wait, and what comes meanwhile waits for its next turn. A lone upload
 /// never waits. Another lane joins in only when enough waits to make a good batch for it.
 final class UploadBatches<Item: Sendable>: Sendable {
     private struct State {
@@ -16,10 +16,11 @@ final class UploadBatches<Item: Sendable>: Sendable {
         var isAwaitingLane: Bool = false
     }
 
-    /// Hashing so many bytes takes a few milliseconds.
-    private static var joiningBytes: Int { 512 << 10 }
-    /// This bounds how long the first upload of a batch waits for the last.
-    private static var batchBytesMax: Int { 4 << 20 }
+    /// Hashing so many bytes takes up to a millisecond.
+    private static var joiningBytes: Int { 128 << 10 }
+    /// The first upload of a batch waits for the last. With larger batches, all clients wait for
+    /// one lane together, and the other cores are idle.
+    private static var batchBytesMax: Int { 256 << 10 }
     /// A shorter upload takes about as long as one of this size.
     private static var itemBytesMin: Int { 16 << 10 }
 
