@@ -9,9 +9,6 @@ package struct OrderedKey: Sendable {
     /// The key so far.
     package var bytes: [UInt8] { writer.bytes }
 
-    /// Forgets the key, keeps the capacity.
-    package mutating func removeAll() { writer.removeAll() }
-
     /// Appends an unsigned integer, big endian.
     @specialized(where Value == UInt64)
     @specialized(where Value == UInt16)
