@@ -167,7 +167,7 @@ final class FileHandler: ChannelDuplexHandler, RemovableChannelHandler {
             guard let node = house.node else { preconditionFailure("only a node has downloads") }
             let links = node.sockets.links
             upload = IncomingUpload(request, token: token, to: node.uploads, on: loop) { result in
-                // The node answers on the apply lane, which has no time for encoding.
+                // The node answers on the live lane, which has no time for encoding.
                 loop.execute {
                     reply.send(result.map { FileAnswer(uploaded: $0, encoding, links) })
                 }
