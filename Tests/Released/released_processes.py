@@ -35,12 +35,24 @@ def free_port() -> int:
         return int(probe.getsockname()[1])
 
 
+def _is_free(port: int) -> bool:
+    with suppress(OSError), socket.create_server(("127.0.0.1", port)):
+        return True
+    return False
+
+
 def require_free_cluster_ports() -> None:
-    """Fails if another program has a port of the stored clusters, since it would get their calls."""
+    """Fails if another program keeps a port of the stored clusters, since it would get their calls.
+
+    A connection that has ended may hold its port for another minute, so this waits that long.
+    """
+    end = time.monotonic() + 90
     for node in range(len(CLUSTER_URLS)):
         # Nodes talk to each other 1,000 ports above.
         for port in (FIRST_PORT + node, FIRST_PORT + node + 1_000):
-            socket.create_server(("127.0.0.1", port)).close()
+            while not _is_free(port):
+                assert time.monotonic() < end, f"port {port} is taken; see: ss -tanp sport {port}"
+                time.sleep(0.2)
 
 
 class Process:

@@ -27,7 +27,9 @@ def _own_ports() -> Iterator[int]:
     before its server has started, or while that server is down.
     """
     claim = socket.socket(socket.AF_UNIX)
-    for thousand, offset in product(range(12_000, 30_000, 2_000), range(0, 1_000, 250)):
+    # The stored clusters of Tests/Released have ports from 18,000 to 19,999.
+    thousands = [*range(12_000, 18_000, 2_000), *range(20_000, 30_000, 2_000)]
+    for thousand, offset in product(thousands, range(0, 1_000, 250)):
         first = thousand + offset
         with suppress(OSError):
             claim.bind(f"\0magpie-test-ports-{first}")
