@@ -169,6 +169,8 @@ package final class BlobStore: Sendable {
 
     /// Returns once a short blob that was written to `location` is durable.
     func sync(_ hash: BlobHash, at location: BlobLocation) throws(BlobError) {
+        // The later blobs of a batch are durable already, and must not wait for the next sync.
+        if self.location(hash) == location { return }
         try inSync { () throws(BlobError) in
             if self.location(hash) != location { try syncShared() }
         }

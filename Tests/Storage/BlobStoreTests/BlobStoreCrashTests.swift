@@ -1,6 +1,7 @@
 import Bytes
 import Platform
 import SimulatedPlatform
+import Synchronization
 import TestSupport
 import Testing
 
@@ -131,6 +132,23 @@ import Testing
         // A second sync would succeed, although the first has lost the pages.
         #expect(kept.count == (fails ? 0 : 3) && store.count == kept.count)
         #expect(fails || disk.operationCount == before + 1)
+    }
+
+    @Test("A blob that is durable does not wait for the sync of a later one")
+    func durableDuringSync() throws {
+        let disk = SimulatedFileSystem()
+        let store = try BlobWorld.open(disk, options: Self.options)
+        let (first, second) = try (Self.stage(1, in: store), Self.stage(2, in: store))
+        _ = try first.finish(as: BlobWorld.hash(1))
+        let later = try Self.stage(4, in: store)
+        let finished = Mutex<BlobLocation?>(nil)
+        disk.onOperation { event in
+            guard event.operation == .sync else { return }
+            finished.withLock { $0 = try? second.finish(as: BlobWorld.hash(2)) }
+        }
+        _ = try later.finish(as: BlobWorld.hash(4))
+        let location = try #require(store.location(BlobWorld.hash(2)))
+        #expect(finished.withLock { $0 } == location)
     }
 
     @Test("Any flipped bit gives exact bytes, a missing blob or a precise error")
