@@ -20,8 +20,9 @@ struct ThreadPlan: Sendable {
         let figures = [
             "cores": machine.cores, "machineMegabytes": machine.megabytes, "eventLoops": eventLoops,
             "readLanes": pools.reads, "searchLanes": pools.searches, "hashLanes": pools.hashes,
-            "uploadLanes": pools.uploads, "fileReadLanes": pools.fileReads,
-            "fileWriteLanes": pools.fileWrites, "liveLanes": pools.hasLiveLane ? 1 : 0,
+            "uploadLanes": pools.uploads, "uploadBatchLanes": pools.uploadBatches,
+            "fileReadLanes": pools.fileReads, "fileWriteLanes": pools.fileWrites,
+            "liveLanes": pools.hasLiveLane ? 1 : 0,
         ]
         logger.notice("threads follow the machine", metadata: figures.mapValues { "\($0)" })
     }

@@ -41,7 +41,7 @@ package final class NodeLanes: Sendable {
         blobs = LanePool(
             name: "blob", count: pools.uploads, limit: NodeLimits.blobJobsMax, scheduler: scheduler)
         shortUploads = LanePool(
-            name: "blob-short", count: pools.uploads, limit: NodeLimits.blobJobsMax,
+            name: "blob-short", count: pools.uploadBatches, limit: NodeLimits.blobJobsMax,
             scheduler: scheduler)
         longSyncs = LanePool(
             name: "blob-long", count: pools.fileWrites, limit: NodeLimits.blobJobsMax,

@@ -13,8 +13,10 @@ package struct PoolSizes: Sendable, Equatable {
     package var searches: Int
     /// Lanes for password hashes.
     package var hashes: Int
-    /// Lanes that write and hash the pieces of uploads, and as many that finish short uploads.
+    /// Lanes that write and hash the pieces of uploads.
     package var uploads: Int
+    /// Lanes that finish short uploads in batches.
+    package var uploadBatches: Int
     /// Lanes that read files.
     package var fileReads: Int
     /// Lanes that sync long uploads, and as many that write copies from other nodes.
@@ -31,6 +33,8 @@ package struct PoolSizes: Sendable, Equatable {
         searches = lanes(cores / 2, atMost: 16)
         hashes = max(1, min(lanes(cores / 2, atMost: 16), megabytes / 8 / Self.hashMegabytes))
         uploads = lanes(cores / 2, atMost: 8)
+        // These share one volume. On two cores a second lane would only halve the batches.
+        uploadBatches = min(max(1, cores / 2), 8)
         fileReads = lanes(cores, atMost: 8)
         fileWrites = lanes(cores / 4, atMost: 4)
         hasLiveLane = cores >= 4

@@ -43,6 +43,7 @@ def test_the_threads_of_32_cores_serve_many_at_once(serve: Serve) -> None:
         "search-read": "searchLanes",
         "hash": "hashLanes",
         "blob": "uploadLanes",
+        "blob-short": "uploadBatchLanes",
         "blob-read": "fileReadLanes",
         "blob-copy": "fileWriteLanes",
     }

@@ -99,7 +99,7 @@ import Testing
         let pool = LanePool(name: "short", count: 2, limit: 10, scheduler: scheduler)
         let seen = Box<[[Int]]>([])
         let batches = UploadBatches<Int>(lanes: pool) { batch in seen.change { $0.append(batch) } }
-        #expect((0..<11).filter { batches.add($0, bytes: 64 << 10) }.count == 10)
+        #expect((0..<11).filter { batches.add($0, bytes: 128 << 10) }.count == 10)
         scheduler.runUntilIdle()
         #expect(seen.value == [[0, 1, 2, 3], [4, 5, 6, 7], [8, 9]])
         pool.stop()

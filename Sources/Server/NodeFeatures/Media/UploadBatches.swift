@@ -16,11 +16,11 @@ final class UploadBatches<Item: Sendable>: Sendable {
         var isAwaitingLane: Bool = false
     }
 
-    /// Hashing so many bytes takes up to a millisecond.
-    private static var joiningBytes: Int { 128 << 10 }
+    /// Hashing so many bytes takes about a millisecond without SHA instructions.
+    private static var joiningBytes: Int { 256 << 10 }
     /// The first upload of a batch waits for the last. With larger batches, all clients wait for
     /// one lane together, and the other cores are idle.
-    private static var batchBytesMax: Int { 256 << 10 }
+    private static var batchBytesMax: Int { 512 << 10 }
     /// A shorter upload takes about as long as one of this size.
     private static var itemBytesMin: Int { 16 << 10 }
 
