@@ -73,8 +73,8 @@ package struct GatewayConfiguration: Sendable {
     var linkCache: LinkCache.Limits = LinkCache.Limits()
     /// An HTTP connection that fills its buffers gets larger ones, up to this size.
     package let httpReceiveBytes = 64 << 10
-    /// The same for a WebSocket.
-    package let socketReceiveBytes = 2_048
+    /// A WebSocket reads a burst of frames in pieces of this size.
+    package let socketReceiveBytes: Int = 16 << 10
     /// Bytes of frames that may wait for their turn before no more are read.
     package let socketBacklogBytes = 16 << 10
     /// So long at most nothing is read from a socket whose user has asked for too much.

@@ -38,7 +38,9 @@ struct GatewayChannel: ServerChildChannel, HTTPChannelHandler {
                 // Whoever decided has done so by now; otherwise nobody will.
                 http.succeed(nil)
             }
-            let receive = configuration.receiveBuffers(upTo: configuration.httpReceiveBytes)
+            let receive = AdaptiveRecvByteBufferAllocator(
+                minimum: configuration.firstReceiveBytes, initial: configuration.firstReceiveBytes,
+                maximum: configuration.httpReceiveBytes)
             try channel.syncOptions?.setOption(.recvAllocator, value: receive)
             try channel.syncOptions?.setOption(.tcpOption(.tcp_nodelay), value: 1)
             try channel.syncOptions?.setOption(
@@ -109,12 +111,6 @@ struct GatewayChannel: ServerChildChannel, HTTPChannelHandler {
 }
 
 extension GatewayConfiguration {
-    /// Buffers to read into, which begin small.
-    func receiveBuffers(upTo bytes: Int) -> AdaptiveRecvByteBufferAllocator {
-        AdaptiveRecvByteBufferAllocator(
-            minimum: firstReceiveBytes, initial: firstReceiveBytes, maximum: bytes)
-    }
-
     /// A decoder of requests within the limits.
     func makeDecoder() -> ByteToMessageHandler<HTTPRequestDecoder> {
         var limits = NIOHTTPDecoderLimitConfiguration()

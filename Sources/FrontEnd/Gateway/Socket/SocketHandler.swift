@@ -73,10 +73,11 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
     func handlerAdded(context: ChannelHandlerContext) {
         output.context = context
         if let options = context.channel.syncOptions {
-            let receive = loop.configuration.receiveBuffers(
-                upTo: loop.configuration.socketReceiveBytes)
+            let receive = SocketBuffers(
+                keptBytes: loop.configuration.firstReceiveBytes,
+                burstBytes: loop.configuration.socketReceiveBytes)
             try? options.setOption(.recvAllocator, value: receive)
-            try? options.setOption(.maxMessagesPerRead, value: 2)
+            try? options.setOption(.maxMessagesPerRead, value: SocketBuffers.readsPerTurn)
             try? options.setOption(.allowRemoteHalfClosure, value: false)
         }
         loop.beginTurn()
@@ -102,6 +103,7 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
         loop.beginTurn()
         var input = unwrapInboundIn(data)
         if backlog.readableBytes > 0 {
+            backlog.discardReadBytes()
             backlog.writeBuffer(&input)
         } else {
             backlog = input
