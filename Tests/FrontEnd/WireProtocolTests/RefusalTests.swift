@@ -154,6 +154,17 @@ struct RefusalTests {
         #expect(refusal?.error.code == .invalidArgument)
     }
 
+    @Test(
+        "an unknown field of a binary frame is no second body",
+        arguments: [[0xF8, 0x07, 1], [0xFA, 0x07, 1, 0x61], [0xFD, 0x07, 1, 2, 3, 4]] as [[UInt8]])
+    func unknownBesideBody(field: [UInt8]) throws {
+        let ping = ClientFrameEncoder.encode(ClientFrame(id: "1", body: .ping), .binary)
+        for bytes in [field + ping, ping + field + field] {
+            #expect(try ClientFrameDecoder.decode(bytes, .binary, Limits()).body == .ping)
+        }
+        #expect(refusal(of: ping + field + ping, .binary)?.error.code == .invalidArgument)
+    }
+
     @Test("nesting without end is refused, not followed")
     func nesting() {
         for opening in ["[", "{\"a\":", "[{\"a\":"] {

@@ -61,7 +61,9 @@ package enum ClientFrameDecoder {
             if let id, id.utf8.count > idBytesMax {
                 throw FieldReader.refusal("id", "longer than \(idBytesMax) bytes")
             }
-            if encoding == .binary, bodyCount(bytes) > 1 {
+            if encoding == .binary,
+                bodyCount(bytes) - bodyCount(Array(frame.unknownFields.data)) > 1
+            {
                 throw FieldReader.refusal("frame", "more than one body")
             }
             guard let wire = frame.body else {
