@@ -53,7 +53,10 @@ enum Files {
             $0.isEmpty ? nil : $0
         }
         let place = URL(fileURLWithPath: given ?? temporary ?? programDirectory).path
-        return try makeDirectory("\(place)/magpie-bench-\(getpid())")
+        guard let path = try? makeDirectory("\(place)/magpie-bench-\(getpid())") else {
+            throw EngineError("cannot create a directory in \(place); choose one with --directory")
+        }
+        return path
     }
 
     /// Removes a file or directory if it exists.

@@ -19,7 +19,7 @@ struct CostCommand: ParsableCommand {
               magpie-bench cost
               magpie-bench cost --against "$(Tools/build-released 2e0e595)/magpie"
               magpie-bench cost --only lone --encoding json --profiles ./profiles
-              callgrind_annotate profiles/1-lone-json.callgrind | swift demangle --simplified
+              callgrind_annotate profiles/1-lone-json.callgrind | swift demangle
             """)
 
     @Option(

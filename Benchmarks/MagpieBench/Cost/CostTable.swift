@@ -6,14 +6,16 @@ struct CostTable {
     /// All lines.
     var lines: [String] {
         let titles = ["One message", "Program", "Instructions", "Allocations"]
-        let ratios = programs.count > 1 ? ["Instructions of 1 over it", "Allocations"] : []
+        let ratios =
+            programs.count > 1 ? ["Instructions, 1 over this", "Allocations, 1 over this"] : []
         let rows = programs[0].indices.flatMap { place in
             programs.indices.map { row(of: $0, at: place) }
         }
         let names = programs.enumerated().compactMap { index, results in
             results.first.map { "\(index + 1): \($0.program), \($0.version)" }
         }
-        return ResultTable.aligned([titles + ratios] + rows) + [""] + names
+        let legend = programs.count > 1 ? ["A ratio below 1 means that program 1 costs less."] : []
+        return ResultTable.aligned([titles + ratios] + rows) + [""] + legend + names
     }
 
     private func row(of program: Int, at place: Int) -> [String] {
