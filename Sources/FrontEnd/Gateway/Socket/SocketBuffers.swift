@@ -9,10 +9,15 @@ import NIOCore
 struct SocketBuffers: RecvByteBufferAllocator {
     /// SwiftNIO keeps as many buffers as it may read in one turn, and lets further ones go.
     static let readsPerTurn: UInt = 1
+    /// A burst ends after so many short reads in a row. If the first one ended it, a client that
+    /// writes a few frames at a time would have each write read in two turns.
+    private static let shortReadsMax: Int = 8
 
     private let keptBytes: Int
     private let burstBytes: Int
-    private var isInBurst: Bool = false
+    private var shortReadsLeft: Int = 0
+
+    private var isInBurst: Bool { shortReadsLeft > 0 }
 
     init(keptBytes: Int, burstBytes: Int) {
         self.keptBytes = keptBytes
@@ -24,7 +29,8 @@ struct SocketBuffers: RecvByteBufferAllocator {
     }
 
     mutating func record(actualReadBytes: Int) -> Bool {
-        isInBurst = actualReadBytes >= keptBytes
+        shortReadsLeft =
+            actualReadBytes >= keptBytes ? Self.shortReadsMax : max(0, shortReadsLeft - 1)
         return isInBurst
     }
 
