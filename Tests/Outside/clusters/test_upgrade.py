@@ -144,10 +144,13 @@ def test_a_cluster_upgrades_under_every_kind_of_command(
                     chapter()
                     coverage.missing()
                 pass_time(nodes, story, coverage)
-            # The new key signs the writers out, so it comes last.
+            # The new key signs the writers out, so it comes after them.
             admin(teller, "new-key", "--yes")
             coverage.await_complete()
             chat.ada, chat.ben = chat.ada.device(first.site), chat.ben.device(first.site)
+            # An earlier split could drop a background job's command before it is counted.
+            with writing(chat, first, third):
+                Story(teller, own_folder).split()
         with writing(chat, first, second):
             upgrade(third, nodes)
         for node in nodes.all:

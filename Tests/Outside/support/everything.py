@@ -45,7 +45,6 @@ class Story:
             lambda: self._encryption(older),
             self._imports,
             self._placement,
-            self._split,
         ]
 
     def _messages(self, pushes: PushService) -> None:
@@ -169,7 +168,8 @@ class Story:
     def _placement(self) -> None:
         admin(self.node, "placement", "set", "--sustain", f"{60 + secrets.randbelow(600)}s")
 
-    def _split(self) -> None:
+    def split(self) -> None:
+        """Splits the widest shard, after which the nodes drop their logs up to that point."""
         shards = self.operator.get("/admin/shards")["shards"][1:]
         widest = max(shards, key=lambda shard: shard["slots"][1] - shard["slots"][0])
         middle = sum(widest["slots"]) // 2
