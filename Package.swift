@@ -138,6 +138,7 @@ folder(
     .systemLibrary(name: "CXXHash"),
     .systemLibrary(name: "CCrypto"),
     .systemLibrary(name: "CZlib"),
+    .systemLibrary(name: "CZstd"),
     .systemLibrary(name: "CLinux"),
     library("Bytes", ["CLZ4", "CXXHash"]),
     library("Platform", ["CLinux", "Bytes"]),
@@ -148,7 +149,7 @@ folder(
 folder(
     "Sources/Storage",
     library("RecordLog", ["Bytes", "Platform"]),
-    library("SortedTable", ["Bytes", "Platform"]),
+    library("SortedTable", ["CZstd", "Bytes", "Platform"]),
     library("LSMTree", ["Bytes", "Platform", "RecordLog", "SortedTable"]),
     library("SearchIndex", ["Bytes", "Platform"]),
     library("Presence", ["Bytes", "ChatModel"]),

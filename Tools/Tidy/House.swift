@@ -25,7 +25,7 @@ enum House {
         ],
         // Storage
         "RecordLog": ["Platform"],
-        "SortedTable": ["Platform"],
+        "SortedTable": ["Platform", "CZstd"],
         "LSMTree": ["Platform", "RecordLog", "SortedTable"],
         "SearchIndex": ["Platform"],
         "Presence": ["ChatModel"],

@@ -1,7 +1,7 @@
 # Finds the programs and libraries that Tools/bench compares Magpie with. Sourced after setup.sh.
 #
 # Debian's RocksDB and Redis are years old and it has no SeaweedFS, so conda-forge comes first.
-# Only links to single files are used: a whole prefix would also replace the lz4, zlib and OpenSSL
+# Only links to single files are used: a whole prefix would also replace the lz4, zstd, zlib and OpenSSL
 # that Magpie runs with in production.
 
 peers_folder=$root/.build-peers
@@ -30,7 +30,7 @@ link_conda_rocksdb() {
     ln -sfn "$prefix/include/rocksdb" "$folder/include/rocksdb"
     ln -sf "$prefix"/lib/librocksdb.so* "$folder/lib"
     local name
-    for name in $(ldd "$prefix/lib/librocksdb.so" | awk '$2 == "=>" && $1 !~ /^lib(lz4|z)\./ { print $1 }'); do
+    for name in $(ldd "$prefix/lib/librocksdb.so" | awk '$2 == "=>" && $1 !~ /^lib(lz4|zstd|z)\./ { print $1 }'); do
         [ ! -e "$prefix/lib/$name" ] || ln -sf "$prefix/lib/$name" "$folder/lib"
     done
     export MAGPIE_ROCKSDB=$folder

@@ -14,7 +14,7 @@ if [ "$(id -u)" = 0 ] && [ -n "${SUDO_USER:-}" ] && [ "$SUDO_USER" != root ]; th
 fi
 
 # Debian's packages by purpose. The first list is all that a build needs.
-packages=(git pkg-config binutils libc6-dev libgcc-12-dev libstdc++-12-dev libssl-dev liblz4-dev libxxhash-dev libmimalloc-dev zlib1g-dev unicode-data bzip2 esbuild)
+packages=(git pkg-config binutils libc6-dev libgcc-12-dev libstdc++-12-dev libssl-dev liblz4-dev libzstd-dev libxxhash-dev libmimalloc-dev zlib1g-dev unicode-data bzip2 esbuild)
 test_packages=(openssl pebble python3 python3-venv)
 smoke_packages=(python3 procps)
 released_packages=(xz-utils)

@@ -356,6 +356,13 @@ package final class ShardStore: Sendable {
     @discardableResult
     package func cut() -> Bool { parts.withLock { $0?.apply }?.cut() ?? false }
 
+    /// Notes that a shard here has reached a level. From level 4 on, release 0.4.0 refuses this
+    /// directory anyway, so tables may take a format that it cannot read.
+    package func reached(_ level: ShardLevel) {
+        cluster.reached(level)
+        if level >= .sturdy { tree.allowZstd() }
+    }
+
     /// Has what was erased so far leave log and tables now, instead of within hours.
     package func purge() { applyBox.putCompletion(.purge) }
 

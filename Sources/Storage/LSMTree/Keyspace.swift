@@ -1,3 +1,5 @@
+package import Bytes
+
 /// One of a tree's fixed name spaces: a key belongs to exactly one, and a batch may write to
 /// several at once.
 package struct Keyspace: Hashable, Sendable, Comparable {
@@ -33,12 +35,14 @@ package struct KeyspaceOptions: Sendable {
     package var isPointRead: Bool
     /// No request waits for a scan, so a memtable may leave sorting the keys to the first one.
     package var isRarelyScanned: Bool
+    /// What the values of a numbered keyspace usually begin with.
+    package var fields: [ValueField]
 
     /// Options of `keyspace`.
     package init(
         _ keyspace: Keyspace, name: String, filterPrefixLength: Int? = nil,
         isNumbered: Bool = false, isExpiring: Bool = false, isPointRead: Bool = false,
-        isRarelyScanned: Bool = false
+        isRarelyScanned: Bool = false, fields: [ValueField] = []
     ) {
         precondition(!isNumbered || filterPrefixLength != nil, "numbers stand behind a prefix")
         self.keyspace = keyspace
@@ -48,5 +52,6 @@ package struct KeyspaceOptions: Sendable {
         self.isExpiring = isExpiring
         self.isPointRead = isPointRead
         self.isRarelyScanned = isRarelyScanned
+        self.fields = fields
     }
 }

@@ -175,7 +175,8 @@ extension Tree {
         let (view, quarantined) = state.withLock { ($0.view, $0.quarantined) }
         let loads = view.keyspaces.map { $0.levels[0].reduce(0) { $0 &+ $1.reader.loadedBytes } }
         let picker = CompactionPicker(
-            options: options, horizon: horizon, quarantined: quarantined, levelZeroLoads: loads)
+            options: options, horizon: horizon, quarantined: quarantined, levelZeroLoads: loads,
+            usesZstd: store.compression(level: LevelShape.last) == .zstd)
         return (view, picker)
     }
 

@@ -277,6 +277,10 @@ package final class Tree: Sendable {
         }
     }
 
+    /// Lets merges write the last level with zstd from now on. For an owner that must first know
+    /// that no older program will open its tables.
+    package func allowZstd() { store.allowsZstd.store(true, ordering: .relaxed) }
+
     /// Asks that what the range `lower ..< upper` (nil: to the end) holds now in tables reach the
     /// last level, so that deletes and older versions leave the disk. Rows still in memory need a
     /// cut first. Returns at once.

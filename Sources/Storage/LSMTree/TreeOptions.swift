@@ -46,8 +46,10 @@ package struct TreeOptions: Sendable {
     package var copiesManifest: Bool = false
     /// A table that does not open goes into quarantine, and the tree opens without it.
     package var opensDespiteDamage: Bool = false
-    /// Blocks are lz4 where that saves something, on every level.
+    /// Blocks are compressed where that saves something.
     package var isCompressed = true
+    /// Merges write the last level with zstd instead of lz4; see also ``Tree/allowZstd()``.
+    package var allowsZstd: Bool = false
     /// With a clock, the tree keeps a history of its shape for `magpie-dump report`.
     package var historyClock: (any Clock)?
 

@@ -112,7 +112,7 @@ struct TreeCommandTests {
             let trees = ManifestInspector(places: places, report: report)
             try tables.verify("/data")
             try tables.space("/data", by: .prefix, top: 3)
-            try tables.recompress("/data", [Packing(blockBytes: 512, isCompressed: true)])
+            try tables.recompress("/data", [Packing(blockBytes: 512, compression: .zstd)])
             try LogInspector(places: places, report: report).gaps("/data")
             try RepairInspector(places: places, report: report).repair(
                 "/data", .init(source: .tables))

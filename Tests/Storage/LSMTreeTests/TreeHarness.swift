@@ -42,7 +42,9 @@ enum Harness {
     static let directory = "/data/tree"
 
     static let keyspaces = [
-        KeyspaceOptions(messages, name: "messages", filterPrefixLength: 2, isNumbered: true),
+        KeyspaceOptions(
+            messages, name: "messages", filterPrefixLength: 2, isNumbered: true,
+            fields: [.bytes(2), .number, .length]),
         KeyspaceOptions(heads, name: "heads", isPointRead: true),
         KeyspaceOptions(
             dedup, name: "dedup", isExpiring: true, isPointRead: true, isRarelyScanned: true),
@@ -62,7 +64,8 @@ enum Harness {
         options.grandparentTables = 1 + Int(generator.next() % 10)
         options.manifestBytes = 500 << UInt64(generator.next() % 5)
         options.blockCacheBytes = 1 << Int(10 + generator.next() % 10)
-        options.isCompressed = generator.next() % 4 != 0
+        let packing = generator.next() % 4
+        (options.isCompressed, options.allowsZstd) = (packing != 0, packing > 1)
         return options
     }
 

@@ -71,7 +71,9 @@ struct TableMaker {
     mutating func options() -> TableOptions {
         TableOptions(
             keyspace: UInt8(below(256)), blockBytes: pick([1, 60, 300, 1000, 4096, 16384]),
-            indexBlockBytes: pick([1, 100, 700, 4096]), isCompressed: below(2) == 0,
+            indexBlockBytes: pick([1, 100, 700, 4096]),
+            compression: pick(TableCompression.allCases),
+            fields: pick([[], [.bytes(1), .number], [.number, .bytes(3), .length]]),
             filterBitsPerKey: pick([0, 4, 10]), filterPrefixLength: pick([nil, 1, 3, 18]),
             isNumbered: below(2) == 0, isExpiring: below(3) == 0,
             isPointRead: below(2) == 0)

@@ -33,7 +33,8 @@ struct TableCorruptionTests {
         var maker = TableMaker(seed: 11)
         var model = ModelTable(
             options: TableOptions(
-                keyspace: 1, blockBytes: 120, indexBlockBytes: 70, isCompressed: compressed,
+                keyspace: 1, blockBytes: 120, indexBlockBytes: 70,
+                compression: compressed ? .lz4 : .none,
                 filterPrefixLength: 18, isNumbered: columns))
         for number in 0..<8 {
             var key = OrderedKey()

@@ -11,7 +11,7 @@ struct TableFormatTests {
     private func example(columns: Bool = false) -> ModelTable {
         var model = ModelTable(
             options: TableOptions(
-                keyspace: 1, blockBytes: columns ? 400 : 140, isCompressed: !columns,
+                keyspace: 1, blockBytes: columns ? 400 : 140, compression: columns ? .none : .lz4,
                 filterPrefixLength: 10, isNumbered: columns, isPointRead: !columns))
         func add(_ conversation: UInt64, _ number: UInt64, _ sequence: UInt64, _ value: String?) {
             var key = OrderedKey()
@@ -55,7 +55,7 @@ struct TableFormatTests {
     func chainsDigest() throws {
         var maker = TableMaker(seed: 4)
         var model = maker.table(rows: 5000, style: 2)
-        model.options.isCompressed = false
+        model.options.compression = .none
         for number in model.rows.indices { model.rows[number].value = maker.bytes(100) }
         let file = MemoryFile()
         let summary = try model.write(fileID: 0x2A, to: file)

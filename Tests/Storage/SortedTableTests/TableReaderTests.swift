@@ -133,7 +133,8 @@ struct TableReaderTests {
         var model = ModelTable(
             options: TableOptions(
                 keyspace: 1, blockBytes: blockBytes, indexBlockBytes: maker.pick([1, 300, 4096]),
-                isCompressed: maker.below(2) == 0, filterPrefixLength: 8, isNumbered: true))
+                compression: maker.pick(TableCompression.allCases), filterPrefixLength: 8,
+                isNumbered: true))
         var ends: [[UInt8]] = []
         for conversation in 1...30 as ClosedRange<UInt64> {
             var key = OrderedKey()

@@ -13,11 +13,14 @@ enum FuzzTables {
         let keys: [[UInt8]]
     }
 
-    /// Tables of several layouts: raw and lz4, small blocks and large, with and without filters.
-    static let bases: [Base] = [
-        (60, 50, false, 10, nil), (4096, 4096, false, 10, 2), (120, 70, true, 5, 2),
-        (4096, 200, true, 0, nil), (1, 1, false, 1, 1),
-    ].flatMap { layout in
+    private static let layouts: [(Int, Int, TableCompression, Int, Int?)] = [
+        (60, 50, .none, 10, nil), (4096, 4096, .none, 10, 2), (120, 70, .lz4, 5, 2),
+        (4096, 200, .lz4, 0, nil), (1, 1, .none, 1, 1), (400, 200, .zstd, 10, 2),
+    ]
+
+    /// Tables of several layouts: every compression, small blocks and large, with and without
+    /// filters.
+    static let bases: [Base] = layouts.flatMap { layout in
         [false, true].compactMap { hasColumns in
             make(layout.0, layout.1, layout.2, layout.3, layout.4, hasColumns: hasColumns)
         }
@@ -25,7 +28,8 @@ enum FuzzTables {
 
     /// - Parameter hasColumns: half of the keys are a prefix and a number, and stand in columns.
     private static func make(
-        _ blockBytes: Int, _ indexBytes: Int, _ isCompressed: Bool, _ bits: Int, _ prefix: Int?,
+        _ blockBytes: Int, _ indexBytes: Int, _ compression: TableCompression, _ bits: Int,
+        _ prefix: Int?,
         hasColumns: Bool
     ) -> Base? {
         if hasColumns && prefix == nil { return nil }
@@ -34,7 +38,8 @@ enum FuzzTables {
             file: file, fileID: fileID,
             options: TableOptions(
                 keyspace: 1, blockBytes: blockBytes, indexBlockBytes: indexBytes,
-                isCompressed: isCompressed, filterBitsPerKey: bits, filterPrefixLength: prefix,
+                compression: compression, fields: [.number, .bytes(2), .length],
+                filterBitsPerKey: bits, filterPrefixLength: prefix,
                 isNumbered: hasColumns, isPointRead: bits == 10))
         var keys: [[UInt8]] = []
         do {
@@ -185,7 +190,7 @@ enum FuzzTables {
     }
 
     /// Changes the length in the handle that leads to a block, wherever it stands, and seals what
-    /// it stands in. False when it is not found: its block is lz4.
+    /// it stands in. False when it is not found: its block is compressed.
     private static func shorten(
         _ handle: BlockHandle, to count: Int, _ base: Base, _ bytes: inout [UInt8]
     ) -> Bool {

@@ -92,6 +92,8 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
     case clientFrame
     /// What a sender wrote, as commands and rows hold it, and as sockets are sent it.
     case content
+    /// A column block that is sorted by field, before zstd.
+    case fieldBlock
 
     /// What became of an input.
     package enum Outcome: Sendable {
@@ -146,6 +148,7 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .bookmark: FuzzBookmark.run(input)
         case .clientFrame: FuzzFrames.clientFrame(input)
         case .content: FuzzContent.content(input)
+        case .fieldBlock: FuzzFieldBlock.run(input)
         }
     }
 
@@ -193,6 +196,7 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .bookmark: FuzzBookmark.seeds
         case .clientFrame: FuzzFrames.seeds
         case .content: FuzzContent.seeds
+        case .fieldBlock: FuzzFieldBlock.seeds
         }
     }
 

@@ -24,6 +24,11 @@ package enum Golden {
         try check(name, lines.flatMap { ($0 + "\n").utf8 }, test: test)
     }
 
+    /// The content of a file.
+    package static func bytes(_ name: String, test: String = #filePath) throws -> [UInt8] {
+        [UInt8](try Data(contentsOf: url(name, beside: test)))
+    }
+
     /// Reads lines of `name: hex`. Such files come from the format pages and are never rewritten.
     package static func samples(
         _ name: String, test: String = #filePath

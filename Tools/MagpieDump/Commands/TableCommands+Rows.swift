@@ -81,7 +81,7 @@ extension TableCommands {
             discussion: Manual.page(
                 """
                 Writes each table anew in memory for each block size and encoding, and reads it \
-                back: bytes, ratio to keys and values, blocks that lz4 could not shrink by an \
+                back: bytes, ratio to keys and values, blocks that did not shrink by an \
                 eighth (refused), seconds. The files stay as they are.
                 """,
                 examples: "sst recompress 00000000000000ab.sst",
@@ -90,7 +90,7 @@ extension TableCommands {
         var paths: [String]
         @Option(help: "Block sizes in bytes, with commas.")
         var blockSizes = "4096,8192,16384,32768,65536"
-        @Option(help: "Of raw and lz4, with commas.") var encodings = "raw,lz4"
+        @Option(help: "Of raw, lz4 and zstd, with commas.") var encodings = "raw,lz4"
         @OptionGroup var common: CommonOptions
 
         func run() throws {

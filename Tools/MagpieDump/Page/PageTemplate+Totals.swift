@@ -48,7 +48,7 @@ extension PageTemplate {
               "Ratio",
               "Keys and values",
               "Stored",
-              "LZ4 blocks",
+              "Compressed blocks",
               "Index",
               "Filters",
             ],

@@ -81,7 +81,7 @@ enum PageTemplate {
         </div>
         <section>
           <h2>Compression</h2>
-          <p>Rows share the beginnings of their keys, and LZ4 shrinks a block where that pays.</p>
+          <p>Rows share the beginnings of their keys, and blocks are compressed where that pays.</p>
           <div class="scroll"><table id="compression"></table></div>
         </section>
         </main>

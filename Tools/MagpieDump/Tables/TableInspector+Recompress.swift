@@ -6,7 +6,10 @@ import SortedTable
 /// One way of writing a table.
 struct Packing: Equatable {
     let blockBytes: Int
-    let isCompressed: Bool
+    let compression: TableCompression
+
+    /// The word for the compression on the command line.
+    var encoding: String { compression == .none ? "raw" : "\(compression)" }
 
     /// The combinations of block sizes and encodings that a command line names.
     static func parse(blockBytes: String, encodings: String) throws -> [Packing] {
@@ -16,18 +19,19 @@ struct Packing: Equatable {
             }
             return size
         }
-        let compressed = try encodings.split(separator: ",").map { text in
+        let compressed = try encodings.split(separator: ",").map { text -> TableCompression in
             switch text {
-            case "raw": false
-            case "lz4": true
-            default: throw UsageMistake("an encoding is raw or lz4, not '\(text)'")
+            case "raw": .none
+            case "lz4": .lz4
+            case "zstd": .zstd
+            default: throw UsageMistake("an encoding is raw, lz4 or zstd, not '\(text)'")
             }
         }
         if sizes.isEmpty || compressed.isEmpty {
             throw UsageMistake("at least one block size and one encoding")
         }
         return sizes.flatMap { size in
-            compressed.map { Packing(blockBytes: size, isCompressed: $0) }
+            compressed.map { Packing(blockBytes: size, compression: $0) }
         }
     }
 }
@@ -70,13 +74,13 @@ extension TableInspector {
         let seconds = (write: Double(written - start) / 1e9, read: Double(read - written) / 1e9)
         report.add(
             "packing",
-            "  blocks of \(packing.blockBytes) \(packing.isCompressed ? "lz4" : "raw"): "
+            "  blocks of \(packing.blockBytes) \(packing.encoding): "
                 + "\(summary.bytes) bytes, ratio \(Decimals.text(ratio)), "
                 + "\(properties.dataBlocks) blocks, \(properties.compressedBlocks) compressed, "
                 + "\(properties.refusedBlocks) refused, write \(Decimals.text(seconds.write)) s, "
                 + "read \(Decimals.text(seconds.read)) s",
             [
-                "blockBytes": packing.blockBytes, "encoding": packing.isCompressed ? "lz4" : "raw",
+                "blockBytes": packing.blockBytes, "encoding": packing.encoding,
                 "bytes": summary.bytes, "ratio": ratio, "dataBytes": properties.dataBytes,
                 "indexBytes": properties.indexBytes, "filterBytes": properties.filterBytes,
                 "dataBlocks": properties.dataBlocks,
@@ -96,7 +100,7 @@ extension TableInspector {
             file: file, fileID: reader.fileID,
             options: TableOptions(
                 keyspace: properties.keyspace, blockBytes: packing.blockBytes,
-                isCompressed: packing.isCompressed,
+                compression: packing.compression, fields: schema?.fields ?? [],
                 filterBitsPerKey: properties.filterBytes > 0 ? defaults.filterBitsPerKey : 0,
                 filterPrefixLength: properties.filterPrefixLength,
                 isNumbered: schema?.isNumbered ?? false, isExpiring: schema?.isExpiring ?? false,

@@ -54,7 +54,8 @@ enum EngineKind: String, CaseIterable, Sendable {
         switch self {
         case .magpie:
             "production defaults: write buffers 4 x 32 MiB, cache 64 MiB, blocks 8 KiB, filters "
-                + "10 bits, lz4, log segments 8 MiB; every turn of the log synced, also in fills"
+                + "10 bits, lz4 and on the last level zstd, log segments 8 MiB; every turn of the "
+                + "log synced, also in fills"
         case .rocksdb:
             "stock: write buffers 2 x 64 MiB, cache 64 MiB, default compression, no filter, "
                 + "checksums verified"

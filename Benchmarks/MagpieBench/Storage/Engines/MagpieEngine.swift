@@ -19,6 +19,7 @@ final class MagpieEngine: StorageEngine {
         tree.sizeForNode(
             memtableBytes: setup.tableBytes ?? setup.budget.writeBufferBytes / buffers)
         tree.blockCacheBytes = setup.budget.blockCacheBytes
+        tree.allowsZstd = true
         if let bytes = setup.tableBytes { tree.tableBytes = bytes }
         var own = StoreSetup(options: ShardStoreOptions(tree: tree))
         own.options.sizeLogForNode()

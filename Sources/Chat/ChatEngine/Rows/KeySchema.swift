@@ -14,7 +14,8 @@ package enum KeySchema {
     /// Every keyspace with what a tree must know, ascending by number.
     package static let all: [KeyspaceOptions] = [
         KeyspaceOptions(
-            .entries, name: "entries", filterPrefixLength: partitionBytes, isNumbered: true),
+            .entries, name: "entries", filterPrefixLength: partitionBytes, isNumbered: true,
+            fields: EntryCodec.fields),
         KeyspaceOptions(
             .conversations, name: "conversations", filterPrefixLength: partitionBytes,
             isPointRead: true),

@@ -7,6 +7,12 @@ package import Bytes
 package enum EntryCodec {
     static let version: UInt8 = 1
 
+    /// How the value of a plain message begins: version and kind, `m`, the time, the sender and the
+    /// flag of the cid, the cid, the state, the revision, and the length of the text.
+    package static let fields: [ValueField] = [
+        .bytes(2), .number, .number, .bytes(17), .bytes(16), .bytes(1), .number, .length,
+    ]
+
     /// The value of `entry`'s row. `previous` counts for edit entries only, `edits` for edited
     /// messages.
     package static func encode(

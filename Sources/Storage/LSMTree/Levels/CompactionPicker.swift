@@ -22,6 +22,8 @@ struct CompactionPicker {
     var quarantined: Set<UInt64> = []
     /// Bytes that reads have loaded from the tables now in level 0, for each keyspace.
     var levelZeroLoads: [UInt64] = []
+    /// Tables of the last level are zstd, so none can be moved there as it is.
+    var usesZstd: Bool = false
 
     func pick(_ shapes: [LevelShape], requests: [CompactionRequest]) -> CompactionPlan? {
         for (keyspace, shape) in shapes.enumerated() {
@@ -356,9 +358,9 @@ struct CompactionPicker {
         return plan
     }
 
-    /// A table goes down unread when nothing meets it there, lz4 was tried on it, it is not much
-    /// larger than tables are made, nor a burden for the level after, and rewriting it would drop
-    /// nothing.
+    /// A table goes down unread when nothing meets it there, it is compressed as that level wants,
+    /// it is not much larger than tables are made, nor a burden for the level after, and rewriting
+    /// it would drop nothing.
     private func canMove(_ plan: CompactionPlan, _ shape: LevelShape) -> Bool {
         guard plan.inputs.count == 1, plan.outputs.isEmpty, let table = plan.inputs.first else {
             return false
@@ -366,6 +368,7 @@ struct CompactionPicker {
         let properties = table.properties
         let isTried = properties.compressedBlocks + properties.refusedBlocks > 0
         if options.isCompressed && !isTried { return false }
+        if usesZstd && plan.outputLevel == LevelShape.last { return false }
         if table.bytes > UInt64(4 * plan.tableBytes) { return false }
         if table.hasTombstones && !shape.hasDeeper(than: plan.outputLevel, overlapping: table) {
             return false

@@ -8,6 +8,7 @@ import SortedTable
 final class TableOutput {
     private let store: TableStore
     private let keyspace: KeyspaceOptions
+    private let level: Int
     /// Nil: everything in one table.
     private let cutter: OutputCutter?
     private let tombstones: [RangeTombstone]
@@ -24,11 +25,12 @@ final class TableOutput {
     /// - Parameter tombstones: disjoint and ascending, as ``RangeTombstoneSet/newestTombstones``.
     init(
         _ store: TableStore, _ keyspace: KeyspaceOptions, tombstones: [RangeTombstone],
-        cutter: OutputCutter? = nil
+        level: Int = 0, cutter: OutputCutter? = nil
     ) {
         self.store = store
         self.keyspace = keyspace
         self.tombstones = tombstones
+        self.level = level
         self.cutter = cutter
     }
 
@@ -65,7 +67,7 @@ final class TableOutput {
         madeFiles.append(fileID)
         file = made
         writer = TableWriter(
-            file: made, fileID: fileID, options: store.tableOptions(keyspace))
+            file: made, fileID: fileID, options: store.tableOptions(keyspace, level: level))
     }
 
     private func finishTable(before end: [UInt8]?) throws(TableError) {

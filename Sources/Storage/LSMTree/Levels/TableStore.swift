@@ -13,6 +13,7 @@ final class TableStore: Sendable {
     let cache: BlockCache
     let graveyard: Graveyard
     let alarm = TableAlarm()
+    let allowsZstd: Atomic<Bool>
     private let nextID = Atomic<UInt64>(1)
 
     init(
@@ -24,6 +25,7 @@ final class TableStore: Sendable {
         self.options = options
         self.cache = cache
         self.graveyard = graveyard
+        allowsZstd = Atomic(options.allowsZstd)
     }
 
     /// Ids from here on were never given out.
@@ -41,10 +43,16 @@ final class TableStore: Sendable {
 
     func path(_ fileID: UInt64) -> String { directory + "/" + TableName.make(fileID) }
 
-    func tableOptions(_ keyspace: KeyspaceOptions) -> TableOptions {
+    /// The last level holds nine tenths of the rows and is rewritten least, so zstd pays there.
+    func compression(level: Int) -> TableCompression {
+        if !options.isCompressed { return .none }
+        return level == LevelShape.last && allowsZstd.load(ordering: .relaxed) ? .zstd : .lz4
+    }
+
+    func tableOptions(_ keyspace: KeyspaceOptions, level: Int) -> TableOptions {
         TableOptions(
             keyspace: keyspace.keyspace.rawValue, blockBytes: options.blockBytes,
-            isCompressed: options.isCompressed,
+            compression: compression(level: level), fields: keyspace.fields,
             filterBitsPerKey: options.filterBitsPerKey,
             filterPrefixLength: keyspace.filterPrefixLength, isNumbered: keyspace.isNumbered,
             isExpiring: keyspace.isExpiring, isPointRead: keyspace.isPointRead)

@@ -72,10 +72,12 @@ struct BlockLoader: Sendable {
             try check(sealed.block, handle, stored)
             return sealed
         }
-        guard type == TableFormat.type(stored, .lz4) else {
+        guard let encoding = TableFormat.Encoding(rawValue: type >> 4),
+            type == TableFormat.type(stored, encoding), encoding != .fields || isColumnar
+        else {
             throw corrupt(handle.offset + UInt64(handle.bytes), "block type \(role)", "\(type)")
         }
-        let expanded = try expand(sealed.block.content, handle, role)
+        let expanded = try expand(sealed.block.content, encoding, handle, role)
         try check(expanded.block, handle, stored)
         return expanded
     }
@@ -153,23 +155,50 @@ struct BlockLoader: Sendable {
     }
 
     private func expand(
-        _ payload: UnsafeRawBufferPointer, _ handle: BlockHandle, _ role: TableFormat.Role
+        _ payload: UnsafeRawBufferPointer, _ encoding: TableFormat.Encoding, _ handle: BlockHandle,
+        _ role: TableFormat.Role
     ) throws(TableError) -> LoadedBlock {
         guard payload.count > 4 else {
             throw corrupt(handle.offset, "a compressed block", "\(payload.count) bytes")
         }
         let count = Int(UInt32(littleEndian: payload.loadUnaligned(as: UInt32.self)))
         // lz4 cannot expand more than 255 times, so a corrupt size cannot reserve much.
-        guard count > 0, count <= TableFormat.contentBytesMax, count / 255 <= payload.count else {
-            throw corrupt(handle.offset, "a content size that lz4 can reach", "\(count)")
+        let countMax =
+            encoding == .lz4
+            ? min(TableFormat.contentBytesMax, 255 * payload.count + 254)
+            : TableFormat.zstdContentBytesMax
+        guard count > 0, count <= countMax else {
+            throw corrupt(handle.offset, "a content size that \(encoding) can reach", "\(count)")
         }
-        let loaded = LoadedBlock(count: count, rowsMax: rowsMax(count, role))
+        let loaded = LoadedBlock(
+            count: count, rowsMax: encoding == .fields ? 0 : rowsMax(count, role))
         let target = UnsafeMutableRawBufferPointer(start: loaded.block.base, count: count)
         let source = UnsafeRawBufferPointer(rebasing: payload[4...])
-        guard LZ4.decompress(source, into: target) else {
-            throw corrupt(handle.offset, "an lz4 block of \(count) bytes", "something else")
+        let isWhole =
+            encoding == .lz4
+            ? LZ4.decompress(source, into: target)
+            : ZstdDecompressor.decompress(source, into: target)
+        guard isWhole else {
+            throw corrupt(handle.offset, "\(count) bytes in \(encoding)", "something else")
         }
+        if encoding == .fields { return try join(loaded, handle) }
         return loaded
+    }
+
+    /// The column block that a field block stands for.
+    private func join(
+        _ fields: borrowing LoadedBlock, _ handle: BlockHandle
+    ) throws(TableError) -> LoadedBlock {
+        do throws(DecodeError) {
+            let count = try FieldBlockFormat.contentBytes(of: fields.block.content)
+            let loaded = LoadedBlock(count: count, rowsMax: rowsMax(count, .columns))
+            try FieldBlockFormat.join(
+                fields.block.content,
+                into: UnsafeMutableRawBufferPointer(start: loaded.block.base, count: count))
+            return loaded
+        } catch {
+            throw corrupt(handle.offset, "a field block", "\(error)")
+        }
     }
 }
 

@@ -28,6 +28,10 @@ package enum TableFormat {
     package static let digestPieceBytes = 256 << 10
     /// The most bytes a block's content may have.
     static let contentBytesMax = 256 << 20
+    /// The most bytes that a zstd frame may expand to. Larger blocks are lz4.
+    static let zstdContentBytesMax: Int = 1 << 20
+    /// The most fields that a field block may have.
+    static let fieldsMax: Int = 32
     /// The most bytes a value may have.
     package static let valueBytesMax = 64 << 20
 
@@ -48,6 +52,9 @@ package enum TableFormat {
     package enum Encoding: UInt8, Sendable {
         case raw = 1
         case lz4 = 2
+        case zstd = 3
+        /// zstd over a column block that is sorted by field; see ``FieldBlockFormat``.
+        case fields = 4
     }
 
     static func type(_ role: Role, _ encoding: Encoding) -> UInt8 {

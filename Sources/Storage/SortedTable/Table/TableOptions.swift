@@ -1,4 +1,12 @@
-internal import Bytes
+package import Bytes
+
+/// How the blocks of a table are compressed, where that saves at least an eighth.
+package enum TableCompression: CaseIterable, Sendable {
+    case none
+    case lz4
+    /// A third smaller than lz4, and slower to write. Release 0.4.0 cannot read it.
+    case zstd
+}
 
 /// How a table is laid out. Only ``keyspace`` and the filter prefix are kept in the file; readers
 /// need no options.
@@ -10,8 +18,9 @@ package struct TableOptions: Equatable, Sendable {
     package var blockBytes: Int
     /// Bytes of separators at which an index block is cut; with it goes one filter block.
     package var indexBlockBytes: Int
-    /// Whether blocks are lz4 where that saves at least an eighth.
-    package var isCompressed: Bool
+    package var compression: TableCompression
+    /// What values in column blocks usually begin with; only zstd uses it.
+    package var fields: [ValueField]
     /// Bits a user key gets in the filter; 0 writes no filter.
     package var filterBitsPerKey: Int
     /// When set, a second filter holds the first n bytes of the user keys (the conversation).
@@ -27,7 +36,8 @@ package struct TableOptions: Equatable, Sendable {
 
     package init(
         keyspace: UInt8, blockBytes: Int = 8 << 10, indexBlockBytes: Int = 4 << 10,
-        isCompressed: Bool = false, filterBitsPerKey: Int = 10, filterPrefixLength: Int? = nil,
+        compression: TableCompression = .none, fields: [ValueField] = [],
+        filterBitsPerKey: Int = 10, filterPrefixLength: Int? = nil,
         isNumbered: Bool = false, isExpiring: Bool = false, isPointRead: Bool = false
     ) {
         precondition(blockBytes > 0 && blockBytes <= 1 << 24, "blocks of 1 byte to 16 MiB")
@@ -36,10 +46,12 @@ package struct TableOptions: Equatable, Sendable {
         precondition(filterBitsPerKey >= 0 && filterBitsPerKey <= 64, "0 to 64 filter bits a key")
         precondition((filterPrefixLength ?? 1) > 0, "a filter prefix has bytes")
         precondition((filterPrefixLength ?? 1) <= 255, "a filter prefix has at most 255 bytes")
+        precondition(fields.count <= TableFormat.fieldsMax, "a value has few fields")
         self.keyspace = keyspace
         self.blockBytes = blockBytes
         self.indexBlockBytes = indexBlockBytes
-        self.isCompressed = isCompressed
+        self.compression = compression
+        self.fields = fields
         self.filterBitsPerKey = filterBitsPerKey
         self.filterPrefixLength = filterPrefixLength
         self.isNumbered = isNumbered && filterPrefixLength != nil

@@ -111,7 +111,7 @@ extension TableReader {
         let rows = block.rowCount
         return BlockReport(
             role: block.isColumnar ? .columns : role, handle: handle,
-            encoding: type >> 4 == 2 ? .lz4 : .raw,
+            encoding: TableFormat.Encoding(rawValue: type >> 4) ?? .raw,
             contentBytes: block.count, rows: rows, firstKey: rows > 0 ? block.copyKey(0) : [],
             lastKey: rows > 0 ? block.copyKey(rows - 1) : [], checksum: checksum)
     }

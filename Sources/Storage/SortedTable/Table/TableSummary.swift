@@ -37,7 +37,7 @@ package struct TableProperties: Equatable, Sendable {
     package var rawValueBytes: UInt64 = 0
     /// Data blocks.
     package var dataBlocks: UInt64 = 0
-    /// Data blocks that are lz4.
+    /// Data blocks that are compressed.
     package var compressedBlocks: UInt64 = 0
     /// Data blocks kept raw although compression was asked for: it saved too little.
     package var refusedBlocks: UInt64 = 0

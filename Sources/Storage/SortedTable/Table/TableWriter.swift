@@ -36,7 +36,7 @@ package struct TableWriter: ~Copyable {
         properties.keyspace = options.keyspace
         properties.filterPrefixLength =
             options.filterBitsPerKey > 0 ? options.filterPrefixLength : nil
-        output = BlockOutput(file: file, fileID: fileID)
+        output = BlockOutput(file: file, fileID: fileID, options: options)
         data = BlockBuilder(
             capacity: options.blockBytes + 4096, hasBuckets: options.isPointRead)
         columns = ColumnBuilder(
@@ -125,7 +125,7 @@ package struct TableWriter: ~Copyable {
         if blockRows > 0 { try cutDataBlock(before: nil, shared: 0) }
         if !index.isEmpty { try cutPartition() }
         let rootHandle = try root.finish { content throws(TableError) in
-            try output.store(content, .root, isCompressed: options.isCompressed).handle
+            try output.store(content, .root).handle
         }
         properties.indexBytes += rootHandle.totalBytes
         let tombstoneHandle = try storeTombstones()
@@ -208,11 +208,11 @@ package struct TableWriter: ~Copyable {
         let stored =
             if columns.isEmpty {
                 try data.finish { content throws(TableError) in
-                    try output.store(content, .data, isCompressed: options.isCompressed)
+                    try output.store(content, .data)
                 }
             } else {
                 try columns.finish(rows: columns.rowCount) { content throws(TableError) in
-                    try output.store(content, .columns, isCompressed: options.isCompressed)
+                    try output.store(content, .columns)
                 }
             }
         if markedRows > 0 { block.add(behind) }
@@ -225,7 +225,7 @@ package struct TableWriter: ~Copyable {
     /// Writes the rows up to the mark; those behind are the block under way.
     private mutating func cutAtMark() throws(TableError) {
         let stored = try columns.finish(rows: markedRows) { content throws(TableError) in
-            try output.store(content, .columns, isCompressed: options.isCompressed)
+            try output.store(content, .columns)
         }
         separator.removeAll()
         separator.append(markedSeparator.bytes)
@@ -239,7 +239,7 @@ package struct TableWriter: ~Copyable {
         properties.dataBytes += stored.handle.totalBytes
         if stored.isCompressed {
             properties.compressedBlocks += 1
-        } else if options.isCompressed {
+        } else if options.compression != .none {
             properties.refusedBlocks += 1
         }
         properties.add(block)
@@ -288,7 +288,7 @@ package struct TableWriter: ~Copyable {
         keyHashes.removeFirst(max(0, keyHashes.count - columns.rowCount))
         prefixHashes.removeFirst(max(0, prefixHashes.count - columns.runCount))
         handles[0] = try index.finish { content throws(TableError) in
-            try output.store(content, .index, isCompressed: options.isCompressed).handle
+            try output.store(content, .index).handle
         }
         properties.indexBytes += handles[0].totalBytes
         let key = separator.bytes
@@ -302,7 +302,7 @@ package struct TableWriter: ~Copyable {
     ) throws(TableError) -> BlockHandle {
         scratch.removeAll()
         BloomFilter.build(hashes, bitsPerKey: options.filterBitsPerKey, into: &scratch)
-        let handle = try output.store(scratch.bytes, role, isCompressed: false).handle
+        let handle = try output.store(scratch.bytes, role).handle
         properties.filterBytes += handle.totalBytes
         return handle
     }
@@ -320,7 +320,7 @@ package struct TableWriter: ~Copyable {
     ) throws(TableError) -> BlockHandle {
         scratch.removeAll()
         bytes.withUnsafeBytes { scratch.append($0) }
-        return try output.store(scratch.bytes, role, isCompressed: false).handle
+        return try output.store(scratch.bytes, role).handle
     }
 
     private static func bytes(_ handles: [BlockHandle]) -> [UInt8] {

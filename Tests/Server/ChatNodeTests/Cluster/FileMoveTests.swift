@@ -127,9 +127,9 @@ import Testing
     func splitBesideMove() throws {
         _ = try #require(world.call(1) { $0.splits.split(1, at: 8_192, answer: $1) }).get()
         // Types of random letters make the rows large, also when they are compressed.
-        for number in 0..<64 as Range<UInt64> {
+        for number in 0..<128 as Range<UInt64> {
             let letters = SimulatedRandom(seed: number).bytes(40_000).map { 97 + $0 % 26 }
-            _ = try add(number << 8, on: [1, 2, 3], type: String(decoding: letters, as: UTF8.self))
+            _ = try add(number << 7, on: [1, 2, 3], type: String(decoding: letters, as: UTF8.self))
         }
         var change = PlacementChange()
         change.shardBytes = 1_000_000

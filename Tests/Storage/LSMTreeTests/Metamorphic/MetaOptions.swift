@@ -28,7 +28,7 @@ struct MetaOptions: CustomStringConvertible {
             return KeyspaceOptions(
                 keyspace.keyspace, name: keyspace.name, filterPrefixLength: prefix,
                 isNumbered: prefix != nil && pick([false, true]), isExpiring: keyspace.isExpiring,
-                isPointRead: pick([false, true]))
+                isPointRead: pick([false, true]), fields: keyspace.fields)
         }
         var options = TreeOptions(keyspaces: keyspaces)
         options.memtableBytes = pick([2 << 10, 3000, 5000, 16 << 10, 64 << 20])
@@ -43,7 +43,9 @@ struct MetaOptions: CustomStringConvertible {
         options.levelFanOut = pick([2, 3, 10])
         options.grandparentTables = pick([1, 3, 10])
         options.manifestBytes = pick([0, 300, 3000, 4 << 20])
-        options.isCompressed = pick([false, true])
+        (options.isCompressed, options.allowsZstd) = pick([
+            (false, false), (true, false), (true, true),
+        ])
         return options
     }
 
@@ -57,6 +59,7 @@ struct MetaOptions: CustomStringConvertible {
                 + ", base \(options.levelBaseBytes) × \(options.levelFanOut)"
                 + ", grandparents \(options.grandparentTables)"
                 + ", manifest \(options.manifestBytes), lz4 \(options.isCompressed)"
+                + ", zstd \(options.allowsZstd)"
         }.joined(separator: "\n    ")
     }
 }
