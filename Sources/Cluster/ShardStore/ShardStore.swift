@@ -376,7 +376,7 @@ package final class ShardStore: Sendable {
     package func purge(reserveBytes: UInt64) {
         flush { [tree, options] _ in
             for keyspace in options.erasableKeyspaces {
-                tree.requestCompaction(keyspace, reserveBytes: reserveBytes)
+                tree.requestPurge(keyspace, reserveBytes: reserveBytes)
             }
         }
     }

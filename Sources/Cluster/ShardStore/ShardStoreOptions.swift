@@ -23,7 +23,7 @@ package struct ShardStoreOptions: Sendable {
     /// the log stays short and a restart quick.
     package var logBytesMax = 256 << 20
 
-    /// Keyspaces whose tables are merged some hours after something was erased, so that it leaves
+    /// Keyspaces whose tables are purged some hours after something was erased, so that it leaves
     /// the disk.
     package var erasableKeyspaces: [Keyspace] = []
     /// The clockwork of consensus: heartbeats and elections count in these.

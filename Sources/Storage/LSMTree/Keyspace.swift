@@ -35,6 +35,8 @@ package struct KeyspaceOptions: Sendable {
     package var isPointRead: Bool
     /// No request waits for a scan, so a memtable may leave sorting the keys to the first one.
     package var isRarelyScanned: Bool
+    /// Keys hold what people wrote, such as their names, so a purge must remove old keys too.
+    package var hasWordsInKeys: Bool
     /// What the values of a numbered keyspace usually begin with.
     package var fields: [ValueField]
 
@@ -42,7 +44,7 @@ package struct KeyspaceOptions: Sendable {
     package init(
         _ keyspace: Keyspace, name: String, filterPrefixLength: Int? = nil,
         isNumbered: Bool = false, isExpiring: Bool = false, isPointRead: Bool = false,
-        isRarelyScanned: Bool = false, fields: [ValueField] = []
+        isRarelyScanned: Bool = false, hasWordsInKeys: Bool = false, fields: [ValueField] = []
     ) {
         precondition(!isNumbered || filterPrefixLength != nil, "numbers stand behind a prefix")
         self.keyspace = keyspace
@@ -52,6 +54,7 @@ package struct KeyspaceOptions: Sendable {
         self.isExpiring = isExpiring
         self.isPointRead = isPointRead
         self.isRarelyScanned = isRarelyScanned
+        self.hasWordsInKeys = hasWordsInKeys
         self.fields = fields
     }
 }

@@ -72,6 +72,9 @@ extension Tree {
                 discard(tables)
                 throw error
             }
+            for table in output.tables {
+                table.purgedSequence = table.metadata.properties.maxSequence
+            }
             tables += output.tables
         }
         if !tables.isEmpty {

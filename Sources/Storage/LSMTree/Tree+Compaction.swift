@@ -45,6 +45,7 @@ extension Tree {
         do throws(TableError) {
             if let result = try run.step(bytes: options.sliceBytes, pause: pause) {
                 compactor.runs.removeLast()
+                if result.remove.isEmpty { return goOn(after: .zero) }
                 let plan = run.plan
                 installLane.submit { [weak self] in self?.finishCompaction(plan, result) }
             } else {
@@ -55,7 +56,7 @@ extension Tree {
             compactor.discard()
             if isWaitedOut(error) {
                 goOn(after: Self.shortageRetry)
-            } else if isQuarantined(error) {
+            } else if isQuarantined(error) || run.readsOtherDamage {
                 // What is picked now leaves the table alone.
                 goOn(after: .zero)
             } else {
@@ -78,7 +79,7 @@ extension Tree {
         case .done: note(shortage: nil)
         case .ended: return wakeWaiters()
         case .waiting:
-            if plan.work == .merge { discard(result.add.map(\.table)) }
+            if plan.isWriting { discard(result.add.map(\.table)) }
             return goOn(after: Self.shortageRetry)
         }
         state.withLock { $0.counters.count(plan, result) }
@@ -104,7 +105,8 @@ extension Tree {
     }
 
     private func begin(_ plan: CompactionPlan, _ levels: KeyspaceLevels) -> CompactionRun {
-        let run = CompactionRun(plan, levels, store, horizon: expiryHorizon)
+        let run = CompactionRun(
+            plan, levels, store, horizon: expiryHorizon, trustsPurges: compactor.trustsPurges)
         compactor.runs.append(run)
         return run
     }
@@ -129,7 +131,7 @@ extension Tree {
                 state.mustLook = false
                 return state.requests
             }
-            let (view, picker) = picking(horizon: expiryHorizon)
+            let (view, picker) = picking(horizon: expiryHorizon, for: requests)
             let shapes = view.keyspaces.map(\.shape)
             let open = requests.filter { !picker.isDone($0, shapes[$0.keyspace]) }
             if let plan = picker.pick(shapes, requests: open), isAffordable(plan) {
@@ -158,7 +160,7 @@ extension Tree {
     /// Drops the requests whose reserve the next slice of their merge could touch; true if it did.
     /// The size of a merge's output is not known before, so this is asked as it goes.
     private func withdrawRequests(for plan: CompactionPlan) -> Bool {
-        guard plan.reason == .requested, plan.work == .merge,
+        guard plan.reason == .requested, plan.isWriting,
             let reserve = state.withLock({ $0.requests }).filter({ $0.keyspace == plan.keyspace })
                 .compactMap(\.reserveBytes).max(),
             let free = try? store.fileSystem.freeBytes(store.directory),
@@ -171,12 +173,19 @@ extension Tree {
     }
 
     /// The tables, and what picks among them.
-    func picking(horizon: UInt64) -> (View, CompactionPicker) {
+    func picking(horizon: UInt64, for requests: [CompactionRequest] = []) -> (
+        View, CompactionPicker
+    ) {
         let (view, quarantined) = state.withLock { ($0.view, $0.quarantined) }
         let loads = view.keyspaces.map { $0.levels[0].reduce(0) { $0 &+ $1.reader.loadedBytes } }
-        let picker = CompactionPicker(
+        var picker = CompactionPicker(
             options: options, horizon: horizon, quarantined: quarantined, levelZeroLoads: loads,
             usesZstd: store.compression(level: LevelShape.last) == .zstd)
+        for request in requests where request.isPurge {
+            for table in view.keyspaces[request.keyspace].levels.joined() {
+                picker.purgedSequences[table.metadata.fileID] = table.purgedSequence
+            }
+        }
         return (view, picker)
     }
 
@@ -223,6 +232,8 @@ final class Compactor: @unchecked Sendable {
     /// The one that has right of way is last: at most a deep one, and one of level 0 before which
     /// it stands back.
     var runs: [CompactionRun] = []
+    /// False once a quarantine has ended: earlier purges may have passed over that table's rows.
+    var trustsPurges: Bool = true
 
     /// Forgets them, and removes what they wrote.
     func discard() {

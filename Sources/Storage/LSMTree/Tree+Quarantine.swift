@@ -68,6 +68,7 @@ extension Tree {
             else { return nil }
             state.withLock { _ = $0.quarantined.remove(table.metadata.fileID) }
             table.health.acquit()
+            compactor.trustsPurges = false
             wakeCompaction()
             return path
         }

@@ -297,6 +297,28 @@ package final class Tree: Sendable {
         wakeCompaction()
     }
 
+    /// Asks that every value which is overwritten or deleted in tables now leave the disk. Only the
+    /// tables that hold such a value are written again, unless the keyspace has expired rows or
+    /// words in its keys. Rows still in memory need a cut first. Returns at once.
+    ///
+    /// - Parameter reserveBytes: the request is given up before it leaves less than this free.
+    package func requestPurge(_ keyspace: Keyspace, reserveBytes: UInt64? = nil) {
+        let place = places[keyspace]
+        let hasExpired = state.withLock { $0.view }.keyspaces[place].levels.joined()
+            .contains { $0.metadata.properties.minExpiry <= expiryHorizon }
+        // A delete holds its key, and goes only at the bottom. So does an expired row.
+        if options.keyspaces[place].hasWordsInKeys || hasExpired {
+            return requestCompaction(keyspace, reserveBytes: reserveBytes)
+        }
+        state.withLock { state in
+            state.requests.append(
+                CompactionRequest(
+                    keyspace: place, lower: [], upper: nil, sequence: installedSequence(state.view),
+                    reserveBytes: reserveBytes, isPurge: true))
+        }
+        wakeCompaction()
+    }
+
     /// True when no flush or compaction is under way or due, or when a failure ended them.
     package var isQuiet: Bool { state.withLock { Self.isQuiet($0) } }
 

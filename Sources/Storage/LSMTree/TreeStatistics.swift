@@ -6,7 +6,7 @@ import Synchronization
 package struct TreeCounters: Equatable, Sendable {
     /// Cuts made.
     package var cuts: UInt64 = 0
-    /// Compactions that merged tables.
+    /// Compactions that wrote tables.
     package var merges: UInt64 = 0
     /// Tables moved down unread.
     package var moves: UInt64 = 0
@@ -23,7 +23,7 @@ package struct TreeCounters: Equatable, Sendable {
         switch plan.work {
         case .move: moves += 1
         case .drop: drops += UInt64(plan.inputs.count)
-        case .merge:
+        case .merge, .purge:
             merges += 1
             mergeReadBytes += result.remove.reduce(0) { $0 + $1.table.metadata.bytes }
             mergeWrittenBytes += result.add.reduce(0) { $0 + $1.table.metadata.bytes }

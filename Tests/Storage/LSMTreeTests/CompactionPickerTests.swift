@@ -226,6 +226,7 @@ import Testing
             levels[plan.outputLevel]?.removeAll { touched.contains($0.fileID) }
             switch plan.work {
             case .drop: break
+            case .purge: Issue.record("nobody has asked for a purge")
             case .move: levels[plan.outputLevel, default: []] += plan.inputs
             case .merge:
                 guard let span = KeySpan(plan.inputs + plan.outputs) else { continue }

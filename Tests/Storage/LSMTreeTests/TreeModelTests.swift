@@ -47,7 +47,8 @@ private struct ModelRun {
         case 65..<70: try checkScans()
         case 70..<75: snapshots.append((tree.snapshot(), model))
         case 75..<80: try checkSnapshot()
-        case 80..<90: for _ in 0..<(generator.next() % 6) { scheduler.step() }
+        case 80..<82: tree.requestPurge(Harness.keyspaces[Int(generator.next() % 3)].keyspace)
+        case 82..<90: for _ in 0..<(generator.next() % 6) { scheduler.step() }
         case 90..<95: cut()
         case 95..<96:
             tree.requestCompaction(

@@ -28,7 +28,7 @@ package enum KeySchema {
             .media, name: "media", filterPrefixLength: partitionBytes, isPointRead: true),
         KeyspaceOptions(.presence, name: "presence", isPointRead: true),
         KeyspaceOptions(.work, name: "work"),
-        KeyspaceOptions(.meta, name: "meta"),
+        KeyspaceOptions(.meta, name: "meta", hasWordsInKeys: true),
     ]
 
     /// The keyspaces in which the slots of a kind have their rows.

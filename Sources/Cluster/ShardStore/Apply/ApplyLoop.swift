@@ -448,7 +448,7 @@ final class ApplyLoop: @unchecked Sendable {
     }
 
     /// What was erased must leave the tables within a day: some hours after an erasure, when a cut
-    /// has long written it out, the tables that held it are merged to the bottom.
+    /// has long written it out, the tables that held it are written again.
     private func purgeErased() {
         guard let since = erasedSinceMs, nowMs >= since + StoreLimits.erasedMsMax else { return }
         // The last one may not be in tables yet: it gets another round.
@@ -457,7 +457,7 @@ final class ApplyLoop: @unchecked Sendable {
     }
 
     private func purge() {
-        for keyspace in erasableKeyspaces { files.tree.requestCompaction(keyspace) }
+        for keyspace in erasableKeyspaces { files.tree.requestPurge(keyspace) }
         machine.didPurge()
     }
 }

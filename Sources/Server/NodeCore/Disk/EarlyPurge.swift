@@ -1,7 +1,7 @@
 /// Decides when a node whose disk is short purges erased rows ahead of time. It is told once a
 /// second.
 ///
-/// A purge may rewrite all tables, so each needs new erasures, and the pause between two doubles.
+/// A purge may rewrite many tables, so each needs new erasures, and the pause between two doubles.
 struct EarlyPurge {
     private static let pauses: ClosedRange<Int> = 10...3_600
     /// A deletion comes in many steps. So many seconds are waited for the last one.

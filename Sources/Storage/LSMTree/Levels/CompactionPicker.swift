@@ -5,9 +5,9 @@ import SortedTable
 ///
 /// In this order: tables that can go unread (wholly expired, or covered by a newer range delete);
 /// level 0 of the keyspace that has the most of it, unless the level it would go into is further
-/// over its own target; the level that is furthest over its target; requested ranges; tables rich
-/// in tombstones; tombstones that lie at the bottom already; small neighbours when there are too
-/// many tables; level 0 where reads have paid for the merge.
+/// over its own target; the level that is furthest over its target; requested ranges and
+/// purges; tables rich in tombstones; tombstones that lie at the bottom already; small neighbours
+/// when there are too many tables; level 0 where reads have paid for the merge.
 ///
 /// A table in quarantine is in no plan that would read it, nor in one that would put newer rows
 /// below it. Level 0 is compacted into a level above such tables; where it has one itself, what is
@@ -22,6 +22,8 @@ struct CompactionPicker {
     var quarantined: Set<UInt64> = []
     /// Bytes that reads have loaded from the tables now in level 0, for each keyspace.
     var levelZeroLoads: [UInt64] = []
+    /// Each table's ``TableHandle/purgedSequence`` by file id, if a purge is requested.
+    var purgedSequences: [UInt64: SequenceNumber] = [:]
     /// Tables of the last level are zstd, so none can be moved there as it is.
     var usesZstd: Bool = false
 
@@ -49,9 +51,10 @@ struct CompactionPicker {
         levelZero(CompactionLevels(shapes, options, quarantined), before: running)
     }
 
-    /// True when nothing of the request lies above the last level any more.
+    /// True when nothing of the request lies above the last level any more, or is left to purge.
     func isDone(_ request: CompactionRequest, _ shape: LevelShape) -> Bool {
-        !shape.levels[..<LevelShape.last].contains { level in
+        if request.isPurge { return !shape.levels.joined().contains { isUnpurged($0, request) } }
+        return !shape.levels[..<LevelShape.last].contains { level in
             level.contains { concerns($0, request) }
         }
     }
@@ -287,6 +290,7 @@ struct CompactionPicker {
     private func requested(
         _ request: CompactionRequest, _ levels: CompactionLevels
     ) -> CompactionPlan? {
+        if request.isPurge { return purge(request, levels) }
         let shape = levels.shapes[request.keyspace]
         let zero = movable(shape)
         if zero.contains(where: { concerns($0, request) }),
@@ -342,7 +346,7 @@ struct CompactionPicker {
 
     /// Inputs of `level` into the next filled level: the base for level 0, the next one below it.
     /// Nil when there are none.
-    private func down(
+    func down(
         _ keyspace: Int, _ reason: CompactionPlan.Reason, _ level: Int, _ inputs: [TableMetadata],
         _ levels: CompactionLevels
     ) -> CompactionPlan? {

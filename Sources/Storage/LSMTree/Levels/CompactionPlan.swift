@@ -9,6 +9,8 @@ struct CompactionPlan: Sendable, Equatable {
         case move
         /// Drop the inputs unread: nothing in them can be seen any more.
         case drop
+        /// Write the single input again if younger tables hide rows of it; see ``TablePurge``.
+        case purge(upTo: SequenceNumber)
     }
 
     /// Why it was picked; for statistics and tests.
@@ -31,6 +33,9 @@ struct CompactionPlan: Sendable, Equatable {
     /// Bytes of all tables that take part.
     var bytes: UInt64 { (inputs + outputs).reduce(0) { $0 + $1.bytes } }
 
+    /// True for one that may write tables.
+    var isWriting: Bool { work != .move && work != .drop }
+
     /// True for one that level 0 does not wait for.
     var isDeep: Bool { inputLevel > 0 }
 
@@ -44,7 +49,7 @@ struct CompactionPlan: Sendable, Equatable {
     }
 }
 
-/// A wish that a range reach the last level.
+/// A wish that a range reach the last level, or that its tables be purged.
 struct CompactionRequest: Sendable, Equatable {
     var keyspace: Int
     var lower: [UInt8]
@@ -53,4 +58,6 @@ struct CompactionRequest: Sendable, Equatable {
     var sequence: SequenceNumber
     /// The free bytes that its merges must leave; nil if they wait for room instead.
     var reserveBytes: UInt64?
+    /// The tables stay on their levels, and only lose what rows up to `sequence` hide.
+    var isPurge: Bool = false
 }

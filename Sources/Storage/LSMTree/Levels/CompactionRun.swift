@@ -12,24 +12,31 @@ final class CompactionRun {
     let plan: CompactionPlan
     private let inputs: [TableHandle]
     private let outputs: [TableHandle]
-    private let rewrite: Rewrite?
+    private var rewrite: Rewrite?
+    private var purge: TablePurge?
 
     /// - Parameter levels: the keyspace's tables when the plan was made. What changes meanwhile is
     ///   level 0, by tables that are newer wherever they overlap, and, when this gives way to a
     ///   compaction of level 0, that one's output level: see ``CompactionPlan/stands(beside:)``.
     init(
-        _ plan: CompactionPlan, _ levels: KeyspaceLevels, _ store: TableStore, horizon: UInt64
+        _ plan: CompactionPlan, _ levels: KeyspaceLevels, _ store: TableStore, horizon: UInt64,
+        trustsPurges: Bool
     ) {
         self.plan = plan
         inputs = Self.handles(levels, plan.inputLevel, plan.inputs)
         outputs = Self.handles(levels, plan.outputLevel, plan.outputs)
-        rewrite =
-            plan.work == .merge
-            ? Rewrite(plan, levels, inputs, outputs, store, horizon: horizon) : nil
+        switch plan.work {
+        case .drop, .move: break
+        case .merge: rewrite = Rewrite(plan, levels, inputs, outputs, store, horizon: horizon)
+        case .purge:
+            let floor = trustsPurges ? inputs[0].purgedSequence : 0
+            purge = TablePurge(inputs[0], of: plan, levels, store, floor: floor)
+        }
     }
 
     /// Works through about `bytes` of rows. The answer comes with the last of them: its tables are
-    /// synced, their directory as well. It calls `pause` between rows.
+    /// synced, their directory as well. It is empty if nothing changes. It calls `pause` between
+    /// rows.
     func step(bytes: Int, pause: () -> Void) throws(TableError) -> Result? {
         let removed =
             inputs.map { (level: plan.inputLevel, table: $0) }
@@ -41,12 +48,26 @@ final class CompactionRun {
             return Result(remove: removed, add: inputs.map { (plan.outputLevel, $0) })
         case .merge:
             guard let tables = try rewrite?.step(bytes: bytes, pause: pause) else { return nil }
+            let purged = (inputs + outputs).map(\.purgedSequence).min() ?? 0
+            for table in tables { table.purgedSequence = purged }
+            return Result(remove: removed, add: tables.map { (plan.outputLevel, $0) })
+        case .purge(let sequence):
+            guard let tables = try purge?.step(bytes: bytes, pause: pause) else { return nil }
+            for table in tables { table.purgedSequence = sequence }
+            if tables.first === inputs[0] { return Result(remove: [], add: []) }
             return Result(remove: removed, add: tables.map { (plan.outputLevel, $0) })
         }
     }
 
+    /// True if a damaged table is read beside those of the plan. It may have left the tree since,
+    /// and is then in no quarantine.
+    var readsOtherDamage: Bool { purge?.readsDamage ?? false }
+
     /// Removes what was written.
-    func discard() { rewrite?.discard() }
+    func discard() {
+        rewrite?.discard()
+        purge?.discard()
+    }
 
     private static func handles(
         _ levels: KeyspaceLevels, _ level: Int, _ tables: [TableMetadata]

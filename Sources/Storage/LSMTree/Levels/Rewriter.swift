@@ -11,7 +11,7 @@ import SortedTable
 /// Open snapshots need none of what is left out: they pin the files they can see.
 struct Rewriter {
     /// Bytes of rows between two pauses.
-    private static let stepBytes: Int = 8 << 10
+    static let stepBytes: Int = 8 << 10
 
     let options: KeyspaceOptions
     /// Rows with 0 < expiry ≤ horizon are absent; only in expiring keyspaces.

@@ -19,6 +19,7 @@ final class TableHandle: Sendable {
     private let cache: BlockCache
     private let graveyard: Graveyard
     private let isObsolete = Atomic<Bool>(false)
+    private let purged: Atomic<SequenceNumber> = Atomic(0)
 
     init(
         summary: TableSummary, reader: TableReader, health: TableHealth, file: (any File)?,
@@ -43,6 +44,13 @@ final class TableHandle: Sendable {
         (health, file, cache, graveyard) = (owner.health, owner.file, owner.cache, owner.graveyard)
         bounds = TableBounds(owner.metadata)
         salvaged = (owner, blocks)
+    }
+
+    /// No row or range delete up to this sequence hides a put of this table. It is not stored, so
+    /// the first purge after a start searches every table.
+    var purgedSequence: SequenceNumber {
+        get { purged.load(ordering: .relaxed) }
+        set { purged.store(newValue, ordering: .relaxed) }
     }
 
     /// Says that a durable manifest no longer lists the table.

@@ -14,6 +14,8 @@ package final class TableIterator {
     /// The offsets of damaged blocks that are passed by unread; see ``TableDamage``. They hold
     /// until the iterator leaves the table.
     package var passedBlocks: Set<UInt64> = []
+    /// Data blocks without a row above this sequence are passed by unread.
+    package var passedSequence: SequenceNumber = 0
     private var partition = 0
     private var index: TableBlock?
     private var entry = 0
@@ -270,6 +272,11 @@ package final class TableIterator {
         if block != nil { return true }
         if mayPassBlocks, let expiryHorizon, let properties = index.blockProperties(entry),
             properties.maxExpiry <= expiryHorizon
+        {
+            return false
+        }
+        if passedSequence > 0, let properties = index.blockProperties(entry),
+            properties.maxSequence <= passedSequence
         {
             return false
         }

@@ -1,5 +1,4 @@
 import ChatModel
-import LSMTree
 import NodeCore
 import RaftCore
 import Replication
@@ -9,6 +8,7 @@ import Testing
 @testable import ChatEngine
 @testable import ChatNode
 @testable import ChatSearch
+@testable import LSMTree
 @testable import ShardStore
 
 /// Snapshots that reach the apply lane, and what comes while they are installed.
@@ -96,31 +96,30 @@ import Testing
         bench.stop()
     }
 
-    @Test("A snapshot counts as an erasure: hours later its tables are merged to the bottom")
+    @Test("A snapshot counts as an erasure: hours later its tables are purged")
     func erasure() throws {
         let bench = try FetchBench(seed: 53)
-        // What an earlier run may have erased is compacted first; then nothing is due.
+        // What an earlier run may have erased is purged first; then nothing is due.
         bench.sender.clock.advance(nanoseconds: StoreLimits.erasedMsMax * 1_000_000)
         bench.loop.take([.tick])
         #expect(try install(try bench.state(), bench) == true)
         bench.sender.scheduler.runUntilIdle()
-        #expect(tables(bench).above > 0)
+        #expect(arePurged(bench) == [false])
         bench.loop.take([.tick])
         bench.sender.scheduler.runUntilIdle()
-        #expect(tables(bench).above > 0)
+        #expect(arePurged(bench) == [false])
         _ = bench.touches.take()
         bench.sender.clock.advance(nanoseconds: StoreLimits.erasedMsMax * 1_000_000)
         bench.loop.take([.tick])
         #expect(bench.touches.take().isErasing, "the search index does the same")
         bench.sender.scheduler.runUntilIdle()
-        let found = tables(bench)
-        #expect(found.above == 0 && found.bottom > 0)
+        #expect(arePurged(bench) == [true])
         bench.stop()
     }
 
-    /// Tables of the entries on the last level, and on those above it.
-    private func tables(_ bench: FetchBench) -> (above: Int, bottom: Int) {
-        let levels = bench.store.tree.statistics.keyspaces[0].levels.map(\.tables)
-        return (levels.dropLast().reduce(0, +), levels.last ?? 0)
+    /// Whether a purge has looked at the tables of the entries.
+    private func arePurged(_ bench: FetchBench) -> Set<Bool> {
+        let levels = bench.store.tree.picking(horizon: 0).0.keyspaces[0].levels
+        return Set(levels.joined().map { $0.purgedSequence > 0 })
     }
 }

@@ -119,6 +119,8 @@ struct MetaRun {
         case .settle:
             let isIdle = scheduler.runUntilIdle(limit: 10_000)
             if !isIdle { throw Failure(description: "work goes on for ever") }
+        case .compact(let keyspace, let lower, _) where lower.count % 2 == 1:
+            tree.requestPurge(Harness.keyspaces[keyspace].keyspace)
         case .compact(let keyspace, let lower, let upper):
             tree.requestCompaction(
                 Harness.keyspaces[keyspace].keyspace, lower: lower, upper: upper)
