@@ -4,7 +4,8 @@ import Platform
 import Synchronization
 
 /// Frees the space of removed files at the set rate: soon where that is cheap, and everywhere at
-/// the start and each ``MediaOptions/purgeMs``, so that erased bytes leave the disk.
+/// the start and each ``MediaOptions/purgeMs``, so that erased bytes leave the disk. It also
+/// writes the indexes of sealed volumes, which must not outlive them.
 // Confined to the upkeep lane.
 final class Compactor: @unchecked Sendable {
     private static let pause = Duration.seconds(2)
@@ -20,6 +21,7 @@ final class Compactor: @unchecked Sendable {
     /// When to look next for volumes that can go without moving anything.
     private var lookAtMs: Milliseconds = 0
     private var purgeAtMs: Milliseconds = 0
+    private var indexAtMs: Milliseconds = 0
 
     init(_ site: MediaSite, _ watch: VolumeWatch) {
         self.site = site
@@ -37,6 +39,7 @@ final class Compactor: @unchecked Sendable {
             let empty = site.blobs.volumes(worth: .free)
             if !empty.contains(first) { volumes = (empty + volumes)[...] }
         }
+        index()
         let wait = volumes.first.map(compact) ?? Self.pause
         site.upkeep.submit(after: wait) { [weak self] in self?.run() }
     }
@@ -57,6 +60,17 @@ final class Compactor: @unchecked Sendable {
         }
         if site.blobs.garbageBytes == 0 { return nil }
         return site.hooks.hasRoom(0) ? .cheap : .thorough
+    }
+
+    /// An index is optional, so it waits for room.
+    private func index() {
+        guard site.nowMs >= indexAtMs, site.hooks.hasRoom(0) else { return }
+        indexAtMs = site.nowMs + 2_000
+        do {
+            try site.blobs.indexSealedVolume()
+        } catch {
+            site.note(error, in: "indexing a volume")
+        }
     }
 
     private func compact(_ volume: UInt64) -> Duration {

@@ -95,6 +95,7 @@ final class Verifier: @unchecked Sendable {
 
     /// False when the blob is damaged, or known to be.
     private func read(_ hash: BlobHash, _ range: Range<UInt64>) -> Bool {
+        volumes.verifyHeaders(around: hash)
         do {
             _ = try site.blobs.bytes(hash, range)
             return site.blobs.contains(hash)

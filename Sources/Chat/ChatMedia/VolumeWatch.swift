@@ -54,6 +54,17 @@ final class VolumeWatch: Sendable {
         site.compare()
     }
 
+    /// Reports damaged headers in the blob's volume, if the start has skipped them.
+    func verifyHeaders(around hash: BlobHash) {
+        do {
+            for damage in try site.blobs.verifyHeaders(around: hash) {
+                site.hooks.notice("\(damage). The volume will be written again; check the disk")
+            }
+        } catch {
+            site.note(error, in: "checking a volume")
+        }
+    }
+
     /// How many files were in the volumes that were written again since the last call.
     func takeRescuedCount() -> UInt64 { rescuedCount.exchange(0, ordering: .relaxed) }
 

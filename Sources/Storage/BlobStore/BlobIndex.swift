@@ -6,6 +6,8 @@ struct BlobIndex {
         var salt: UInt64
         /// Part of it could not be read at the start, so it may hold blobs that nobody knows of.
         var isDamaged = false
+        /// Its index names all its blobs, but a header of theirs is damaged.
+        var hasBadHeader: Bool = false
         /// Every blob that was written to it, also those that have moved or are removed.
         fileprivate(set) var hashes: [BlobHash] = []
         /// Bytes of the records that the index points to.
@@ -65,6 +67,8 @@ struct BlobIndex {
     mutating func note(corrupt location: BlobLocation, of hash: BlobHash) {
         if locations[hash] == location { corrupt.insert(hash) }
     }
+
+    mutating func note(badHeaderIn id: UInt64) { volumes[id]?.hasBadHeader = true }
 
     /// Notes why a read has failed.
     mutating func note(

@@ -10,7 +10,7 @@ extension BlobStore {
         case free
         /// Those of which a quarter is garbage.
         case cheap
-        /// All with garbage.
+        /// All with garbage, and those that need their index because a header is damaged.
         case thorough
         /// Also those that have a damaged header. The owner knows that it lacks no blob.
         case withDamaged
@@ -37,6 +37,7 @@ extension BlobStore {
                     if volume.isDamaged {
                         return effort == .withDamaged || effort == .withUnreadable
                     }
+                    if volume.hasBadHeader, effort != .free, effort != .cheap { return true }
                     if effort == .free, volume.liveBytes > 0 { return false }
                     return volume.garbageBytes > (effort == .cheap ? volume.liveBytes / 3 : 0)
                 }
@@ -64,7 +65,11 @@ extension BlobStore {
         let isEmpty = state.withLock { $0.index.volumes[id]?.liveBytes ?? 0 == 0 }
         if isEmpty {
             try onDisk { () throws(DiskError) in try files.remove(id) }
-            state.withLock { $0.index.remove(volume: id) }
+            state.withLock { state in
+                state.index.remove(volume: id)
+                state.unindexed.removeAll { $0 == id }
+                state.unscanned.remove(id)
+            }
             try onDisk { () throws(DiskError) in try fileSystem.syncDirectory(directory) }
         }
         return (moved, isEmpty)

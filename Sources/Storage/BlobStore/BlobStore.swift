@@ -71,6 +71,10 @@ package final class BlobStore: Sendable {
         var shared: Volume?
         /// The volume that is being compacted, and how many of its blobs are dealt with.
         var compacted: (volume: UInt64, passed: Int) = (0, 0)
+        /// Shared volumes without an index, oldest first.
+        var unindexed: [UInt64] = []
+        /// Volumes whose blobs are known from their index, and whose headers nobody has read.
+        var unscanned: Set<UInt64> = []
         /// Bytes in the files of unfinished uploads.
         var uploadBytes: UInt64 = 0
         var nextID: UInt64 = 1
@@ -271,6 +275,7 @@ package final class BlobStore: Sendable {
             let start = BlobFormat.firstRecord
             state.withLock { state in
                 state.index.add(volume: id, salt: salt)
+                state.unindexed.append(id)
                 state.shared = Volume(
                     id: id, salt: salt, file: file, end: start, durableEnd: start, blobEnd: start,
                     markedEnd: start)

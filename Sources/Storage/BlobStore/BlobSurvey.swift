@@ -1,7 +1,7 @@
 package import Platform
 
-/// What a store's directory holds. Taking a survey reads every volume's record headers and writes
-/// nothing; ``settle()`` then clears away what a crash has left.
+/// What a store's directory holds. Taking a survey reads each volume's index, or else its record
+/// headers, and writes nothing; ``settle()`` then clears away what a crash has left.
 struct BlobSurvey {
     let fileSystem: any FileSystem
     let directory: String
@@ -11,6 +11,8 @@ struct BlobSurvey {
     private(set) var torn: [String] = []
     private var uploads: [UInt64] = []
     private var stillborn: [UInt64] = []
+    /// The names of indexes that speak for no volume.
+    private var staleIndexes: Set<String> = []
     private var tails: [VolumeTail] = []
 
     init(
@@ -20,10 +22,17 @@ struct BlobSurvey {
         files = VolumeFiles(
             fileSystem: fileSystem, directory: directory, openMax: openMax, mode: mode)
         state.isDead = mode == .read
-        for (id, isUpload) in try fileSystem.listIfPresent(directory).compactMap(VolumeName.parse) {
+        let names = try fileSystem.listIfPresent(directory)
+        staleIndexes = Set(names.filter(VolumeName.isIndex))
+        for (id, isUpload) in names.compactMap(VolumeName.parse) {
             state.nextID = max(state.nextID, id &+ 1)
             if isUpload {
                 uploads.append(id)
+            } else if staleIndexes.contains(VolumeName.index(id)), let scan = files.readIndex(id) {
+                staleIndexes.remove(VolumeName.index(id))
+                state.index.take(scan, of: id)
+                state.unscanned.insert(id)
+                state.shared = nil
             } else if let scan = try files.scan(id) {
                 take(scan, of: id)
             }
@@ -41,6 +50,7 @@ struct BlobSurvey {
         if !scan.corruption.isEmpty {
             state.shared = nil
         } else if let header = scan.header, header.kind == .shared {
+            state.unindexed.append(id)
             state.shared = files.openFile(id).map {
                 BlobStore.Volume(
                     id: id, salt: header.salt, file: $0, end: scan.end, durableEnd: scan.end,
@@ -52,6 +62,8 @@ struct BlobSurvey {
     func settle() throws(DiskError) {
         try fileSystem.makeDirectory(directory)
         for id in uploads { try fileSystem.unlink(files.uploadPath(id)) }
+        // One that stays is ignored again.
+        for name in staleIndexes.sorted() { try? fileSystem.unlink("\(directory)/\(name)") }
         for id in stillborn { try files.remove(id) }
         for tail in tails { try tail.settle(files) }
         try fileSystem.syncDirectory(directory)

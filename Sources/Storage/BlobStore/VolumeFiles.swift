@@ -55,6 +55,18 @@ final class VolumeFiles: Sendable {
         }
     }
 
+    /// What a scan would find, according to the volume's index. Nil without a valid index.
+    func readIndex(_ id: UInt64) -> VolumeScan? {
+        guard let volume = try? file(id), let size = try? volume.size(),
+            let front = try? volume.read(Int(BlobFormat.firstRecord), at: 0),
+            let header = VolumeHeader.decode(front, id: id),
+            // An index is shorter than the headers that it repeats.
+            let bytes = try? fileSystem.contents(of: indexPath(id), bytesMax: Int(clamping: size)),
+            let blobs = VolumeIndexFormat.decode(bytes, volume: id, salt: header.salt, size: size)
+        else { return nil }
+        return VolumeScan(blobs: blobs, header: header, end: size, mark: size, size: size)
+    }
+
     var openIDs: [UInt64] { state.withLock { Array($0.handles.keys) } }
 
     /// The volume's file, if it is open.
@@ -71,8 +83,10 @@ final class VolumeFiles: Sendable {
         }
     }
 
-    /// Removes the volume's file and lets its handle go.
+    /// Removes the volume's files and lets its handle go.
     func remove(_ id: UInt64) throws(DiskError) {
+        // An index that stays must not keep erased bytes on the disk.
+        try? fileSystem.unlink(indexPath(id))
         if try fileSystem.exists(path(id)) { try fileSystem.unlink(path(id)) }
         letGo(id)
     }
@@ -89,6 +103,8 @@ final class VolumeFiles: Sendable {
     }
 
     func path(_ id: UInt64) -> String { "\(directory)/\(VolumeName.name(id, isUpload: false))" }
+
+    func indexPath(_ id: UInt64) -> String { "\(directory)/\(VolumeName.index(id))" }
 
     func uploadPath(_ id: UInt64) -> String {
         "\(directory)/\(VolumeName.name(id, isUpload: true))"
@@ -113,6 +129,14 @@ enum VolumeName {
 
     static func name(_ id: UInt64, isUpload: Bool) -> String {
         Hex.encode(word: id) + (isUpload ? upload : volume)
+    }
+
+    static func index(_ id: UInt64) -> String { Hex.encode(word: id) + ".index" }
+
+    /// Whether a name is that of an index, or of one that is being written.
+    static func isIndex(_ name: String) -> Bool {
+        guard let id = UInt64(name.prefix(16), radix: 16) else { return false }
+        return name == index(id) || name == index(id) + ".new"
     }
 
     /// The id and kind that a name stands for; nil when it is none of ours.

@@ -136,7 +136,8 @@ class Node:
 
     def volumes(self) -> list[Path]:
         """The files that hold uploads."""
-        return sorted((self.data / "blobs").glob("????????????????.*"))
+        folder = self.data / "blobs"
+        return sorted([*folder.glob("*.volume"), *folder.glob("*.upload")])
 
     def volume_bytes(self) -> int:
         """What they take together."""

@@ -94,6 +94,8 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
     case content
     /// A column block that is sorted by field, before zstd.
     case fieldBlock
+    /// The list of a sealed volume's blobs.
+    case volumeIndex
 
     /// What became of an input.
     package enum Outcome: Sendable {
@@ -149,6 +151,7 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .clientFrame: FuzzFrames.clientFrame(input)
         case .content: FuzzContent.content(input)
         case .fieldBlock: FuzzFieldBlock.run(input)
+        case .volumeIndex: FuzzVolumeIndex.run(input)
         }
     }
 
@@ -197,6 +200,7 @@ package enum FuzzTarget: UInt8, CaseIterable, Sendable {
         case .clientFrame: FuzzFrames.seeds
         case .content: FuzzContent.seeds
         case .fieldBlock: FuzzFieldBlock.seeds
+        case .volumeIndex: FuzzVolumeIndex.seeds
         }
     }
 

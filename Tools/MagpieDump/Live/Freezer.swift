@@ -49,7 +49,8 @@ struct Freezer {
         pin(data + "/tree") { TableName.fileID($0) == nil }
         let segments = copyLog()
         guard shape(on: disk)?.state == shape(on: frozen)?.state else { return false }
-        pin(data + "/blobs") { _ in true }
+        // Indexes are optional, so they get only the descriptors that the volumes leave.
+        pin(data + "/blobs") { !$0.contains(".index") }
         for segment in segments { trim(segment) }
         for index in indexes { checkIndex(index) }
         checkTree()
