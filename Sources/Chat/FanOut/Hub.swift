@@ -137,13 +137,13 @@ package struct Hub {
         } else {
             for user in audience { seatReceivers(user) }
         }
-        if outboxes.contains(where: { !$0.slots.isEmpty }) { collect(event()) }
+        if hasReceivers { collect(event()) }
     }
 
-    /// Every socket of one user hears the event.
-    package mutating func publish(_ event: SharedEvent, to user: UserID) {
+    /// Every socket of one user hears the event, which is made only if there is one.
+    package mutating func publish(_ event: @autoclosure () -> SharedEvent, to user: UserID) {
         seatReceivers(user)
-        collect(event)
+        if hasReceivers { collect(event()) }
     }
 
     /// Every socket that watches the conversation hears the event.
@@ -186,6 +186,8 @@ package struct Hub {
         sortedOnline = sorted
         return sorted
     }
+
+    private var hasReceivers: Bool { outboxes.contains { !$0.slots.isEmpty } }
 
     private mutating func seatReceivers(_ user: UserID) {
         guard let mine = seats[user] else { return }

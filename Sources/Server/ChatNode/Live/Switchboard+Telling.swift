@@ -94,11 +94,10 @@ extension Switchboard {
                 for user in audience.members { recheckWatches(user, audience) }
             }
         case .mark(let conversation, let mark, let audience):
-            let shared = SharedEvent(.frame(.mark(conversation, mark)))
             if let audience {
-                hub.publish(shared, to: audience.members)
+                hub.publish(SharedEvent(.frame(.mark(conversation, mark))), to: audience.members)
             } else {
-                hub.publish(shared, to: mark.user)
+                hub.publish(SharedEvent(.frame(.mark(conversation, mark))), to: mark.user)
             }
         case .entries(let conversation, let seqs, let audience):
             let gap = SharedEvent(.frame(.gap(conversation, head: seqs.upperBound)))
