@@ -7,7 +7,7 @@ package struct RemoteCommand: Sendable {
     package let slot: Slot
     package let bytes: [UInt8]
     /// Ends the detour, and returns whom to tell the outcome. It must be called once, and for a
-    /// success only on the apply lane.
+    /// success only on the lane that gives the service's answers.
     package let finish: @Sendable () -> any CommandWaiter
 }
 

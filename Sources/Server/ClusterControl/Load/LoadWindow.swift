@@ -55,8 +55,8 @@ struct LoadWindow {
         saturatedSinceNs = isSaturated ? saturatedSinceNs ?? sinceNs : nil
     }
 
-    /// Returns the window as it stands at a later time. The apply lane takes the samples, so a
-    /// lane that has sent none for seconds is stuck in its work.
+    /// Returns the window as it stands at a later time. The live lane takes the samples, behind
+    /// apply, so a lane that has sent none for seconds is stuck in its work.
     func extended(to nowNs: UInt64) -> LoadWindow {
         guard nowNs > last.nowNs + Self.silenceNsMax else { return self }
         var (window, sample) = (self, last)

@@ -3,7 +3,7 @@ package import ShardStore
 import Synchronization
 
 /// The inner time of each shard at the last entry that this node has heard of since its start, or
-/// 0. The apply lane writes it, and any thread may read it.
+/// 0. The apply lane and the live lane write it, and any thread may read it.
 package final class InnerTimes: Sendable {
     private let times = Mutex<[Milliseconds]>([])
 
