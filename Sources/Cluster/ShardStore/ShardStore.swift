@@ -356,11 +356,12 @@ package final class ShardStore: Sendable {
     @discardableResult
     package func cut() -> Bool { parts.withLock { $0?.apply }?.cut() ?? false }
 
-    /// Notes that a shard here has reached a level. From level 4 on, release 0.4.0 refuses this
-    /// directory anyway, so tables may take a format that it cannot read.
-    package func reached(_ level: ShardLevel) {
+    /// Notes that a shard here has reached a level. Release 0.4.0 refuses a directory whose tables
+    /// say level 4, so only from then on may they take a format that it cannot read.
+    package func reached(_ level: ShardLevel, isInTables: Bool) {
         cluster.reached(level)
-        if level >= .sturdy { tree.allowZstd() }
+        guard level >= .sturdy else { return }
+        if isInTables { tree.allowZstd() } else { applyBox.putCompletion(.allowZstd) }
     }
 
     /// Has what was erased so far leave log and tables now, instead of within hours.

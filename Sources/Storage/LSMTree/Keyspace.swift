@@ -39,12 +39,15 @@ package struct KeyspaceOptions: Sendable {
     package var hasWordsInKeys: Bool
     /// What the values of a numbered keyspace usually begin with.
     package var fields: [ValueField]
+    /// False for rows that programs without zstd must still be able to read.
+    package var allowsZstd: Bool
 
     /// Options of `keyspace`.
     package init(
         _ keyspace: Keyspace, name: String, filterPrefixLength: Int? = nil,
         isNumbered: Bool = false, isExpiring: Bool = false, isPointRead: Bool = false,
-        isRarelyScanned: Bool = false, hasWordsInKeys: Bool = false, fields: [ValueField] = []
+        isRarelyScanned: Bool = false, hasWordsInKeys: Bool = false, fields: [ValueField] = [],
+        allowsZstd: Bool = true
     ) {
         precondition(!isNumbered || filterPrefixLength != nil, "numbers stand behind a prefix")
         self.keyspace = keyspace
@@ -56,5 +59,6 @@ package struct KeyspaceOptions: Sendable {
         self.isRarelyScanned = isRarelyScanned
         self.hasWordsInKeys = hasWordsInKeys
         self.fields = fields
+        self.allowsZstd = allowsZstd
     }
 }

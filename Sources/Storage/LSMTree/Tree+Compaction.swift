@@ -180,7 +180,7 @@ extension Tree {
         let loads = view.keyspaces.map { $0.levels[0].reduce(0) { $0 &+ $1.reader.loadedBytes } }
         var picker = CompactionPicker(
             options: options, horizon: horizon, quarantined: quarantined, levelZeroLoads: loads,
-            usesZstd: store.compression(level: LevelShape.last) == .zstd)
+            usesZstd: store.usesZstd)
         for request in requests where request.isPurge {
             for table in view.keyspaces[request.keyspace].levels.joined() {
                 picker.purgedSequences[table.metadata.fileID] = table.purgedSequence

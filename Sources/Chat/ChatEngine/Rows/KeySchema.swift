@@ -28,7 +28,8 @@ package enum KeySchema {
             .media, name: "media", filterPrefixLength: partitionBytes, isPointRead: true),
         KeyspaceOptions(.presence, name: "presence", isPointRead: true),
         KeyspaceOptions(.work, name: "work"),
-        KeyspaceOptions(.meta, name: "meta", hasWordsInKeys: true),
+        // Release 0.4.0 reads the shards' levels here, to learn that it must not open the rest.
+        KeyspaceOptions(.meta, name: "meta", hasWordsInKeys: true, allowsZstd: false),
     ]
 
     /// The keyspaces in which the slots of a kind have their rows.

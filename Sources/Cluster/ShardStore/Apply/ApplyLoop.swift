@@ -62,6 +62,8 @@ final class ApplyLoop: @unchecked Sendable {
         case installed([ShardPosition])
         /// What was erased is to leave the tables now.
         case purge
+        /// Tables may use zstd once a cut holds what is applied.
+        case allowZstd
         /// What is applied is to be in tables now.
         case flush(Answer<Void>)
         case tick
@@ -115,6 +117,8 @@ final class ApplyLoop: @unchecked Sendable {
     private var arriving: [ShardID: [ShardID]] = [:]
     /// The positions of the cut for which a purge waits.
     private var purgeCut: [ShardPosition]?
+    /// The positions of the cut for which zstd waits.
+    private var zstdCut: [ShardPosition]?
     private var flushes: FlushWaiters = FlushWaiters()
     /// The lane's work is counted up to this reading of the clock.
     private var countedNs: UInt64 = 0
@@ -156,6 +160,7 @@ final class ApplyLoop: @unchecked Sendable {
             case .compare(let node, let marks): compare(marks, of: node)
             case .installed(let positions): noteInstalled(positions)
             case .purge: isPurgeWanted = true
+            case .allowZstd: zstdCut = files.positions
             case .flush(let answer): flush(answer)
             case .tick: tick()
             }
@@ -431,7 +436,14 @@ final class ApplyLoop: @unchecked Sendable {
             positions.contains { $0.shard == wanted.shard && $0.index >= wanted.index }
         }
         if isCutWanted { lookAtTables() }
-        flushes.finish { [files] in holds($0) || files.position(of: $0.shard)?.isVacant == true }
+        func isSettled(_ wanted: ShardPosition) -> Bool {
+            holds(wanted) || files.position(of: wanted.shard)?.isVacant == true
+        }
+        flushes.finish(where: isSettled)
+        if zstdCut?.allSatisfy(isSettled) == true {
+            zstdCut = nil
+            files.tree.allowZstd()
+        }
         if let cut = purgeCut, cut.allSatisfy(holds) {
             purgeCut = nil
             purge()

@@ -180,7 +180,7 @@ struct NodeOpening {
             blobs = try openBlobs()
         }
         guard let blobs else { preconditionFailure("a store opens only after it was accepted") }
-        store.reached(level)
+        store.reached(level, isInTables: true)
         return (store, blobs, check.formation)
     }
 

@@ -372,14 +372,13 @@ struct CompactionPicker {
         let properties = table.properties
         let isTried = properties.compressedBlocks + properties.refusedBlocks > 0
         if options.isCompressed && !isTried { return false }
-        if usesZstd && plan.outputLevel == LevelShape.last { return false }
+        let keyspace = options.keyspaces[plan.keyspace]
+        if usesZstd, keyspace.allowsZstd, plan.outputLevel == LevelShape.last { return false }
         if table.bytes > UInt64(4 * plan.tableBytes) { return false }
         if table.hasTombstones && !shape.hasDeeper(than: plan.outputLevel, overlapping: table) {
             return false
         }
-        if options.keyspaces[plan.keyspace].isExpiring && properties.minExpiry <= horizon {
-            return false
-        }
+        if keyspace.isExpiring && properties.minExpiry <= horizon { return false }
         guard plan.outputLevel < LevelShape.last else { return true }
         let burden = shape.bytes(plan.outputLevel + 1, overlapping: KeySpan(table))
         return burden <= UInt64(options.grandparentTables * plan.tableBytes)

@@ -43,16 +43,18 @@ final class TableStore: Sendable {
 
     func path(_ fileID: UInt64) -> String { directory + "/" + TableName.make(fileID) }
 
+    var usesZstd: Bool { options.isCompressed && allowsZstd.load(ordering: .relaxed) }
+
     /// The last level holds nine tenths of the rows and is rewritten least, so zstd pays there.
-    func compression(level: Int) -> TableCompression {
-        if !options.isCompressed { return .none }
-        return level == LevelShape.last && allowsZstd.load(ordering: .relaxed) ? .zstd : .lz4
+    private func compression(_ keyspace: KeyspaceOptions, level: Int) -> TableCompression {
+        if level == LevelShape.last, usesZstd, keyspace.allowsZstd { return .zstd }
+        return options.isCompressed ? .lz4 : .none
     }
 
     func tableOptions(_ keyspace: KeyspaceOptions, level: Int) -> TableOptions {
         TableOptions(
             keyspace: keyspace.keyspace.rawValue, blockBytes: options.blockBytes,
-            compression: compression(level: level), fields: keyspace.fields,
+            compression: compression(keyspace, level: level), fields: keyspace.fields,
             filterBitsPerKey: options.filterBitsPerKey,
             filterPrefixLength: keyspace.filterPrefixLength, isNumbered: keyspace.isNumbered,
             isExpiring: keyspace.isExpiring, isPointRead: keyspace.isPointRead)
