@@ -14,7 +14,9 @@ struct ServerOptions: ParsableArguments {
             "The server to measure; otherwise magpie beside this program.", valueName: "PATH"))
     var magpie: String?
 
-    @Option(help: "The first of up to 36 ports on 127.0.0.1, and as many 1,000 above.")
+    @Option(
+        help: "The first port on 127.0.0.1. Several servers take up to 36, and as many 1,000 above."
+    )
     var port = 23_000
 
     @Flag(help: "One JSON object per result and line instead of the table.")

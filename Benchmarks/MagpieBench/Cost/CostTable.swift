@@ -7,14 +7,16 @@ struct CostTable {
     var lines: [String] {
         let titles = ["One message", "Program", "Instructions", "Allocations"]
         let ratios =
-            programs.count > 1 ? ["Instructions, 1 over this", "Allocations, 1 over this"] : []
+            programs.count > 1 ? ["Instructions, ratio", "Allocations, ratio"] : []
         let rows = programs[0].indices.flatMap { place in
             programs.indices.map { row(of: $0, at: place) }
         }
         let names = programs.enumerated().compactMap { index, results in
             results.first.map { "\(index + 1): \($0.program), \($0.version)" }
         }
-        let legend = programs.count > 1 ? ["A ratio below 1 means that program 1 costs less."] : []
+        let legend =
+            programs.count > 1
+            ? ["A ratio is program 1's count divided by that of the row's program."] : []
         return ResultTable.aligned([titles + ratios] + rows) + [""] + legend + names
     }
 
