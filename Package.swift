@@ -200,7 +200,10 @@ folder(
 folder(
     "Sources/FrontEnd",
     library("WebSocketCodec", [nioCore]),
-    library("WireProtocol", ["Bytes", "ChatModel", protobuf], exclude: ["magpie.proto"]),
+    library(
+        "WireProtocol", ["Bytes", "ChatModel", protobuf], exclude: ["magpie.proto"],
+        // The scanners of frames hold a `Span`.
+        settings: optimized + [.enableExperimentalFeature("Lifetimes")]),
     library("RelayLink", ["Bytes", "ChatModel", "FanOut", "Session", "WireProtocol"]),
     library("RelayCache", ["Bytes", "Platform", "ChatModel"]),
     library(

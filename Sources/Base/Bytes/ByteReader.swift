@@ -116,34 +116,18 @@ package struct ByteReader {
     }
 
     /// Takes a varint length and that many bytes of valid UTF-8, without a copy.
-    package mutating func readUTF8() throws(DecodeError) -> UnsafeRawBufferPointer {
+    package mutating func readUTF8() throws(DecodeError) -> UnsafeBufferPointer<UInt8> {
         let start = offset
-        let raw = try readPrefixed()
-        guard raw.isUTF8 else { throw .invalid(offset: start, what: "UTF-8") }
-        return raw
+        let units = try readPrefixed().assumingMemoryBound(to: UInt8.self)
+        guard units.span.isUTF8 else { throw .invalid(offset: start, what: "UTF-8") }
+        return units
     }
 
     /// Takes a varint length and that many bytes of valid UTF-8.
     package mutating func readText() throws(DecodeError) -> String {
         let start = offset
         let units = try readPrefixed().assumingMemoryBound(to: UInt8.self)
-        do {
-            return String(copying: try UTF8Span(validating: units.span))
-        } catch {
-            throw .invalid(offset: start, what: "UTF-8")
-        }
-    }
-}
-
-extension UnsafeRawBufferPointer {
-    /// Whether the bytes are well-formed UTF-8.
-    package var isUTF8: Bool {
-        let units = assumingMemoryBound(to: UInt8.self)
-        do {
-            _ = try UTF8Span(validating: units.span)
-            return true
-        } catch {
-            return false
-        }
+        guard let text = units.span.text else { throw .invalid(offset: start, what: "UTF-8") }
+        return text
     }
 }

@@ -3,7 +3,7 @@ package enum ByteScan {
     private static let ones: UInt64 = 0x0101_0101_0101_0101
 
     /// The first place from `start` on that holds `byte`.
-    package static func first(_ byte: UInt8, in bytes: UnsafeRawBufferPointer, from start: Int)
+    package static func first(_ byte: UInt8, in bytes: Span<UInt8>, from start: Int)
         -> Int?
     {
         first(in: bytes, from: start) { marks($0, equalTo: byte) }
@@ -11,13 +11,13 @@ package enum ByteScan {
 
     /// The first place from `start` on that holds a quote, a backslash or a byte below 0x20. Only
     /// these cannot stand in a JSON string as they are.
-    package static func firstUnquotable(in bytes: UnsafeRawBufferPointer, from start: Int) -> Int? {
+    package static func firstUnquotable(in bytes: Span<UInt8>, from start: Int) -> Int? {
         first(in: bytes, from: start, unquotable)
     }
 
     /// The same, or 0x7F, or 0xC2, with which the control characters above it begin in UTF-8.
     package static func firstUnquotableOrControl(
-        in bytes: UnsafeRawBufferPointer, from start: Int
+        in bytes: Span<UInt8>, from start: Int
     ) -> Int? {
         first(in: bytes, from: start) {
             unquotable($0) | marks($0, equalTo: 0x7F) | marks($0, equalTo: 0xC2)
@@ -26,12 +26,12 @@ package enum ByteScan {
 
     @inline(__always)
     private static func first(
-        in bytes: UnsafeRawBufferPointer, from start: Int, _ marks: (UInt64) -> UInt64
+        in bytes: Span<UInt8>, from start: Int, _ marks: (UInt64) -> UInt64
     ) -> Int? {
         precondition(start >= 0, "a search starts inside its bytes")
         var place = start
         while bytes.count &- place >= 8 {
-            let word = bytes.loadUnaligned(fromByteOffset: place, as: UInt64.self).littleEndian
+            let word = bytes.load(UInt64.self, at: place)
             let found = marks(word) & (ones &* 0x80)
             if found != 0 { return place &+ found.trailingZeroBitCount / 8 }
             place &+= 8

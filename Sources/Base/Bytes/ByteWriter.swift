@@ -26,7 +26,15 @@ package struct ByteWriter: Sendable {
     /// Appends `count` bytes, all of which `fill` must set. It costs a third of appending a
     /// sequence to an array, so all wider writes come here.
     @inlinable @inline(__always)
-    package mutating func write(count: Int, _ fill: (UnsafeMutableRawBufferPointer) -> Void) {
+    package mutating func write(count: Int, _ fill: (inout MutableRawSpan) -> Void) {
+        append(count: count) { room in
+            var span = room.mutableBytes
+            fill(&span)
+        }
+    }
+
+    @inlinable @inline(__always)
+    mutating func append(count: Int, _ fill: (UnsafeMutableRawBufferPointer) -> Void) {
         storage.append(addingCapacity: count) { span in
             span.withUnsafeMutableBufferPointer { room, filled in
                 fill(UnsafeMutableRawBufferPointer(start: room.baseAddress, count: count))
@@ -45,14 +53,14 @@ package struct ByteWriter: Sendable {
     @specialized(where Value == UInt32)
     @specialized(where Value == UInt16)
     package mutating func write<Value: FixedWidthInteger & BitwiseCopyable>(fixed value: Value) {
-        write(count: MemoryLayout<Value>.size) {
+        append(count: MemoryLayout<Value>.size) {
             $0.storeBytes(of: value.littleEndian, as: Value.self)
         }
     }
 
     /// Appends two words, each big endian.
     package mutating func write(high: UInt64, low: UInt64) {
-        write(count: 16) {
+        append(count: 16) {
             $0.storeBytes(of: high.bigEndian, as: UInt64.self)
             $0.storeBytes(of: low.bigEndian, toByteOffset: 8, as: UInt64.self)
         }
@@ -61,7 +69,7 @@ package struct ByteWriter: Sendable {
     /// Appends an unsigned LEB128 varint of 1…10 bytes.
     package mutating func write(varint value: UInt64) {
         if value < 0x80 { return storage.append(UInt8(value)) }
-        write(count: Self.varintBytes(value)) { Self.store(varint: value, in: $0) }
+        append(count: Self.varintBytes(value)) { Self.store(varint: value, in: $0) }
     }
 
     /// Appends bytes as they are.
@@ -76,7 +84,7 @@ package struct ByteWriter: Sendable {
 
     /// Appends bytes as they are.
     package mutating func write(raw source: UnsafeRawBufferPointer) {
-        write(count: source.count) { $0.copyMemory(from: source) }
+        append(count: source.count) { $0.copyMemory(from: source) }
     }
 
     /// Appends a varint length, then the bytes.
@@ -93,10 +101,20 @@ package struct ByteWriter: Sendable {
     /// Appends a varint length, then the bytes.
     package mutating func write(prefixed source: UnsafeRawBufferPointer) {
         let lengthBytes = Self.varintBytes(UInt64(source.count))
-        write(count: lengthBytes + source.count) { room in
+        append(count: lengthBytes + source.count) { room in
             Self.store(varint: UInt64(source.count), in: room)
             UnsafeMutableRawBufferPointer(rebasing: room[lengthBytes...]).copyMemory(from: source)
         }
+    }
+
+    /// Appends bytes as they are.
+    package mutating func write(raw source: Span<UInt8>) {
+        source.withUnsafeBytes { write(raw: $0) }
+    }
+
+    /// Appends a varint length, then the bytes.
+    package mutating func write(prefixed source: Span<UInt8>) {
+        source.withUnsafeBytes { write(prefixed: $0) }
     }
 
     /// Appends a varint length, then the text as UTF-8.

@@ -16,7 +16,7 @@ package struct OrderedKey: Sendable {
     package mutating func append<Value: FixedWidthInteger & UnsignedInteger & BitwiseCopyable>(
         _ value: Value
     ) {
-        writer.write(count: MemoryLayout<Value>.size) {
+        writer.append(count: MemoryLayout<Value>.size) {
             $0.storeBytes(of: value.bigEndian, as: Value.self)
         }
     }

@@ -195,9 +195,9 @@ package final class MediaKeeper: Sendable {
 
     /// Fills `target` with checked bytes of a file if that needs no waiting; false if it does.
     package func readIfCached(
-        _ record: BlobRecord, into target: UnsafeMutableRawBufferPointer, at offset: UInt64
+        _ record: BlobRecord, into target: inout MutableRawSpan, at offset: UInt64
     ) -> Bool {
-        site.blobs.readIfCached(record.name, into: target, at: offset)
+        site.blobs.readIfCached(record.name, into: &target, at: offset)
     }
 
     private func readFromPeers(

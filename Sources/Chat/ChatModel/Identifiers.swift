@@ -37,14 +37,10 @@ package struct Identifier<Kind>: Hashable, Comparable, Sendable, CustomStringCon
     package init?(_ text: some StringProtocol) { self.init(String(text)) }
 
     /// Parses UUID text (8-4-4-4-12, either case); nil when it is not that.
-    package init?(_ text: String) {
-        var text = text
-        guard let id = text.withUTF8({ Self(utf8: UnsafeRawBufferPointer($0)) }) else { return nil }
-        self = id
-    }
+    package init?(_ text: String) { self.init(utf8: text.utf8Span.span) }
 
     /// Parses UUID text (8-4-4-4-12, either case); nil when it is not that.
-    package init?(utf8 text: UnsafeRawBufferPointer) {
+    package init?(utf8 text: Span<UInt8>) {
         guard let (high, low) = UUIDText.parse(text) else { return nil }
         self.init(high: high, low: low)
     }
@@ -84,8 +80,10 @@ package struct Identifier<Kind>: Hashable, Comparable, Sendable, CustomStringCon
 
     /// UUID text in lower case.
     @usableFromInline package var description: String {
-        String(unsafeUninitializedCapacity: UUIDText.byteCount) {
-            UUIDText.store(high, low, in: UnsafeMutableRawBufferPointer($0))
+        String(unsafeUninitializedCapacity: UUIDText.byteCount) { units in
+            let room = UnsafeMutableRawBufferPointer(units)
+            var text = room.mutableBytes
+            UUIDText.store(high, low, in: &text)
             return UUIDText.byteCount
         }
     }

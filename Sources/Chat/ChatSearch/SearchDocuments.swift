@@ -52,7 +52,7 @@ enum SearchDocuments {
 
     /// True when a text has a web address: `http://` or `https://`, in any case, and something
     /// behind it.
-    static func hasLink(_ text: UnsafeRawBufferPointer) -> Bool {
+    static func hasLink(_ text: Span<UInt8>) -> Bool {
         var start = 0
         while let colon = ByteScan.first(UInt8(ascii: ":"), in: text, from: start) {
             if isLink(text, colon: colon) { return true }
@@ -61,13 +61,13 @@ enum SearchDocuments {
         return false
     }
 
-    private static func isLink(_ bytes: UnsafeRawBufferPointer, colon: Int) -> Bool {
-        guard colon + 3 < bytes.count, bytes[(colon + 1)...].starts(with: "//".utf8),
+    private static func isLink(_ bytes: Span<UInt8>, colon: Int) -> Bool {
+        guard colon + 3 < bytes.count, bytes[colon + 1] == 0x2F, bytes[colon + 2] == 0x2F,
             bytes[colon + 3] > 0x20
         else { return false }
-        return ["http", "https"].contains { scheme in
-            bytes[..<colon].suffix(scheme.utf8.count).elementsEqual(scheme.utf8) { $0 | 0x20 == $1 }
-        }
+        let end = colon > 0 && bytes[colon - 1] | 0x20 == UInt8(ascii: "s") ? colon - 1 : colon
+        // The number spells "http", and 0x20 makes a letter small.
+        return end >= 4 && bytes.load(UInt32.self, at: end - 4) | 0x2020_2020 == 0x7074_7468
     }
 }
 
@@ -96,19 +96,19 @@ extension SegmentBuilder {
         put(document) { give in
             content.reply?.withUnsafeBytes { give($0, 0) }
             var first: UInt32 = 0
-            func add(_ text: UnsafeRawBufferPointer) {
+            func add(_ text: Span<UInt8>) {
                 let start = first
                 var last = start
-                tokenizer.tokenize(text) { word, position, _, _ in
-                    last = start &+ position
-                    give(word, last)
+                text.withUnsafeBytes { text in
+                    tokenizer.tokenize(text) { word, position, _, _ in
+                        last = start &+ position
+                        give(word, last)
+                    }
                 }
                 first = last &+ 2
             }
             content.written.withText(add)
-            for var item in content.written.media {
-                item.name.withUTF8 { add(UnsafeRawBufferPointer($0)) }
-            }
+            for item in content.written.media { add(item.name.utf8Span.span) }
         }
     }
 }

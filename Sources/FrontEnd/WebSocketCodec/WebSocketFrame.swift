@@ -17,12 +17,12 @@ package enum WebSocketFrame {
         _ opcode: WebSocketOpcode, _ payload: ByteBuffer, isFinal: Bool = true,
         mask: WebSocketMask? = nil
     ) -> ByteBuffer {
-        payload.withUnsafeReadableBytes { encode(opcode, $0, isFinal: isFinal, mask: mask) }
+        encode(opcode, payload.readableBytesUInt8Span, isFinal: isFinal, mask: mask)
     }
 
     /// The same of bytes in memory.
     package static func encode(
-        _ opcode: WebSocketOpcode, _ payload: UnsafeRawBufferPointer, isFinal: Bool = true,
+        _ opcode: WebSocketOpcode, _ payload: Span<UInt8>, isFinal: Bool = true,
         mask: WebSocketMask? = nil
     ) -> ByteBuffer {
         let header = headerBytes(payloadBytes: payload.count, isMasked: mask != nil)
@@ -33,7 +33,7 @@ package enum WebSocketFrame {
 
     /// Appends the same to other frames.
     package static func append(
-        _ opcode: WebSocketOpcode, _ payload: UnsafeRawBufferPointer, isFinal: Bool = true,
+        _ opcode: WebSocketOpcode, _ payload: Span<UInt8>, isFinal: Bool = true,
         mask: WebSocketMask? = nil, to buffer: inout ByteBuffer
     ) {
         precondition(
@@ -59,9 +59,9 @@ package enum WebSocketFrame {
                 room[1] |= 0x80
                 room.storeBytes(
                     of: mask.wireBytes.bigEndian, toByteOffset: headerCount - 4, as: UInt32.self)
-                mask.copy(payload, to: target, offset: 0)
+                payload.withUnsafeBytes { mask.copy($0, to: target, offset: 0) }
             } else {
-                target.copyMemory(from: payload)
+                payload.withUnsafeBytes { target.copyMemory(from: $0) }
             }
             return count
         }

@@ -34,7 +34,7 @@ extension BlobStore {
     /// - Returns: false if it cannot, for whatever reason. ``bytes(_:_:)`` then has the bytes or
     ///   the error.
     package func readIfCached(
-        _ hash: BlobHash, into target: UnsafeMutableRawBufferPointer, at offset: UInt64
+        _ hash: BlobHash, into target: inout MutableRawSpan, at offset: UInt64
     ) -> Bool {
         let found = state.withLockIfAvailable { state -> (BlobLocation, salt: UInt64)? in
             guard let location = state.index.sound(hash),
@@ -42,14 +42,16 @@ extension BlobStore {
             else { return nil }
             return (location, salt)
         }
-        let count = UInt64(target.count)
+        let count = UInt64(target.byteCount)
         guard let (location, salt) = found ?? nil, offset.isMultiple(of: Self.pageBytes),
             offset < location.length, count <= location.length - offset,
             count.isMultiple(of: Self.pageBytes) || offset + count == location.length,
             let file = files.useIfOpen(location.volume)
         else { return false }
         let start = BlobFormat.pageOffset(record: location.offset, index: offset / Self.pageBytes)
-        return VolumePage.readIfCached(into: target, at: start, salt: salt, in: file)
+        return target.withUnsafeMutableBytes {
+            VolumePage.readIfCached(into: $0, at: start, salt: salt, in: file)
+        }
     }
 
     /// Checks every page of a blob, with little memory. `progress` is told the bytes of each step.

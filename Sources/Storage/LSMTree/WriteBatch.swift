@@ -33,6 +33,11 @@ package struct WriteBatch: Sendable {
 
     /// Sets `key` to `value`.
     package mutating func put(_ keyspace: Keyspace, key: [UInt8], value: [UInt8]) {
+        put(keyspace, key: key.span, value: value.span)
+    }
+
+    /// Sets `key` to `value`.
+    package mutating func put(_ keyspace: Keyspace, key: Span<UInt8>, value: Span<UInt8>) {
         key.withUnsafeBytes { key in
             value.withUnsafeBytes { put(keyspace, key: key, value: $0) }
         }
@@ -49,6 +54,11 @@ package struct WriteBatch: Sendable {
 
     /// Removes `key`, which need not exist.
     package mutating func delete(_ keyspace: Keyspace, key: [UInt8]) {
+        delete(keyspace, key: key.span)
+    }
+
+    /// Removes `key`, which need not exist.
+    package mutating func delete(_ keyspace: Keyspace, key: Span<UInt8>) {
         key.withUnsafeBytes { delete(keyspace, key: $0) }
     }
 

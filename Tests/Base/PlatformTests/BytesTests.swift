@@ -13,13 +13,11 @@ import Testing
                 random.next() % 8 == 0 ? rare[Int(random.next() % 13)] : 0x61
             }
             let start = Int.random(in: 0...bytes.count, using: &random)
-            let found = bytes.withUnsafeBytes {
-                [
-                    ByteScan.first(0x3A, in: $0, from: start),
-                    ByteScan.firstUnquotable(in: $0, from: start),
-                    ByteScan.firstUnquotableOrControl(in: $0, from: start),
-                ]
-            }
+            let found = [
+                ByteScan.first(0x3A, in: bytes.span, from: start),
+                ByteScan.firstUnquotable(in: bytes.span, from: start),
+                ByteScan.firstUnquotableOrControl(in: bytes.span, from: start),
+            ]
             let expected = [
                 bytes[start...].firstIndex(of: 0x3A),
                 bytes[start...].firstIndex { $0 < 0x20 || [0x22, 0x5C].contains($0) },

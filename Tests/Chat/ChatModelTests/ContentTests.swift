@@ -44,7 +44,7 @@ import Testing
                 text[place] = byte
                 let digits = String(decoding: text.filter { $0 != 0x2D }, as: UTF8.self)
                 let expected = isDash == (byte == 0x2D) ? Hex.decode(digits) : nil
-                let found = text.withUnsafeBytes { UserID(utf8: $0) }
+                let found = UserID(utf8: text.span)
                 try #require(found?.bytes == expected, "seed \(seed): byte \(byte) at \(place)")
             }
         }

@@ -26,13 +26,13 @@ final class FakeBlob: BlobPort {
         next(node.seen { $0.barrierRefusal })
     }
 
-    func readIfCached(into target: UnsafeMutableRawBufferPointer, at offset: UInt64) -> Bool {
-        let end = offset + UInt64(target.count)
+    func readIfCached(into target: inout MutableRawSpan, at offset: UInt64) -> Bool {
+        let end = offset + UInt64(target.byteCount)
         guard node.seen({ $0.arePagesCached && end <= $0.damagedFrom }), offset % 65_536 == 0 else {
             return false
         }
         node.change { $0.cachedReads += 1 }
-        target.copyBytes(from: bytes[Int(offset)..<Int(end)])
+        target.withUnsafeMutableBytes { $0.copyBytes(from: bytes[Int(offset)..<Int(end)]) }
         return true
     }
 

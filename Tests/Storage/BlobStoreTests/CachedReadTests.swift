@@ -14,7 +14,9 @@ import Testing
     private func read(_ number: UInt64, _ range: Range<Int>) -> [UInt8]? {
         var bytes = [UInt8](repeating: 0, count: range.count)
         let isRead = bytes.withUnsafeMutableBytes {
-            store.readIfCached(BlobWorld.hash(number), into: $0, at: UInt64(range.lowerBound))
+            var target = $0.mutableBytes
+            return store.readIfCached(
+                BlobWorld.hash(number), into: &target, at: UInt64(range.lowerBound))
         }
         return isRead ? bytes : nil
     }

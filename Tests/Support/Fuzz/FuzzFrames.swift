@@ -44,9 +44,7 @@ package enum FuzzFrames {
     package static func clientFrame(_ input: [UInt8]) -> FuzzTarget.Outcome {
         var outcome = FuzzTarget.Outcome.refused
         for encoding in WireEncoding.allCases {
-            let direct = input.withUnsafeBytes {
-                ClientFrameDecoder.decodeDirectly($0, encoding, limits)
-            }
+            let direct = ClientFrameDecoder.decodeDirectly(input.span, encoding, limits)
             guard let direct else { continue }
             let general = try? ClientFrameDecoder.decodeGenerally(input, encoding, limits)
             precondition(

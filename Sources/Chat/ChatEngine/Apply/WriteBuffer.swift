@@ -65,14 +65,13 @@ struct WriteBuffer {
     /// Everything written, as one batch.
     func batch() -> WriteBatch {
         var batch = WriteBatch(capacity: buffer.count + 8 * writes.count)
-        buffer.bytes.withUnsafeBytes { all in
-            for write in writes {
-                let key = UnsafeRawBufferPointer(rebasing: all[write.key])
-                if let value = write.value {
-                    batch.put(write.keyspace, key: key, value: .init(rebasing: all[value]))
-                } else {
-                    batch.delete(write.keyspace, key: key)
-                }
+        let all = buffer.bytes
+        for write in writes {
+            let key = all.span.extracting(write.key)
+            if let value = write.value {
+                batch.put(write.keyspace, key: key, value: all.span.extracting(value))
+            } else {
+                batch.delete(write.keyspace, key: key)
             }
         }
         return batch
@@ -102,9 +101,8 @@ struct WriteBuffer {
     }
 
     private func holds(_ key: [UInt8], at range: Range<Int>) -> Bool {
-        buffer.bytes.withUnsafeBytes { all in
-            key.withUnsafeBytes { OrderedKey.compare($0, .init(rebasing: all[range])) == 0 }
-        }
+        let all = buffer.bytes
+        return all.span.extracting(range).equals(key.span)
     }
 
     private mutating func resize(toHold count: Int) {

@@ -34,24 +34,24 @@ package struct MessageContent: Equatable, Sendable {
         text: String, replyTo: EntrySequence? = nil, mentions: [UserID] = [],
         media: [MediaReference] = [], encrypted: [UInt8]? = nil
     ) {
-        var text = text
         let extras = Extras(
             replyTo: replyTo, mentions: mentions, media: media, encrypted: encrypted)
-        self = text.withUTF8 { Self(UnsafeRawBufferPointer($0), extras) }
+        self.init(text.utf8Span.span, extras)
     }
 
     /// Text alone; nil unless it is UTF-8.
-    package init?(utf8 text: UnsafeRawBufferPointer) {
+    package init?(utf8 text: Span<UInt8>) {
         guard text.isUTF8 else { return nil }
         self.init(text, nil)
     }
 
     /// Takes what ``write(to:)`` appended.
     package init(from reader: inout ByteReader) throws(DecodeError) {
-        self.init(try reader.readUTF8(), try Self.readExtras(&reader))
+        let text = try reader.readUTF8()
+        self.init(text.span, try Self.readExtras(&reader))
     }
 
-    private init(_ text: UnsafeRawBufferPointer, _ extras: Extras?) {
+    private init(_ text: Span<UInt8>, _ extras: Extras?) {
         var writer = ByteWriter(capacity: text.count + 4 + (extras?.encrypted?.count ?? 0))
         writer.write(prefixed: text)
         if let extras { Self.write(extras, to: &writer) } else { writer.write(UInt8(0)) }
@@ -68,11 +68,8 @@ package struct MessageContent: Equatable, Sendable {
 
     /// UTF-8 text, at most ``Limits/textBytes``.
     package var text: String {
-        get { withText { String(decoding: $0, as: UTF8.self) } }
-        set {
-            var text = newValue
-            self = text.withUTF8 { Self(UnsafeRawBufferPointer($0), extras) }
-        }
+        get { String(decoding: bytes[textRange], as: UTF8.self) }
+        set { self = Self(newValue.utf8Span.span, extras) }
     }
 
     /// The seq answered to.
@@ -100,9 +97,8 @@ package struct MessageContent: Equatable, Sendable {
     }
 
     /// Lends the UTF-8 of the text.
-    @inlinable package func withText<Value>(_ body: (UnsafeRawBufferPointer) -> Value) -> Value {
-        let range = textRange
-        return bytes.withUnsafeBytes { body(UnsafeRawBufferPointer(rebasing: $0[range])) }
+    @inlinable package func withText<Value>(_ body: (Span<UInt8>) -> Value) -> Value {
+        body(bytes.span.extracting(textRange))
     }
 
     /// The length of the text.
@@ -145,8 +141,8 @@ package struct MessageContent: Equatable, Sendable {
 
     private var extras: Extras {
         let start = textRange.upperBound
-        return bytes.withUnsafeBytes { all in
-            var reader = ByteReader(UnsafeRawBufferPointer(rebasing: all[start...]))
+        return bytes[start...].withUnsafeBytes { rest in
+            var reader = ByteReader(rest)
             do {
                 return try Self.readExtras(&reader) ?? Extras()
             } catch {

@@ -130,7 +130,7 @@ package protocol BlobPort: Sendable {
     func read(_ range: Range<UInt64>, answer: @escaping Answer<[UInt8]>)
     /// Fills `target` with verified bytes from `offset` on, if that needs no waiting. It succeeds
     /// only for bytes that begin at a multiple of 64 KiB, and end at one or with the file.
-    func readIfCached(into target: UnsafeMutableRawBufferPointer, at offset: UInt64) -> Bool
+    func readIfCached(into target: inout MutableRawSpan, at offset: UInt64) -> Bool
     /// Passes the read barrier that opening the URL again would pass, and calls `next` with nil or
     /// with a refusal. Unlike an answer, `next` runs inline if there is nothing to wait for.
     func confirm(_ next: @escaping @Sendable (ServiceError?) -> Void)

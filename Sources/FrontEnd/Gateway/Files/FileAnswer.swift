@@ -35,8 +35,9 @@ struct FileAnswer: Sendable {
             var bytes = ByteBufferAllocator().buffer(capacity: part.count)
             if part.isEmpty { return piece(bytes) }
             let count = bytes.writeWithUnsafeMutableBytes(minimumWritableBytes: part.count) {
-                let target = UnsafeMutableRawBufferPointer(rebasing: $0[..<part.count])
-                return port.readIfCached(into: target, at: part.lowerBound) ? part.count : 0
+                var room = $0.mutableBytes
+                var target = room._mutatingExtracting(first: part.count)
+                return port.readIfCached(into: &target, at: part.lowerBound) ? part.count : 0
             }
             return count == 0 ? nil : piece(bytes)
         }

@@ -116,7 +116,7 @@ package final class LinkHandler: ChannelInboundHandler, RemovableChannelHandler 
         var unflushedBytes = 0
         while !isOver, context.channel.isWritable, let frame = end.nextFrame() {
             let mask = nextMask()
-            let message = frame.withUnsafeBytes { WebSocketFrame.encode(.binary, $0, mask: mask) }
+            let message = WebSocketFrame.encode(.binary, frame.span, mask: mask)
             context.write(wrapOutboundOut(message), promise: nil)
             // TLS keeps writes until a flush, so only then does the channel say that it is full.
             unflushedBytes += message.readableBytes

@@ -259,22 +259,25 @@ final class SocketHandler: ChannelInboundHandler, RemovableChannelHandler {
             perform(machine.receivedMalformed(.unreadable, at: moment()))
             return
         }
-        let actions = payload.withUnsafeReadableBytes { bytes in
-            do throws(RejectedFrame) {
-                let frame = try ClientFrameDecoder.decode(bytes, encoding, facts.limits)
-                return machine.received(frame, at: moment())
-            } catch {
-                return machine.receivedMalformed(.invalid(id: error.id, error.error), at: moment())
-            }
+        do throws(RejectedFrame) {
+            let bytes = payload.readableBytesUInt8Span
+            let frame = try ClientFrameDecoder.decode(bytes, encoding, facts.limits)
+            perform(machine.received(frame, at: moment()))
+        } catch {
+            perform(machine.receivedMalformed(.invalid(id: error.id, error.error), at: moment()))
         }
-        perform(actions)
     }
 
     /// True when the first character opens an object.
     private static func mayBeObject(_ payload: ByteBuffer) -> Bool {
-        payload.withUnsafeReadableBytes { bytes in
-            bytes.first { $0 != 0x20 && $0 != 0x09 && $0 != 0x0A && $0 != 0x0D } == 0x7B
+        let bytes = payload.readableBytesUInt8Span
+        for place in bytes.indices {
+            switch bytes[place] {
+            case 0x20, 0x09, 0x0A, 0x0D: continue
+            case let first: return first == 0x7B
+            }
         }
+        return false
     }
 
     private func violated(_ violation: WebSocketViolation) {

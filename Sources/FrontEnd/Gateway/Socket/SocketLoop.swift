@@ -365,13 +365,14 @@ final class SocketLoop: DeliveryLoop, @unchecked Sendable {
     /// Encodes a frame into the loop's buffer, and lends the bytes.
     func withPayload<Value>(
         of frame: ServerFrame, id: String?, _ encoding: WireEncoding,
-        _ body: (UnsafeRawBufferPointer) -> Value
+        _ body: (Span<UInt8>) -> Value
     ) -> Value {
         var out = exchange(&payload, with: ByteWriter(capacity: 0))
         out.removeAll()
         ServerFrameEncoder.write(frame, id: id, encoding, links: links, to: &out)
         defer { if out.count <= Self.keptItemsMax { payload = out } }
-        return out.bytes.withUnsafeBytes(body)
+        let bytes = out.bytes
+        return body(bytes.span)
     }
 
     /// From now on no socket opens here.

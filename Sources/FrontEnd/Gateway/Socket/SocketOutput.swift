@@ -54,7 +54,7 @@ final class SocketOutput {
     }
 
     /// Adds a frame with this payload.
-    func write(_ opcode: WebSocketOpcode, _ payload: UnsafeRawBufferPointer) {
+    func write(_ opcode: WebSocketOpcode, _ payload: Span<UInt8>) {
         let header = WebSocketFrame.headerBytes(payloadBytes: payload.count, isMasked: false)
         guard begin(header + payload.count) else { return }
         var buffer =

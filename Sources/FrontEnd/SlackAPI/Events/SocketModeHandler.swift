@@ -163,7 +163,8 @@ final class SocketModeHandler: ChannelInboundHandler, BotSocket, @unchecked Send
     // MARK: Frames
 
     private static func frame(_ fields: Fields) -> ByteBuffer {
-        fields.json.withUnsafeBytes { WebSocketFrame.encode(.text, $0) }
+        let json = fields.json
+        return WebSocketFrame.encode(.text, json.span)
     }
 
     private func write(_ fields: Fields) { channel.write(Self.frame(fields), promise: nil) }

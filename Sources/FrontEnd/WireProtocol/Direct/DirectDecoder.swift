@@ -6,8 +6,8 @@ internal import ChatModel
 ///
 /// It refuses nothing. Whatever is unknown, repeated, missing or beyond a limit is ``Unusual``, and
 /// ``ClientFrameDecoder`` then reads the frame with SwiftProtobuf and names the fault.
-enum DirectDecoder<Scanner: FieldScanner> {
-    static func frame(_ bytes: UnsafeRawBufferPointer, _ limits: Limits) throws(Unusual)
+enum DirectDecoder<Scanner: FieldScanner & ~Escapable> {
+    static func frame(_ bytes: Span<UInt8>, _ limits: Limits) throws(Unusual)
         -> ClientFrame
     {
         var (id, body): (String?, ClientFrameBody?) = (nil, nil)
@@ -27,9 +27,8 @@ enum DirectDecoder<Scanner: FieldScanner> {
         return ClientFrame(id: id, body: body)
     }
 
-    private static func frameID(_ text: UnsafeRawBufferPointer) -> String? {
-        guard text.count <= ClientFrameDecoder.idBytesMax, text.isUTF8 else { return nil }
-        return String(decoding: text, as: UTF8.self)
+    private static func frameID(_ text: Span<UInt8>) -> String? {
+        text.count <= ClientFrameDecoder.idBytesMax ? text.text : nil
     }
 
     private static func send(_ scanner: inout Scanner, _ limits: Limits) throws(Unusual)

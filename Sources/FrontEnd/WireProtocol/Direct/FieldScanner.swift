@@ -6,9 +6,9 @@ internal import FoundationEssentials
 struct Unusual: Error {}
 
 /// Reads fields in one of the two encodings, in place. It takes only what SwiftProtobuf reads the
-/// same way, and throws ``Unusual`` for the rest. The bytes must outlive it.
-protocol FieldScanner: SendableMetatype {
-    init(_ bytes: UnsafeRawBufferPointer)
+/// same way, and throws ``Unusual`` for the rest.
+protocol FieldScanner: SendableMetatype, ~Escapable {
+    @_lifetime(copy bytes) init(_ bytes: Span<UInt8>)
     /// Reads a message, and has `body` take each of its fields. The outermost one ends the bytes.
     mutating func message(
         isOutermost: Bool, _ body: (inout Self) throws(Unusual) -> Void) throws(Unusual)
@@ -19,26 +19,35 @@ protocol FieldScanner: SendableMetatype {
     mutating func number() throws(Unusual) -> UInt64
     mutating func bytes() throws(Unusual) -> [UInt8]
     /// Returns what `make` makes of a string's bytes, which need not be UTF-8; nil is unusual.
-    mutating func text<Value>(_ make: (UnsafeRawBufferPointer) -> Value?) throws(Unusual) -> Value
+    mutating func text<Value>(_ make: (Span<UInt8>) -> Value?) throws(Unusual) -> Value
 }
 
 /// Protobuf's own form.
-struct BinaryFieldScanner: FieldScanner {
-    private var reader: ByteReader
+struct BinaryFieldScanner: FieldScanner, ~Escapable {
+    private let frame: Span<UInt8>
+    /// What is unread of the innermost message.
+    private var rest: Range<Int>
     private var key: UInt8 = 0
 
-    init(_ bytes: UnsafeRawBufferPointer) { reader = ByteReader(bytes) }
+    @_lifetime(copy bytes)
+    init(_ bytes: Span<UInt8>) {
+        frame = bytes
+        rest = bytes.indices
+    }
 
     @inline(__always)
     mutating func message(
         isOutermost: Bool, _ body: (inout Self) throws(Unusual) -> Void
     ) throws(Unusual) {
-        var inner = isOutermost ? self : Self(try prefixed())
-        while inner.reader.remaining > 0 {
-            guard let key = try? inner.reader.readByte(), key < 0x80 else { throw Unusual() }
-            inner.key = key
-            try body(&inner)
+        let inner = isOutermost ? rest : try prefixed()
+        let behind = rest
+        rest = inner
+        while let place = rest.popFirst() {
+            key = frame[place]
+            guard key < 0x80 else { throw Unusual() }
+            try body(&self)
         }
+        rest = behind
     }
 
     func isAt(_ field: WireField) -> Bool { key >> 3 == field.number }
@@ -48,33 +57,46 @@ struct BinaryFieldScanner: FieldScanner {
         try body(&self)
     }
 
-    mutating func number() throws(Unusual) -> UInt64 {
-        guard key & 7 == 0, let value = try? reader.readVarint() else { throw Unusual() }
-        return value
-    }
+    mutating func number() throws(Unusual) -> UInt64 { try varint(wireType: 0) }
 
-    mutating func bytes() throws(Unusual) -> [UInt8] { [UInt8](try prefixed()) }
+    mutating func bytes() throws(Unusual) -> [UInt8] { try text { $0.array } }
 
     @inline(__always)
-    mutating func text<Value>(_ make: (UnsafeRawBufferPointer) -> Value?) throws(Unusual) -> Value {
-        guard let value = make(try prefixed()) else { throw Unusual() }
+    mutating func text<Value>(_ make: (Span<UInt8>) -> Value?) throws(Unusual) -> Value {
+        let range = try prefixed()
+        guard let value = make(frame.extracting(range)) else { throw Unusual() }
         return value
     }
 
-    private mutating func prefixed() throws(Unusual) -> UnsafeRawBufferPointer {
-        guard key & 7 == 2, let bytes = try? reader.readPrefixed() else { throw Unusual() }
-        return bytes
+    private mutating func prefixed() throws(Unusual) -> Range<Int> {
+        let count = try varint(wireType: 2)
+        guard count <= rest.count else { throw Unusual() }
+        let end = rest.lowerBound + Int(count)
+        defer { rest = end..<rest.upperBound }
+        return rest.lowerBound..<end
+    }
+
+    /// Takes a varint of up to nine bytes.
+    private mutating func varint(wireType: UInt8) throws(Unusual) -> UInt64 {
+        var (value, shift): (UInt64, UInt64) = (0, 0)
+        while key & 7 == wireType, shift < 63, let place = rest.popFirst() {
+            value |= UInt64(frame[place] & 0x7F) &<< shift
+            if frame[place] < 0x80 { return value }
+            shift &+= 7
+        }
+        throw Unusual()
     }
 }
 
 /// The protobuf JSON mapping.
-struct JSONFieldScanner: FieldScanner {
+struct JSONFieldScanner: FieldScanner, ~Escapable {
     private static let quote: UInt8 = 0x22
-    private let json: UnsafeRawBufferPointer
+    private let json: Span<UInt8>
     private var place: Int = 0
-    private var name: UnsafeRawBufferPointer = UnsafeRawBufferPointer(start: nil, count: 0)
+    private var name: Range<Int> = 0..<0
 
-    init(_ bytes: UnsafeRawBufferPointer) { json = bytes }
+    @_lifetime(copy bytes)
+    init(_ bytes: Span<UInt8>) { json = bytes }
 
     @inline(__always)
     mutating func message(
@@ -91,7 +113,7 @@ struct JSONFieldScanner: FieldScanner {
 
     @inline(__always)
     func isAt(_ field: WireField) -> Bool {
-        name.count == field.nameBytes.count && OrderedKey.compare(name, field.nameBytes) == 0
+        field.name.withBytes { json.extracting(name).equals($0) }
     }
 
     @inline(__always)
@@ -120,7 +142,7 @@ struct JSONFieldScanner: FieldScanner {
     /// Takes only the Base64 that an encoder gives, since decoders differ in what else they bear.
     mutating func bytes() throws(Unusual) -> [UInt8] {
         try text { text in
-            let text = Data(text)
+            let text = Data(text.array)
             guard let data = Data(base64Encoded: text), data.base64EncodedData() == text else {
                 return nil
             }
@@ -129,11 +151,16 @@ struct JSONFieldScanner: FieldScanner {
     }
 
     @inline(__always)
-    mutating func text<Value>(_ make: (UnsafeRawBufferPointer) -> Value?) throws(Unusual) -> Value {
+    mutating func text<Value>(_ make: (Span<UInt8>) -> Value?) throws(Unusual) -> Value {
         try expect("\"")
         let run = try readRun()
-        let value =
-            take() == Self.quote ? make(run) : try unescaped(after: run).withUnsafeBytes(make)
+        let value: Value?
+        if take() == Self.quote {
+            value = make(json.extracting(run))
+        } else {
+            let text = try unescaped(after: run)
+            value = make(text.span)
+        }
         guard let value else { throw Unusual() }
         return value
     }
@@ -146,18 +173,18 @@ struct JSONFieldScanner: FieldScanner {
     }
 
     /// Takes the bytes before the next quote or backslash.
-    private mutating func readRun() throws(Unusual) -> UnsafeRawBufferPointer {
+    private mutating func readRun() throws(Unusual) -> Range<Int> {
         guard let end = ByteScan.firstUnquotable(in: json, from: place), json[end] >= 0x20 else {
             throw Unusual()
         }
         defer { place = end }
-        return UnsafeRawBufferPointer(rebasing: json[place..<end])
+        return place..<end
     }
 
     /// Reads on from behind a backslash to the end of the string.
-    private mutating func unescaped(after run: UnsafeRawBufferPointer) throws(Unusual) -> [UInt8] {
+    private mutating func unescaped(after run: Range<Int>) throws(Unusual) -> [UInt8] {
         var text = ByteWriter(capacity: run.count + json.count - place)
-        text.write(raw: run)
+        text.write(raw: json.extracting(run))
         repeat {
             switch take() {
             case 0x22, 0x2F, 0x5C: text.write(json[place - 1])
@@ -169,7 +196,8 @@ struct JSONFieldScanner: FieldScanner {
             case UInt8(ascii: "u"): for byte in try readScalar().utf8 { text.write(byte) }
             default: throw Unusual()
             }
-            text.write(raw: try readRun())
+            let run = try readRun()
+            text.write(raw: json.extracting(run))
         } while take() != Self.quote
         return text.bytes
     }

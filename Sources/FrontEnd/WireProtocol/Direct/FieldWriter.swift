@@ -7,7 +7,7 @@ internal import FoundationEssentials
 protocol FieldWriter {
     static func put(_ field: WireField, number: UInt64, to out: inout ByteWriter)
     static func put(_ field: WireField, flag: Bool, to out: inout ByteWriter)
-    static func put(_ field: WireField, utf8: UnsafeRawBufferPointer, to out: inout ByteWriter)
+    static func put(_ field: WireField, utf8: Span<UInt8>, to out: inout ByteWriter)
     static func put(_ field: WireField, bytes: [UInt8], to out: inout ByteWriter)
     static func put<Kind>(_ field: WireField, id: Identifier<Kind>, to out: inout ByteWriter)
     static func put(_ field: WireField, ids: [UserID], to out: inout ByteWriter)
@@ -17,8 +17,7 @@ protocol FieldWriter {
 
 extension FieldWriter {
     static func put(_ field: WireField, text: String, to out: inout ByteWriter) {
-        var text = text
-        text.withUTF8 { put(field, utf8: UnsafeRawBufferPointer($0), to: &out) }
+        put(field, utf8: text.utf8Span.span, to: &out)
     }
 }
 
@@ -33,7 +32,7 @@ enum BinaryFieldWriter: FieldWriter {
         put(field, number: flag ? 1 : 0, to: &out)
     }
 
-    static func put(_ field: WireField, utf8: UnsafeRawBufferPointer, to out: inout ByteWriter) {
+    static func put(_ field: WireField, utf8: Span<UInt8>, to out: inout ByteWriter) {
         out.write(field.number << 3 | 2)
         out.write(prefixed: utf8)
     }
@@ -73,9 +72,12 @@ enum JSONFieldWriter: FieldWriter {
         var (digits, rest) = (1, number / 10)
         while rest > 0 { (digits, rest) = (digits &+ 1, rest / 10) }
         out.write(count: digits + 2) { room in
-            (room[0], room[digits + 1], rest) = (quote, quote, number)
+            room.storeBytes(of: quote, as: UInt8.self)
+            room.storeBytes(of: quote, toByteOffset: digits + 1, as: UInt8.self)
+            rest = number
             for place in (1...digits).reversed() {
-                room[place] = 0x30 &+ UInt8(truncatingIfNeeded: rest % 10)
+                let digit = 0x30 &+ UInt8(truncatingIfNeeded: rest % 10)
+                room.storeBytes(of: digit, toByteOffset: place, as: UInt8.self)
                 rest /= 10
             }
         }
@@ -84,10 +86,10 @@ enum JSONFieldWriter: FieldWriter {
     static func put(_ field: WireField, flag: Bool, to out: inout ByteWriter) {
         begin(field, &out)
         let word: StaticString = flag ? "true" : "false"
-        out.write(raw: UnsafeRawBufferPointer(start: word.utf8Start, count: word.utf8CodeUnitCount))
+        word.withBytes { out.write(raw: $0) }
     }
 
-    static func put(_ field: WireField, utf8: UnsafeRawBufferPointer, to out: inout ByteWriter) {
+    static func put(_ field: WireField, utf8: Span<UInt8>, to out: inout ByteWriter) {
         begin(field, &out)
         out.write(quote)
         var (copied, next) = (0, 0)
@@ -96,18 +98,18 @@ enum JSONFieldWriter: FieldWriter {
             next = place + (isTwoBytes ? 2 : 1)
             let scalar = utf8[next - 1]
             if scalar >= 0xA0 { continue }
-            out.write(raw: UnsafeRawBufferPointer(rebasing: utf8[copied..<place]))
+            out.write(raw: utf8.extracting(copied..<place))
             escape(scalar, &out)
             copied = next
         }
-        out.write(raw: UnsafeRawBufferPointer(rebasing: utf8[copied...]))
+        out.write(raw: utf8.extracting(copied...))
         out.write(quote)
     }
 
     static func put(_ field: WireField, bytes: [UInt8], to out: inout ByteWriter) {
         begin(field, &out)
         out.write(quote)
-        Data(bytes).base64EncodedData().withUnsafeBytes { out.write(raw: $0) }
+        out.write(raw: Data(bytes).base64EncodedData())
         out.write(quote)
     }
 
@@ -136,14 +138,11 @@ enum JSONFieldWriter: FieldWriter {
 
     /// No value ends with an opening brace, so the last byte tells whether a comma is due.
     private static func begin(_ field: WireField, _ out: inout ByteWriter) {
-        let comma = out.bytes.last == UInt8(ascii: "{") ? 0 : 1
-        let name = field.nameBytes
-        out.write(count: comma + name.count + 3) { room in
-            room[0] = UInt8(ascii: ",")
-            room[comma] = quote
-            UnsafeMutableRawBufferPointer(rebasing: room[(comma + 1)...]).copyMemory(from: name)
-            (room[room.count - 2], room[room.count - 1]) = (quote, UInt8(ascii: ":"))
-        }
+        if out.bytes.last != UInt8(ascii: "{") { out.write(UInt8(ascii: ",")) }
+        out.write(quote)
+        field.name.withBytes { out.write(raw: $0) }
+        out.write(quote)
+        out.write(UInt8(ascii: ":"))
     }
 
     private static func put<Kind>(_ id: Identifier<Kind>, _ out: inout ByteWriter) {

@@ -1,17 +1,12 @@
 /// A field of `magpie.proto`: its number, and its name in JSON.
 struct WireField {
     let number: UInt8
-    private let name: StaticString
+    let name: StaticString
 
     /// - Precondition: the number is below 16, so that the field's key is one byte.
     @inline(__always)
     init(_ number: UInt8, _ name: StaticString) {
         self.number = number
         self.name = name
-    }
-
-    @inline(__always)
-    var nameBytes: UnsafeRawBufferPointer {
-        UnsafeRawBufferPointer(start: name.utf8Start, count: name.utf8CodeUnitCount)
     }
 }

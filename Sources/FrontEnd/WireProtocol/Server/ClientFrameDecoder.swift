@@ -1,3 +1,4 @@
+internal import Bytes
 package import ChatModel
 internal import SwiftProtobuf
 
@@ -20,24 +21,22 @@ package enum ClientFrameDecoder {
     /// Unknown fields are ignored. More than one body is refused, and so is a frame that has an id
     /// and no body this version knows, since its sender waits for an answer.
     package static func decode(
-        _ bytes: UnsafeRawBufferPointer, _ encoding: WireEncoding, _ limits: Limits
+        _ bytes: Span<UInt8>, _ encoding: WireEncoding, _ limits: Limits
     ) throws(RejectedFrame) -> ClientFrame {
         if let frame = decodeDirectly(bytes, encoding, limits) { return frame }
-        return try decodeGenerally([UInt8](bytes), encoding, limits)
+        return try decodeGenerally(bytes.array, encoding, limits)
     }
 
     /// The same for an array.
     package static func decode(
         _ bytes: [UInt8], _ encoding: WireEncoding, _ limits: Limits
     ) throws(RejectedFrame) -> ClientFrame {
-        try bytes.withUnsafeBufferPointer { bytes throws(RejectedFrame) in
-            try decode(UnsafeRawBufferPointer(bytes), encoding, limits)
-        }
+        try decode(bytes.span, encoding, limits)
     }
 
     /// The frame, if ``DirectDecoder`` takes it. Fuzzers compare it with the general way.
     package static func decodeDirectly(
-        _ bytes: UnsafeRawBufferPointer, _ encoding: WireEncoding, _ limits: Limits
+        _ bytes: Span<UInt8>, _ encoding: WireEncoding, _ limits: Limits
     ) -> ClientFrame? {
         switch encoding {
         case .binary: try? DirectDecoder<BinaryFieldScanner>.frame(bytes, limits)

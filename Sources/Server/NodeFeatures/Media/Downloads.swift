@@ -115,7 +115,7 @@ private final class OpenBlob: BlobPort {
         node.media.read(record, range.clamped(to: 0..<record.size), answer: answer)
     }
 
-    func readIfCached(into target: UnsafeMutableRawBufferPointer, at offset: UInt64) -> Bool {
-        node.media.readIfCached(record, into: target, at: offset)
+    func readIfCached(into target: inout MutableRawSpan, at offset: UInt64) -> Bool {
+        node.media.readIfCached(record, into: &target, at: offset)
     }
 }

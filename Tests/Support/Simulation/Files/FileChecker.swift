@@ -100,9 +100,11 @@ final class FileChecker: @unchecked Sendable {
                 switch opened {
                 case .success(let port):
                     var first = [UInt8](repeating: 0, count: Int(min(port.view.size, 64 << 10)))
-                    if !first.withUnsafeMutableBytes({ port.readIfCached(into: $0, at: 0) }) {
-                        first = []
+                    let isCached = first.withUnsafeMutableBytes {
+                        var target = $0.mutableBytes
+                        return port.readIfCached(into: &target, at: 0)
                     }
+                    if !isCached { first = [] }
                     port.read(UInt64(first.count)..<port.view.size) { [first] in
                         answer($0.map { first + $0 })
                     }
